@@ -27,18 +27,18 @@ export function changedFiles(since) {
  * @param {Pick<import('esbuild').Metafile, 'outputs'>} metafile
  * @returns {{ reached: Test[], left: number }}
  */
-export function testsThatReach(changed, tests, { outputs }) {
+export function affectedTests(changed, tests, { outputs }) {
   const reached = [];
   let left = 0;
   for (const test of tests) {
     const sources = sourcesOf(test.in, outputs);
     if ((sources.has(startsRuns) || test.in.endsWith('.slow.test.ts')) && !changed.has(test.in)) left++;
-    else if (isReached(sources, changed)) reached.push(test);
+    else if (isAffected(sources, changed)) reached.push(test);
   }
   return { reached, left };
 }
 
-function isReached(sources, changed) {
+function isAffected(sources, changed) {
   if ([...sources].some((source) => changed.has(source))) return true;
   const folders = Object.keys(starts).flatMap((file) => (sources.has(file) ? [starts[file]] : []));
   return [...changed].some((file) => folders.some((folder) => file.startsWith(folder) && !file.endsWith('.test.ts')));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { testsThatReach } from './changed-tests.mjs';
+import { affectedTests } from './changed-tests.mjs';
 
 const output = (entryPoint: string | undefined, inputs: readonly string[], chunks: readonly string[] = []) => ({
   bytes: 0,
@@ -20,7 +20,7 @@ test('a change affects the tests that import it, even through a chunk; slow and 
     'chunk.mjs': output(undefined, ['shared.ts'], ['chunk.mjs']),
   };
   const reach = (...changed: readonly string[]): readonly [string, number] => {
-    const { reached, left } = testsThatReach(new Set(changed), tests, { outputs });
+    const { reached, left } = affectedTests(new Set(changed), tests, { outputs });
     return [reached.map(({ in: name }) => name).join(' '), left];
   };
   assert.deepEqual(reach('b.ts'), ['b.test.ts', 2]);
@@ -35,7 +35,7 @@ test('a change to the trainer reaches the tests that start its process', () => {
     'other.mjs': output('other.test.ts', ['other.test.ts']),
   };
   const reach = (changed: string): number =>
-    testsThatReach(new Set([changed]), [{ in: 'asks.test.ts' }, { in: 'other.test.ts' }], { outputs }).reached.length;
+    affectedTests(new Set([changed]), [{ in: 'asks.test.ts' }, { in: 'other.test.ts' }], { outputs }).reached.length;
   assert.equal(reach('services/trainer/engine/step.ts'), 1);
   assert.equal(reach('services/trainer/engine/step.test.ts'), 0);
   assert.equal(reach('services/cli/main.ts'), 0);

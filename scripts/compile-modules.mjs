@@ -48,7 +48,7 @@ export async function compileModules(modules, outdir, bug = null) {
  * @param {string[]} modules
  * @param {string} outdir below the root of the checkout
  */
-export async function compileWhole(modules, outdir) {
+export async function compileStandalone(modules, outdir) {
   const options = buildOptions(modules, outdir, null);
   await build({ ...options, plugins: [{ name: 'threads stay', setup: leaveThreadsOut }, ...options.plugins] });
 }

@@ -6,8 +6,8 @@ import { mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } 
 import path from 'node:path';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { compiledPrograms } from '../services/setup/programs.mjs';
-import { changedFiles, testsThatReach } from './changed-tests.mjs';
-import { compileModules, compileWhole } from './compile-modules.mjs';
+import { affectedTests, changedFiles } from './changed-tests.mjs';
+import { compileModules, compileStandalone } from './compile-modules.mjs';
 import { testProcesses } from './test-processes.mjs';
 
 const all = path.join(repositoryRoot, '.cache', 'tests');
@@ -41,7 +41,7 @@ const processes = [...testProcesses(since ? await chosen() : tests)].map(([share
   writeFileSync(path.join(repositoryRoot, `${file}.js`), text);
   return file;
 });
-await compileWhole(
+await compileStandalone(
   processes.map((file) => `${file}.js`),
   directory,
 );
@@ -49,7 +49,7 @@ for (const file of processes) console.log(`${file}.mjs`);
 
 async function chosen() {
   const metafile = await compileModules(tests, path.join(directory, 'each'));
-  const { reached, left } = testsThatReach(changedFiles(since), tests, metafile);
+  const { reached, left } = affectedTests(changedFiles(since), tests, metafile);
   const others = `${left} slow or end-to-end files are left to \`npm run test:slow\``;
   console.error(`${reached.length} of ${tests.length} test files are affected by changes since ${since}; ${others}`);
   return reached;

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 
 const golden = path.join(import.meta.dirname, '..', 'test', 'parity', 'hub.golden.json');
@@ -16,13 +16,13 @@ for (const [name, { commit }] of Object.entries(models)) {
   // A mirror may serve only branches. The test then compares the latest commit with the recorded values.
   await openModelSource(`hf:${name}@${commit}`, options)
     .catch(() => openModelSource(`hf:${name}`, options))
-    .catch(sayMissing);
+    .catch(reportMissing);
 }
-for (const source of [exampleNetwork, 'example:nsfwjs-mobilenet-v2']) {
-  await openModelSource(source, options).catch(sayMissing);
+for (const source of [exampleModelSource, 'example:nsfwjs-mobilenet-v2']) {
+  await openModelSource(source, options).catch(reportMissing);
 }
 
-function sayMissing({ message }: Error): void {
+function reportMissing({ message }: Error): void {
   console.error(message);
   process.exitCode = 1;
 }

@@ -21,22 +21,22 @@ const reportHeight = 985;
 
 const [out = 'out/find-objects'] = process.argv.slice(2);
 await drawReport(resultFiles(path.resolve(out)).page);
-await drawFound(path.resolve(out));
+await drawDetections(path.resolve(out));
 
 async function drawReport(page: string): Promise<void> {
   const browser = chromiumFile();
   if (!browser) return;
-  const picture = await withPage(browser, page, async (shown) => {
+  const image = await withPage(browser, page, async (shown) => {
     await shown.show({ width: 1000, height: reportHeight });
     return shown.picture();
   });
-  const { width = 0 } = await sharp(picture).metadata();
-  const top = sharp(picture).extract({ left: 0, top: 0, width, height: reportHeight });
+  const { width = 0 } = await sharp(image).metadata();
+  const top = sharp(image).extract({ left: 0, top: 0, width, height: reportHeight });
   await top.png({ palette: true, colours: 64 }).toFile(path.join(images, 'report.png'));
 }
 
 /** Draws the model's detections on some samples, side by side. */
-async function drawFound(model: string): Promise<void> {
+async function drawDetections(model: string): Promise<void> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-found-'));
   const scenes = await exampleScenes(cacheDirectory(process.env));
   const files = samples.map((name) => path.join(scenes, 'test', `${name}.jpg`));

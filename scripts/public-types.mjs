@@ -32,7 +32,10 @@ export function publicTypes() {
       pages: 'services/pages',
     };
     const paths = Object.fromEntries(
-      Object.entries(own).map(([name, place]) => [`@thaw/${name}/*`, [path.join(repositoryRoot, place, '*')]]),
+      Object.entries(own).map(([name, packageFolder]) => [
+        `@thaw/${name}/*`,
+        [path.join(repositoryRoot, packageFolder, '*')],
+      ]),
     );
     const where = { paths, rootDir: repositoryRoot, outDir: path.join(folder, 'out') };
     const files = [path.join(repositoryRoot, 'services/api/index.ts')];
@@ -40,7 +43,7 @@ export function publicTypes() {
     writeFileSync(config, JSON.stringify({ ...settings, compilerOptions: { ...compilerOptions, ...where } }));
     const tsc = path.join(repositoryRoot, 'node_modules', '.bin', 'tsc');
     execFileSync(tsc, ['-p', config], { cwd: repositoryRoot, stdio: ['ignore', 'inherit', 'inherit'] });
-    return joined(where.outDir);
+    return bundleDeclarations(where.outDir);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -50,7 +53,7 @@ export function publicTypes() {
 /** @typedef {{ statements: Map<string, Statement>, imports: Map<string, { file: string, name: string }> }} Declarations */
 
 /** @param {string} root of the declarations */
-function joined(root) {
+function bundleDeclarations(root) {
   /** @type {Map<string, Declarations>} */
   const read = new Map();
   const open = (file) => {

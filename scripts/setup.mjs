@@ -1,10 +1,10 @@
 // Runs the complete setup for tests and CI: the checkout, TensorFlow, nats-server and ffmpeg. Prints nothing if
 // everything is installed.
 
-import { sayProblems } from '../services/setup/problems.mjs';
+import { reportProblems } from '../services/setup/problems.mjs';
 import { timed } from '../services/setup/run.mjs';
 
-await sayProblems(async () => {
+await reportProblems(async () => {
   const { setUpCheckout } = await import('../services/setup/set-up.mjs');
   const { fetchMissing } = await import('../services/setup/parts.mjs');
   await setUpCheckout();

@@ -5,7 +5,7 @@
  * they load (by opening an engine, for example), so each suite waits until all are loaded. Forked processes must not
  * inherit Node's options, because V8 discards a program's code cache if the flags differ.
  */
-const opening = `import { suite as ofNode } from 'node:test';
+const preamble = `import { suite as ofNode } from 'node:test';
 process.execArgv = [];
 const loading = [];
 const suite = (name, load) => ofNode(name, () => {
@@ -25,7 +25,7 @@ export function testProcesses(tests) {
   const processes = new Map();
   for (const { in: source } of tests) {
     const shared = source.startsWith('test/') ? source : source.split('/').slice(0, 2).join('/');
-    const suites = processes.get(shared) ?? [opening];
+    const suites = processes.get(shared) ?? [preamble];
     suites.push(`suite('${source}', () => import('../../../${source}'));`);
     processes.set(shared, suites);
   }

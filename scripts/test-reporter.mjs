@@ -10,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 
 /** A location (URL or path, line, column) in a compiled test. On a terminal it may contain color codes. */
-const compiledPlace = /[^\s('"]*\.cache\/tests\/[^\s:]+\.mjs:(\d+):(\d+)/g;
-const colour = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, 'g');
+const compiledLocation = /[^\s('"]*\.cache\/tests\/[^\s:]+\.mjs:(\d+):(\d+)/g;
+const color = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, 'g');
 /** @type {Map<string, SourceMap>} */
 const maps = new Map();
 
@@ -24,14 +24,14 @@ export default async function* report(events) {
 /** Replaces each compiled location that has a source map with its source location. @param {string} text */
 export function withSources(text) {
   if (!text.includes('.cache/tests/')) return text;
-  return text.replaceAll(compiledPlace, (place, line, column) => {
-    const name = stripVTControlCharacters(place).slice(0, -`:${line}:${column}`.length);
+  return text.replaceAll(compiledLocation, (location, line, column) => {
+    const name = stripVTControlCharacters(location).slice(0, -`:${line}:${column}`.length);
     const file = name.startsWith('file:') ? fileURLToPath(name) : path.resolve(name);
     const found = mapOf(file)?.findEntry(line - 1, column - 1) ?? {};
-    if (!('originalSource' in found)) return place;
+    if (!('originalSource' in found)) return location;
     const source = path.join(path.dirname(file), found.originalSource);
-    const colours = place.match(colour)?.join('') ?? '';
-    return `${colours}${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
+    const colors = location.match(color)?.join('') ?? '';
+    return `${colors}${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
   });
 }
 

@@ -4,9 +4,9 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { circularImports } from './tidy/circles.ts';
-import { commentsNotReadAlone } from './tidy/comment-rules.ts';
-import { lostLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
-import { filesWithoutPurpose, forbiddenSyntax, importsWithoutEnding } from './tidy/language-rules.ts';
+import { fragmentComments } from './tidy/comment-rules.ts';
+import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
+import { filesWithoutPurpose, forbiddenSyntax, importsWithoutExtension } from './tidy/language-rules.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
 import {
   deadFiles,
@@ -67,7 +67,7 @@ const rules: readonly Rule[] = [
   },
   {
     name: 'imports end in .ts',
-    check: importsWithoutEnding,
+    check: importsWithoutExtension,
     broken: { 'a.ts': "import './b';\nexport * from '@thaw/common/c';\nimport 'node:fs';\nimport './d.ts';" },
     said: /^a\.ts:1: \.\/b has no extension\na\.ts:2: @thaw\/common\/c has no extension$/,
   },
@@ -79,7 +79,7 @@ const rules: readonly Rule[] = [
   },
   {
     name: 'comments can be read alone',
-    check: commentsNotReadAlone,
+    check: fragmentComments,
     broken: {
       'services/a.ts':
         '/** The samples of one shard. */\nlet a;\n/** Of one shard. */\nlet b;\n/**\n * By name.\n */\nlet c;',
@@ -205,11 +205,11 @@ test('docs/environment.md names variables that there are', async () => {
 
 test('links between pages lead to what is there', () => {
   const text = '[a](b.md) [b](#two-words) [c](#three) [d](https://example.com/x)\n\n## Two words\n';
-  assert.deepEqual(lostLinks([{ name: 'docs/a.md', text }]), [
+  assert.deepEqual(brokenLinks([{ name: 'docs/a.md', text }]), [
     'docs/a.md: b.md is a broken link',
     'docs/a.md: #three is a broken link',
   ]);
-  assert.deepEqual(lostLinks(files), []);
+  assert.deepEqual(brokenLinks(files), []);
 });
 
 test('records of decisions have numbers of their own', () => {

@@ -1,6 +1,6 @@
 // Dashboard of all jobs in a cluster, based on the operator's metrics.
 
-import { choice, curves, dashboard, parts, question, stat, table } from './panels.ts';
+import { dashboard, labelVariable, row, stackedSeries, stat, table, timeSeries } from './panels.ts';
 
 const job = { finetunejob_namespace: 'Namespace', finetunejob: 'Job' };
 /** This variable needs a distinct name: links pass variables on, and the other dashboards accept only one namespace. */
@@ -12,12 +12,12 @@ export const fleetDashboard = dashboard(
   'Running, waiting and failed FineTuneJobs in a cluster.',
 )
   .withVariable(
-    choice('namespaces', 'Namespaces', 'label_values(thaw_operator_job_info, finetunejob_namespace)')
+    labelVariable('namespaces', 'Namespaces', 'label_values(thaw_operator_job_info, finetunejob_namespace)')
       .multi(true)
       .includeAll(true),
   )
 
-  .withRow(question('Job status'))
+  .withRow(row('Job status'))
   .withPanel(stat({ title: 'Training', unit: 'none' }, count('Training|Evaluating|Storing|Exporting')))
   .withPanel(stat({ title: 'Waiting', unit: 'none' }, count('Queued|Pending|Preparing|Gathering|Unreachable')))
   .withPanel(stat({ title: 'Suspended', unit: 'none' }, count('Suspended|Suspending')))
@@ -37,13 +37,13 @@ export const fleetDashboard = dashboard(
     ),
   )
   .withPanel(
-    parts(
+    stackedSeries(
       { title: 'Jobs by state', unit: 'none', width: 24 },
       { '{{state}}': `count by (state) (thaw_operator_job_info{${chosen}})` },
     ),
   )
 
-  .withRow(question('Waiting and failed jobs'))
+  .withRow(row('Waiting and failed jobs'))
   .withPanel(
     table(
       {
@@ -63,7 +63,7 @@ export const fleetDashboard = dashboard(
     }),
   )
 
-  .withRow(question('Model quality'))
+  .withRow(row('Model quality'))
   .withPanel(
     table({ title: 'Test metrics', unit: 'none', width: 24 }, `thaw_operator_job_result{${chosen}}`, {
       ...job,
@@ -72,15 +72,15 @@ export const fleetDashboard = dashboard(
     }),
   )
 
-  .withRow(question('Operator health'))
+  .withRow(row('Operator health'))
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'API server requests per minute', unit: 'none' },
       { requests: 'sum(rate(thaw_operator_requests_total[$__rate_interval])) * 60' },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Reachable coordinators', unit: 'none' },
       { '{{finetunejob_namespace}}/{{finetunejob}}': `thaw_operator_coordinator_up{${chosen}}` },
     ),

@@ -1,12 +1,12 @@
 // Dashboard of a job's internals, for debugging slow or unexpected behavior.
 
-import { dashboardOfJob, of, rate } from './one-job.ts';
-import { curves, question, quotient } from './panels.ts';
+import { dashboardOfJob, jobMetric, rate } from './one-job.ts';
+import { quotient, row, timeSeries } from './panels.ts';
 
 /**
  * A trainer's counter total, even after the trainer has exited. A rate would be 0 during an epoch and spike at its end.
  */
-const soFar = (metric: string): string => `max_over_time(${of(metric)}[$__range])`;
+const runningTotal = (metric: string): string => `max_over_time(${jobMetric(metric)}[$__range])`;
 
 export const internalsDashboard = dashboardOfJob(
   'thaw-internals',
@@ -14,9 +14,9 @@ export const internalsDashboard = dashboardOfJob(
   'Broker, coordinator and caches of one job.',
 )
 
-  .withRow(question('Broker'))
+  .withRow(row('Broker'))
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Job state write latency',
         unit: 's',
@@ -31,45 +31,51 @@ export const internalsDashboard = dashboardOfJob(
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Gradient network traffic', unit: 'Bps' },
       { 'sent and received, {{trainer}}': rate('thaw_trainer_reduced_bytes_total') },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Dropped gradient messages',
         unit: 'none',
         description: 'A few drops are normal when trainers join or leave. Continuous drops are not.',
       },
       {
-        'all trainers': `sum(${rate('thaw_trainer_frames_refused_total')}) or 0 * max(${of('thaw_coordinator_stages')})`,
+        'all trainers': `sum(${rate('thaw_trainer_frames_refused_total')}) or 0 * max(${jobMetric('thaw_coordinator_stages')})`,
       },
     ),
   )
   .withPanel(
-    curves({ title: 'Events waiting to be published', unit: 'none' }, { events: of('thaw_coordinator_outbox_depth') }),
+    timeSeries(
+      { title: 'Events waiting to be published', unit: 'none' },
+      { events: jobMetric('thaw_coordinator_outbox_depth') },
+    ),
   )
 
-  .withRow(question('Coordinator'))
+  .withRow(row('Coordinator'))
   .withPanel(
-    curves({ title: 'Events waiting to be processed', unit: 'none' }, { events: of('thaw_coordinator_inbox_depth') }),
-  )
-  .withPanel(
-    curves(
-      { title: 'Coordinator event loop lag', unit: 's' },
-      { p99: of('nodejs_eventloop_lag_p99_seconds', ', trainer=""') },
+    timeSeries(
+      { title: 'Events waiting to be processed', unit: 'none' },
+      { events: jobMetric('thaw_coordinator_inbox_depth') },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
+      { title: 'Coordinator event loop lag', unit: 's' },
+      { p99: jobMetric('nodejs_eventloop_lag_p99_seconds', ', trainer=""') },
+    ),
+  )
+  .withPanel(
+    timeSeries(
       { title: 'Directives resent to trainers', unit: 'none' },
       { 'per second': rate('thaw_coordinator_directives_resent_total') },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Weight, checkpoint and sample traffic', unit: 'Bps' },
       {
         'blobs sent': rate('thaw_coordinator_blob_served_bytes_total'),
@@ -79,35 +85,35 @@ export const internalsDashboard = dashboardOfJob(
     ),
   )
 
-  .withRow(question('Caches'))
+  .withRow(row('Caches'))
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Feature cache totals', unit: 'none', description: 'Updated at the end of each epoch.' },
       {
-        'from {{level}}': `sum by (level) (${soFar('thaw_trainer_feature_cache_hits_total')})`,
-        'computed from {{from}}': `sum by (from) (${soFar('thaw_trainer_features_computed_total')})`,
-        decoded: `sum(${soFar('thaw_trainer_images_decoded_total')})`,
-        'did not fit in the cache': `sum(${soFar('thaw_trainer_feature_cache_misses_total')})`,
+        'from {{level}}': `sum by (level) (${runningTotal('thaw_trainer_feature_cache_hits_total')})`,
+        'computed from {{from}}': `sum by (from) (${runningTotal('thaw_trainer_features_computed_total')})`,
+        decoded: `sum(${runningTotal('thaw_trainer_images_decoded_total')})`,
+        'did not fit in the cache': `sum(${runningTotal('thaw_trainer_feature_cache_misses_total')})`,
       },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Cache and engine memory', unit: 'bytes' },
       {
-        'features in memory, {{trainer}}': of('thaw_trainer_feature_cache_bytes'),
-        'tensors, {{trainer}}': of('thaw_trainer_engine_bytes'),
+        'features in memory, {{trainer}}': jobMetric('thaw_trainer_feature_cache_bytes'),
+        'tensors, {{trainer}}': jobMetric('thaw_trainer_engine_bytes'),
       },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Time paused for checkpoints', unit: 'percentunit' },
       { '{{trainer}}': rate('thaw_trainer_snapshot_pause_seconds_total') },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Samples prepared per second',
         unit: 'none',

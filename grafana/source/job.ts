@@ -5,20 +5,20 @@ import { metricRules } from '@thaw/common/results/metric-text.ts';
 import { phases } from '@thaw/common/results/phase.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import { dashboardOfJob, inState, of, rate } from './one-job.ts';
-import { curves, marks, parts, question, quotient, stat, table, words } from './panels.ts';
+import { dashboardOfJob, inState, jobMetric, rate } from './one-job.ts';
+import { annotation, quotient, row, stackedSeries, stat, table, timeSeries, valueMapping } from './panels.ts';
 
 const working = ', phase=~"features|compute|apply|evaluate"';
 /** Busy seconds per second and shard. Equally fast trainers have the same value. */
 const workPerShard = quotient(
   `sum by (trainer) (${rate('thaw_trainer_phase_seconds_total', working)})`,
-  `max by (trainer) (${of('thaw_coordinator_trainer_shards')})`,
+  `max by (trainer) (${jobMetric('thaw_coordinator_trainer_shards')})`,
 );
 const secondsPerStep = quotient(
   `sum(${rate('thaw_trainer_step_seconds_sum')})`,
   `sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`,
 );
-const unsavedSteps = `max(${of('thaw_coordinator_step')} - ${of('thaw_coordinator_restore_point_step')})`;
+const unsavedSteps = `max(${jobMetric('thaw_coordinator_step')} - ${jobMetric('thaw_coordinator_restore_point_step')})`;
 
 const waiting = `sum(${rate('thaw_trainer_sample_wait_seconds_total')})`;
 const preparing = `sum(${rate('thaw_trainer_phase_seconds_total', ', phase="features"')})`;
@@ -29,16 +29,16 @@ const waitingShare = `clamp_max(${quotient(waiting, preparing)}, 1)`;
 const ended = ['Complete', 'Failed', 'Cancelled'];
 const stopped = [...ended, 'Suspended', 'Paused', 'Queued'];
 /** States in which no coordinator reports on the job. The panel's labels start with the coordinator's phases. */
-const unheard = [...stopped, 'Pending', 'Preparing', 'Unreachable'];
-const wordOf = (state: string): string => (state === 'Complete' ? 'Succeeded' : state);
-const stateWords = [...new Set([...phases, ...unheard.map(wordOf)])];
+const statesWithoutCoordinator = [...stopped, 'Pending', 'Preparing', 'Unreachable'];
+const stateLabel = (state: string): string => (state === 'Complete' ? 'Succeeded' : state);
+const stateLabels = [...new Set([...phases, ...statesWithoutCoordinator.map(stateLabel)])];
 const state = [
-  ...unheard.map((one) => `${stateWords.indexOf(wordOf(one))} * ${inState(one)}`),
-  `max(${of('thaw_coordinator_phase')})`,
+  ...statesWithoutCoordinator.map((one) => `${stateLabels.indexOf(stateLabel(one))} * ${inState(one)}`),
+  `max(${jobMetric('thaw_coordinator_phase')})`,
 ].join(' or ');
 
 /** Generation 1 is the initial trainer group, so it does not count as a change. */
-const generation = of('thaw_coordinator_generation');
+const generation = jobMetric('thaw_coordinator_generation');
 
 /** Metrics without an upper bound. */
 const errors = [...metricRules]
@@ -50,7 +50,7 @@ const mainMetrics = [...new Set(taskNames.flatMap((task) => Object.keys(objectiv
   '|',
 );
 
-const colours: Readonly<Record<string, string>> = {
+const colors: Readonly<Record<string, string>> = {
   Training: 'blue',
   Succeeded: 'green',
   Failed: 'red',
@@ -64,15 +64,20 @@ export const jobDashboard = dashboardOfJob(
   'Thaw: job',
   'Progress, training metrics and performance of one FineTuneJob.',
 )
-  .annotation(marks('Stage', 'rgba(120, 120, 220, 0.5)', of('thaw_coordinator_stage_info'), '{{stage}}'))
+  .annotation(annotation('Stage', 'rgba(120, 120, 220, 0.5)', jobMetric('thaw_coordinator_stage_info'), '{{stage}}'))
   .annotation(
-    marks('Trainers changed', 'orange', `changes(${generation}[30s]) > 0 and ${generation} > 1`, 'new trainer group'),
+    annotation(
+      'Trainers changed',
+      'orange',
+      `changes(${generation}[30s]) > 0 and ${generation} > 1`,
+      'new trainer group',
+    ),
   )
 
-  .withRow(question('Status and progress'))
+  .withRow(row('Status and progress'))
   .withPanel(
     stat({ title: 'State', unit: 'none' }, state, {
-      mappings: [words(stateWords, colours)],
+      mappings: [valueMapping(stateLabels, colors)],
     }),
   )
   .withPanel(
@@ -82,7 +87,7 @@ export const jobDashboard = dashboardOfJob(
         unit: 'percentunit',
         description: 'A lower bound. Progress jumps when a stage stops early.',
       },
-      `max(${of('thaw_coordinator_progress_ratio')})`,
+      `max(${jobMetric('thaw_coordinator_progress_ratio')})`,
     ),
   )
   .withPanel(
@@ -92,19 +97,19 @@ export const jobDashboard = dashboardOfJob(
         unit: 'percentunit',
         description: 'Fraction of samples that the frozen layers have processed. Training steps start afterward.',
       },
-      `max(${of('thaw_coordinator_features_ratio')})`,
+      `max(${jobMetric('thaw_coordinator_features_ratio')})`,
     ),
   )
   .withPanel(
     stat(
       { title: 'Estimated time left', unit: 's' },
-      `0 * ${inState(...ended)} or max(${of('thaw_coordinator_remaining_seconds')})`,
+      `0 * ${inState(...ended)} or max(${jobMetric('thaw_coordinator_remaining_seconds')})`,
     ),
   )
   .withPanel(
     stat(
       { title: 'Trainers ready', unit: 'none' },
-      `0 * ${inState(...stopped)} or max(${of('thaw_coordinator_trainers_ready')})`,
+      `0 * ${inState(...stopped)} or max(${jobMetric('thaw_coordinator_trainers_ready')})`,
     ),
   )
   .withPanel(
@@ -114,7 +119,7 @@ export const jobDashboard = dashboardOfJob(
         unit: 'percentunit',
         description: 'Measured on the selected weights at the end of the job.',
       },
-      `max by (metric) (${of('thaw_coordinator_metric', `, set="test", metric=~"${mainMetrics}"`)})`,
+      `max by (metric) (${jobMetric('thaw_coordinator_metric', `, set="test", metric=~"${mainMetrics}"`)})`,
       { legend: '{{metric}}' },
     )
       .textMode(BigValueTextMode.ValueAndName)
@@ -139,52 +144,54 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
 
-  .withRow(question('Training metrics'))
+  .withRow(row('Training metrics'))
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Loss',
         unit: 'none',
         description: 'If the validation loss rises while the training loss falls, the model is overfitting.',
       },
-      { '{{set}}': of('thaw_coordinator_metric', ', metric="loss"') },
+      { '{{set}}': jobMetric('thaw_coordinator_metric', ', metric="loss"') },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Metrics',
         unit: 'percentunit',
         description: 'The retention series measure performance on the previous task.',
       },
-      { '{{set}} {{metric}}': of('thaw_coordinator_metric', `, metric!~"${errors}|loss"`) },
+      { '{{set}} {{metric}}': jobMetric('thaw_coordinator_metric', `, metric!~"${errors}|loss"`) },
     ).max(1),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Error metrics',
         unit: 'none',
         description: 'Perplexity for language models, mean error for regression. Lower is better.',
       },
-      { '{{set}} {{metric}}': of('thaw_coordinator_metric', `, metric=~"${errors}"`) },
+      { '{{set}} {{metric}}': jobMetric('thaw_coordinator_metric', `, metric=~"${errors}"`) },
     ),
   )
-  .withPanel(curves({ title: 'Learning rate', unit: 'none' }, { rate: of('thaw_coordinator_learning_rate') }))
   .withPanel(
-    curves(
+    timeSeries({ title: 'Learning rate', unit: 'none' }, { rate: jobMetric('thaw_coordinator_learning_rate') }),
+  )
+  .withPanel(
+    timeSeries(
       {
         title: 'Gradient norm',
         unit: 'none',
         description: 'Before gradient clipping. A norm that keeps growing precedes a NaN loss.',
       },
-      { norm: of('thaw_trainer_gradient_norm') },
+      { norm: jobMetric('thaw_trainer_gradient_norm') },
     ),
   )
 
-  .withRow(question('Performance'))
+  .withRow(row('Performance'))
   .withPanel(
-    parts(
+    stackedSeries(
       {
         title: 'Trainer time by phase',
         unit: 'percentunit',
@@ -196,7 +203,7 @@ export const jobDashboard = dashboardOfJob(
     ).max(1),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Samples per second',
         unit: 'none',
@@ -211,7 +218,7 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
   .withPanel(
-    parts(
+    stackedSeries(
       {
         title: 'Feature extraction bottleneck',
         unit: 'percentunit',
@@ -224,7 +231,7 @@ export const jobDashboard = dashboardOfJob(
     ).max(1),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Busy time per shard',
         unit: 's',
@@ -234,7 +241,7 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Goodput',
         unit: 'percentunit',
@@ -249,19 +256,19 @@ export const jobDashboard = dashboardOfJob(
     ).max(1),
   )
 
-  .withRow(question('GPUs'))
+  .withRow(row('GPUs'))
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'GPU utilization',
         unit: 'percentunit',
         description: 'Fraction of time in which a kernel ran. Empty for CPU jobs and MIG instances.',
       },
-      { '{{trainer}}': of('thaw_trainer_gpu_utilization_ratio') },
+      { '{{trainer}}': jobMetric('thaw_trainer_gpu_utilization_ratio') },
     ).max(1),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'GPU memory',
         unit: 'bytes',
@@ -269,17 +276,17 @@ export const jobDashboard = dashboardOfJob(
           'Includes other processes on the GPU. TensorFlow keeps memory once it has allocated it. Empty for CPU jobs.',
       },
       {
-        '{{trainer}}': of('thaw_trainer_gpu_memory_used_bytes'),
-        capacity: `min(${of('thaw_trainer_gpu_memory_total_bytes')})`,
+        '{{trainer}}': jobMetric('thaw_trainer_gpu_memory_used_bytes'),
+        capacity: `min(${jobMetric('thaw_trainer_gpu_memory_total_bytes')})`,
       },
     ),
   )
 
-  .withRow(question('Trainer health'))
+  .withRow(row('Trainer health'))
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Trainers', unit: 'none' },
-      { ready: of('thaw_coordinator_trainers_ready'), wanted: of('thaw_coordinator_trainers_wanted') },
+      { ready: jobMetric('thaw_coordinator_trainers_ready'), wanted: jobMetric('thaw_coordinator_trainers_wanted') },
     ).decimals(0),
   )
   .withPanel(
@@ -289,17 +296,20 @@ export const jobDashboard = dashboardOfJob(
         unit: 'none',
         description: 'lost: exited without notice. left: shut down gracefully on request.',
       },
-      `max by (trainer, how, reason) (max_over_time(${of('thaw_coordinator_trainers_gone_total')}[$__range]))`,
+      `max by (trainer, how, reason) (max_over_time(${jobMetric('thaw_coordinator_trainers_gone_total')}[$__range]))`,
       { trainer: 'Trainer', how: 'Exit type', reason: 'Reason', Value: 'Count' },
     ),
   )
   .withPanel(
-    curves({ title: 'Memory', unit: 'bytes' }, { '{{trainer}}': of('process_resident_memory_bytes', ', trainer!=""') }),
+    timeSeries(
+      { title: 'Memory', unit: 'bytes' },
+      { '{{trainer}}': jobMetric('process_resident_memory_bytes', ', trainer!=""') },
+    ),
   )
   .withPanel(
     table(
       { title: 'Engine and device', unit: 'none' },
-      `last_over_time(${of('thaw_coordinator_engine_info')}[$__range])`,
+      `last_over_time(${jobMetric('thaw_coordinator_engine_info')}[$__range])`,
       {
         device: 'Device',
         engine: 'Engine',
@@ -308,19 +318,19 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
 
-  .withRow(question('Data loading'))
+  .withRow(row('Data loading'))
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Skipped samples',
         unit: 'none',
         description: 'Unreadable samples per split. missing: listed in the dataset, but not found.',
       },
-      { '{{set}}': of('thaw_coordinator_bad_samples'), missing: of('thaw_coordinator_missing_samples') },
+      { '{{set}}': jobMetric('thaw_coordinator_bad_samples'), missing: jobMetric('thaw_coordinator_missing_samples') },
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Feature cache misses',
         unit: 'none',

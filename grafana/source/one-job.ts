@@ -1,18 +1,18 @@
 // Query helpers that restrict metrics to the job selected in a dashboard.
 
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
-import { choice, dashboard } from './panels.ts';
+import { dashboard, labelVariable } from './panels.ts';
 
 /** Outside a cluster, both the namespace variable and the namespace label are empty. */
 const chosen = 'namespace="$namespace", finetunejob="$job"';
 
 /** Selects a metric of the job. `more` holds extra label matchers, each preceded by a comma. */
-export function of(metric: string, more = ''): string {
+export function jobMetric(metric: string, more = ''): string {
   return `${metric}{${chosen}${more}}`;
 }
 
 export function rate(metric: string, more = ''): string {
-  return `rate(${of(metric, more)}[$__rate_interval])`;
+  return `rate(${jobMetric(metric, more)}[$__rate_interval])`;
 }
 
 /**
@@ -25,6 +25,8 @@ export function inState(...states: readonly string[]): string {
 
 export function dashboardOfJob(uid: string, title: string, description: string): DashboardBuilder {
   return dashboard(uid, title, description)
-    .withVariable(choice('namespace', 'Namespace', 'label_values(thaw_coordinator_phase, namespace)'))
-    .withVariable(choice('job', 'Job', 'label_values(thaw_coordinator_phase{namespace="$namespace"}, finetunejob)'));
+    .withVariable(labelVariable('namespace', 'Namespace', 'label_values(thaw_coordinator_phase, namespace)'))
+    .withVariable(
+      labelVariable('job', 'Job', 'label_values(thaw_coordinator_phase{namespace="$namespace"}, finetunejob)'),
+    );
 }

@@ -67,7 +67,7 @@ export function dashboardText(board: Dashboard): string {
 }
 
 /** A dashboard variable whose options are the values of a label. */
-export function choice(name: string, label: string, query: string): QueryVariableBuilder {
+export function labelVariable(name: string, label: string, query: string): QueryVariableBuilder {
   return new QueryVariableBuilder(name)
     .label(label)
     .datasource(source)
@@ -77,11 +77,11 @@ export function choice(name: string, label: string, query: string): QueryVariabl
 }
 
 /** A row heading for the panels that follow. */
-export function question(text: string): RowBuilder {
+export function row(text: string): RowBuilder {
   return new RowBuilder(text);
 }
 
-export interface Figure {
+export interface PanelOptions {
   readonly title: string;
   /** The unit as Grafana names it: s, percentunit, bytes, short. */
   readonly unit: string;
@@ -95,7 +95,7 @@ export type Limits = readonly (readonly [from: number | null, colour: 'green' | 
 
 function titled<Panel extends StatBuilder | TableBuilder | TimeSeriesBuilder>(
   panel: Panel,
-  { title, unit, description = '', width = 12 }: Figure,
+  { title, unit, description = '', width = 12 }: PanelOptions,
 ): Panel {
   panel.title(title).description(description).unit(unit).datasource(source).span(width);
   return panel;
@@ -109,11 +109,11 @@ interface StatOptions {
 }
 
 export function stat(
-  figure: Figure,
+  panelOptions: PanelOptions,
   query: string,
-  { limits = [[null, 'text']], mappings = [], legend = figure.title }: StatOptions = {},
+  { limits = [[null, 'text']], mappings = [], legend = panelOptions.title }: StatOptions = {},
 ): StatBuilder {
-  return titled(new StatBuilder(), { width: 4, ...figure })
+  return titled(new StatBuilder(), { width: 4, ...panelOptions })
     .height(4)
     .noValue('unknown')
     .thresholds(thresholds(limits))
@@ -122,8 +122,8 @@ export function stat(
 }
 
 /** A time series panel. `queries` is keyed by legend. */
-export function curves(figure: Figure, queries: Readonly<Record<string, string>>): TimeSeriesBuilder {
-  const panel = titled(new TimeSeriesBuilder(), figure)
+export function timeSeries(panelOptions: PanelOptions, queries: Readonly<Record<string, string>>): TimeSeriesBuilder {
+  const panel = titled(new TimeSeriesBuilder(), panelOptions)
     .height(8)
     .showPoints(VisibilityMode.Never)
     .legend(
@@ -135,13 +135,13 @@ export function curves(figure: Figure, queries: Readonly<Record<string, string>>
     )
     .tooltip(new VizTooltipOptionsBuilder().mode(TooltipDisplayMode.Multi));
   for (const [i, [legend, query]] of Object.entries(queries).entries()) {
-    panel.withTarget(target(oneForEach(legend, query), i).legendFormat(legend));
+    panel.withTarget(target(aggregateByLegend(legend, query), i).legendFormat(legend));
   }
   return panel;
 }
 
 /** Aggregates a query to one series per legend entry, so that a series continues when its pod is replaced. */
-function oneForEach(legend: string, query: string): string {
+function aggregateByLegend(legend: string, query: string): string {
   if (/^(sum|avg|count)\b/.test(query)) return query;
   const labels = [...legend.matchAll(/\{\{(\w+)\}\}/g)].map(([, label]) => label);
   return labels.length > 0 ? `max by (${labels.join(', ')}) (${query})` : `max(${query})`;
@@ -158,16 +158,23 @@ export function quotient(dividend: string, divisor: string): string {
 }
 
 /** A stacked time series panel. */
-export function parts(figure: Figure, queries: Readonly<Record<string, string>>): TimeSeriesBuilder {
-  return curves(figure, queries)
+export function stackedSeries(
+  panelOptions: PanelOptions,
+  queries: Readonly<Record<string, string>>,
+): TimeSeriesBuilder {
+  return timeSeries(panelOptions, queries)
     .fillOpacity(40)
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal).group('parts'));
 }
 
 /** A table with one row per current series. `columns` maps labels to headers; the last column is the value. */
-export function table(figure: Figure, query: string, columns: Readonly<Record<string, string>>): TableBuilder {
+export function table(
+  panelOptions: PanelOptions,
+  query: string,
+  columns: Readonly<Record<string, string>>,
+): TableBuilder {
   const names = Object.keys(columns);
-  return titled(new TableBuilder(), figure)
+  return titled(new TableBuilder(), panelOptions)
     .height(8)
     .noValue('none')
     .withTarget(target(query).instant().format(PromQueryFormat.Table))
@@ -179,15 +186,15 @@ export function table(figure: Figure, query: string, columns: Readonly<Record<st
 }
 
 /** Annotates all time series panels wherever the query has a value. `text` can refer to labels as {{name}}. */
-export function marks(name: string, colour: string, query: string, text: string): Builder<AnnotationQuery> {
-  const known = new AnnotationQueryBuilder().name(name).datasource(source).enable(true).iconColor(colour).expr(query);
+export function annotation(name: string, color: string, query: string, text: string): Builder<AnnotationQuery> {
+  const known = new AnnotationQueryBuilder().name(name).datasource(source).enable(true).iconColor(color).expr(query);
   // The builder's type has only the fields that are common to all data sources.
   return { build: () => ({ ...known.build(), step: '10s', titleFormat: name, textFormat: text }) };
 }
 
 /** Maps numeric values to labels and colors. */
-export function words(texts: readonly string[], colours: Readonly<Record<string, string>> = {}): ValueMapping {
-  const options = texts.map((text, index) => [index, { text, index, ...(colours[text] && { color: colours[text] }) }]);
+export function valueMapping(texts: readonly string[], colors: Readonly<Record<string, string>> = {}): ValueMapping {
+  const options = texts.map((text, index) => [index, { text, index, ...(colors[text] && { color: colors[text] }) }]);
   return { type: MappingType.ValueToText, options: Object.fromEntries(options) };
 }
 

@@ -1,6 +1,6 @@
 // Dashboard of one sweep: the ranking, hyperparameters and learning curves of its trials.
 
-import { choice, curves, dashboard, parts, question, stat, table } from './panels.ts';
+import { dashboard, labelVariable, row, stackedSeries, stat, table, timeSeries } from './panels.ts';
 
 const chosen = 'finetunesweep_namespace="$sweep_namespace", finetunesweep="$sweep"';
 /** Coordinators of the sweep's trials, which are named after it. */
@@ -17,17 +17,17 @@ export const sweepDashboard = dashboard(
   'Progress and best hyperparameters of one FineTuneSweep.',
 )
   .withVariable(
-    choice('sweep_namespace', 'Namespace', 'label_values(thaw_operator_sweep_info, finetunesweep_namespace)'),
+    labelVariable('sweep_namespace', 'Namespace', 'label_values(thaw_operator_sweep_info, finetunesweep_namespace)'),
   )
   .withVariable(
-    choice(
+    labelVariable(
       'sweep',
       'Sweep',
       'label_values(thaw_operator_sweep_info{finetunesweep_namespace="$sweep_namespace"}, finetunesweep)',
     ),
   )
 
-  .withRow(question('Progress'))
+  .withRow(row('Progress'))
   .withPanel(stat({ title: 'Running trials', unit: 'none' }, count('running')))
   .withPanel(stat({ title: 'Paused', unit: 'none' }, `0 * ${decided} or ${count('paused')}`))
   .withPanel(
@@ -43,10 +43,13 @@ export const sweepDashboard = dashboard(
     }),
   )
   .withPanel(
-    parts({ title: 'Trials', unit: 'none', width: 24 }, { '{{state}}': `thaw_operator_sweep_trials{${chosen}}` }),
+    stackedSeries(
+      { title: 'Trials', unit: 'none', width: 24 },
+      { '{{state}}': `thaw_operator_sweep_trials{${chosen}}` },
+    ),
   )
 
-  .withRow(question('Best hyperparameters'))
+  .withRow(row('Best hyperparameters'))
   .withPanel(
     table(
       {
@@ -61,9 +64,9 @@ export const sweepDashboard = dashboard(
     ),
   )
 
-  .withRow(question('Learning curves'))
+  .withRow(row('Learning curves'))
   .withPanel(
-    curves(
+    timeSeries(
       {
         title: 'Validation loss',
         unit: 'none',
@@ -73,7 +76,7 @@ export const sweepDashboard = dashboard(
     ),
   )
   .withPanel(
-    curves(
+    timeSeries(
       { title: 'Other validation metrics', unit: 'none' },
       { '{{finetunejob}} {{metric}}': validation('!="loss"') },
     ),

@@ -26,7 +26,7 @@ import type { TextRun, TextStep } from '../../test/bench/texts.ts';
 import type { TimeToResult } from '../../test/bench/time-to-result.ts';
 import { type Row, tableOf } from './markdown-table.ts';
 
-interface Written {
+interface BenchmarkFile {
   readonly benchmark: string;
   readonly machine: { readonly cpu: string; readonly cores: number };
   readonly options: BenchmarkOptions;
@@ -39,7 +39,7 @@ interface Table<Result> {
 }
 
 const folder = path.join('bench', 'results');
-const two = (value: number): string => value.toFixed(2);
+const twoDecimals = (value: number): string => value.toFixed(2);
 const seconds = (value: number): string => `${value < 20 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
 const percent = (value: number): string => `${Math.round(100 * value)}%`;
 const range = (values: readonly number[]): string => {
@@ -51,8 +51,8 @@ const range = (values: readonly number[]): string => {
   return `${percent(mean)} (${[low, high].map((one) => Math.round(100 * one)).join(' to ')})`;
 };
 
-const besidePeer = ({ thawSeconds, peerSeconds, ratio }: Start['step']): string =>
-  `${seconds(thawSeconds)}, ${seconds(peerSeconds)}, ${two(ratio)}`;
+const versusPeer = ({ thawSeconds, peerSeconds, ratio }: Start['step']): string =>
+  `${seconds(thawSeconds)}, ${seconds(peerSeconds)}, ${twoDecimals(ratio)}`;
 
 function each<Result>(header: readonly string[], row: (result: Result) => Row): Table<Result> {
   return { header, rows: (results) => results.map(row) };
@@ -64,7 +64,7 @@ function groupsOf<Result>(results: readonly Result[], nameOf: (result: Result) =
   return groups;
 }
 
-const ways = {
+const transports = {
   memory: 'through shared memory',
   broker: 'through the broker',
   int16: 'through the broker, `int16`',
@@ -87,7 +87,7 @@ const tables = {
       'first epoch / later epoch',
       thawSeconds.slice(0, 2).map(seconds).join(' / '),
       peerSeconds.slice(0, 2).map(seconds).join(' / '),
-      `${two(firstRatio)} / ${laterRatio.toFixed(3)}`,
+      `${twoDecimals(firstRatio)} / ${laterRatio.toFixed(3)}`,
     ],
   ),
   'time-to-result': each<TimeToResult>(
@@ -96,7 +96,7 @@ const tables = {
       `${network} at ${size} px`,
       seconds(thawSeconds),
       seconds(peerSeconds),
-      two(ratio),
+      twoDecimals(ratio),
       seconds(thawStartSeconds),
       thawStageSeconds.map(seconds).join(', '),
     ],
@@ -111,15 +111,19 @@ const tables = {
     ],
     ({ network, step, answer, peaks }) => [
       network,
-      besidePeer(step),
+      versusPeer(step),
       seconds(step.thawFirstSeconds),
-      besidePeer(answer),
+      versusPeer(answer),
       `${peaks.trainer} MB, ${peaks.coordinator} MB`,
     ],
   ),
   step: each<StepResult>(
     ['step time relative to PyTorch', 'frozen prefix', 'trainable layers'],
-    ({ network, size, prefixRatio, restRatio }) => [`${network} at ${size} px`, two(prefixRatio), two(restRatio)],
+    ({ network, size, prefixRatio, restRatio }) => [
+      `${network} at ${size} px`,
+      twoDecimals(prefixRatio),
+      twoDecimals(restRatio),
+    ],
   ),
   texts: each<TextStep | TextRun>(['distilgpt2, CPU time vs. PyTorch', 'Thaw', 'PyTorch', 'ratio'], (result) =>
     'epochs' in result
@@ -127,20 +131,20 @@ const tables = {
           `${result.what}, ${result.epochs} epochs, end to end`,
           seconds(result.thawProcessorSeconds),
           seconds(result.torchProcessorSeconds),
-          two(result.processorRatio),
+          twoDecimals(result.processorRatio),
         ]
       : [
           `${result.what}, one step`,
           seconds(result.thaw.median / 1000),
           seconds(result.torch.median / 1000),
-          two(result.ratio),
+          twoDecimals(result.ratio),
         ],
   ),
   clips: each<ClipsResult>(
     ['forward pass, one 16 x 112 x 112 clip', 'frozen layers', 'unfrozen layers', 'Keras'],
     ({ network, seconds: { frozen, thawed, keras } }) => [
       network,
-      ...[frozen, thawed, keras].map(({ median }) => `${two(median)} s`),
+      ...[frozen, thawed, keras].map(({ median }) => `${twoDecimals(median)} s`),
     ],
   ),
   decoding: each<DecodingResult>(
@@ -160,7 +164,7 @@ const tables = {
     ({ network, atOnce, perSecondRatio, thaw, peer }) => [
       network,
       atOnce,
-      two(perSecondRatio),
+      twoDecimals(perSecondRatio),
       `${Math.round(thaw.processor)} ms, ${Math.round(peer.processor)} ms`,
     ],
   ),
@@ -172,11 +176,11 @@ const tables = {
   allreduce: {
     header: ['trainers', '1 MB', '4 MB', '16 MB', '64 MB', 'throughput relative to Gloo'],
     rows: (results: readonly AllreduceResult[]) => {
-      const groups = groupsOf(results, ({ way, members }) => `${members} ${ways[way]}`);
+      const groups = groupsOf(results, ({ way, members }) => `${members} ${transports[way]}`);
       return Array.from(groups, ([name, all]) => {
         const shares = all.map(({ ratioToGloo }) => ratioToGloo);
-        const speeds = all.map(({ gigabytesPerSecond }) => `${two(gigabytesPerSecond)} GB/s`);
-        return [name, ...speeds, `${two(Math.min(...shares))} to ${two(Math.max(...shares))}`];
+        const speeds = all.map(({ gigabytesPerSecond }) => `${twoDecimals(gigabytesPerSecond)} GB/s`);
+        return [name, ...speeds, `${twoDecimals(Math.min(...shares))} to ${twoDecimals(Math.max(...shares))}`];
       });
     },
   },
@@ -185,8 +189,8 @@ const tables = {
     ({ from, to, stateMegabytes, medianSeconds, usualSeconds }) => [
       `from ${from} to ${to}`,
       `${stateMegabytes} MB`,
-      `${two(medianSeconds)} s`,
-      usualSeconds.map((one) => `${two(one)} s`).join(', '),
+      `${twoDecimals(medianSeconds)} s`,
+      usualSeconds.map((one) => `${twoDecimals(one)} s`).join(', '),
     ],
   ),
   goodput: each<GoodputResult>(
@@ -194,14 +198,14 @@ const tables = {
     ({ kills, goodput, goodputUndisturbed, recoverySeconds }) => [
       `${kills} kills`,
       `${percent(goodput)} (${percent(goodputUndisturbed)} without failures)`,
-      `${two(spreadOf(recoverySeconds).median)} s, at most ${two(Math.max(...recoverySeconds))} s`,
+      `${twoDecimals(spreadOf(recoverySeconds).median)} s, at most ${twoDecimals(Math.max(...recoverySeconds))} s`,
     ],
   ),
   outage: each<OutageResult>(
     ['coordinator state', 'steps per second, relative to the previous epoch'],
     ({ what, ratios }) => [
       caseName(what),
-      `${two(spreadOf(ratios).median)} (${two(Math.min(...ratios))} to ${two(Math.max(...ratios))})`,
+      `${twoDecimals(spreadOf(ratios).median)} (${twoDecimals(Math.min(...ratios))} to ${twoDecimals(Math.max(...ratios))})`,
     ],
   ),
   'control-plane': each<ControlPlaneResult>(
@@ -215,7 +219,7 @@ const tables = {
       devices,
       `${cpu.toFixed(1)} ms`,
       `${Math.round(announceMilliseconds.median)} ms`,
-      `${two(changeMilliseconds.median / 1000)} s`,
+      `${twoDecimals(changeMilliseconds.median / 1000)} s`,
     ],
   ),
   broadcast: each<BroadcastResult>(
@@ -223,7 +227,7 @@ const tables = {
     ({ trainers, way, coordinatorCopies, seconds: taken }) => [
       `${trainers} trainer${trainers === 1 ? '' : 's'}`,
       way === 'chain' ? 'other trainers' : 'the coordinator only',
-      two(coordinatorCopies),
+      twoDecimals(coordinatorCopies),
       seconds(taken),
     ],
   ),
@@ -258,12 +262,12 @@ const tables = {
     ],
     ({ network, frozen, gradients }) => [
       network,
-      ...[frozen, gradients].flatMap(({ ratio, distance }) => [two(ratio), `${(100 * distance).toFixed(1)}%`]),
+      ...[frozen, gradients].flatMap(({ ratio, distance }) => [twoDecimals(ratio), `${(100 * distance).toFixed(1)}%`]),
     ],
   ),
   engines: each<EngineResult>(['`wasm` engine vs. TensorFlow', 'ratio'], ({ work, ratio }) => [
     caseName(work),
-    two(ratio),
+    twoDecimals(ratio),
   ]),
 } satisfies Readonly<Record<string, Table<never>>>;
 
@@ -311,8 +315,8 @@ export async function headlineTable(root: string): Promise<string> {
   );
 }
 
-async function readResults(root: string, name: string): Promise<Written> {
-  return JSON.parse(await readFile(path.join(root, folder, name), 'utf8')) as Written;
+async function readResults(root: string, name: string): Promise<BenchmarkFile> {
+  return JSON.parse(await readFile(path.join(root, folder, name), 'utf8')) as BenchmarkFile;
 }
 
 function optionText([name, value]: [string, unknown]): string {

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { benchmarkTables, headlineTable } from './benchmark-tables.ts';
 import { tableOf } from './markdown-table.ts';
-import { networkTable } from './network-table.ts';
+import { modelTable } from './network-table.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
 
 const marked = /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- end -->)/g;
@@ -19,7 +19,7 @@ export async function docTables(root: string): Promise<[string, string][]> {
   const tables: ReadonlyMap<string, string> = new Map([
     ['error codes', errorTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
-    ['networks', networkTable()],
+    ['networks', modelTable()],
     ['headline benchmarks', await headlineTable(root)],
     ...(await benchmarkTables(root)),
   ]);

@@ -35,10 +35,10 @@ const secretNames =
 /** Returns the chart's files, keyed by path from the repository root. */
 export async function helmChart(
   root: string,
-  made: ReadonlyMap<string, string> = new Map(),
+  generated: ReadonlyMap<string, string> = new Map(),
 ): Promise<[string, string][]> {
   const read = async (name: string): Promise<string> =>
-    made.get(`deploy/k8s/${name}`) ?? readFile(path.join(root, 'deploy', 'k8s', name), 'utf8');
+    generated.get(`deploy/k8s/${name}`) ?? readFile(path.join(root, 'deploy', 'k8s', name), 'utf8');
   const settings = parse(await read('operator/kustomization.yaml')) as Kustomization;
   const { version, description } = JSON.parse(await readFile(path.join(root, 'package.json'), 'utf8')) as Package;
   const about = { apiVersion: 'v2', name: 'thaw', description, type: 'application', version, appVersion: version };
@@ -61,8 +61,8 @@ export async function helmChart(
   for (const binding of everywhere) binding.setIn(['metadata', 'name'], '«binding»');
   for (const document of [...access, ...operator, ...inOne, ...budget])
     document.setIn(['metadata', 'namespace'], '«namespace»');
-  for (const document of [...access, ...inOne, ...everywhere]) placeSubjects(document);
-  const rights = `{{- if .Values.onlyNamespace }}\n${textOf(inOne)}{{- else if .Values.namespaces }}\n${inEach(inOne)}{{- else }}\n${textOf(everywhere)}{{- end }}\n`;
+  for (const document of [...access, ...inOne, ...everywhere]) setSubjectNamespaces(document);
+  const rights = `{{- if .Values.onlyNamespace }}\n${textOf(inOne)}{{- else if .Values.namespaces }}\n${forEachNamespace(inOne)}{{- else }}\n${textOf(everywhere)}{{- end }}\n`;
   const whenMany = `{{- if gt (int .Values.replicas) 1 }}\n${textOf(budget)}{{- end }}\n`;
   const texts = {
     'Chart.yaml': head('package.json') + stringify(about),
@@ -100,7 +100,7 @@ function settingsOf(settings: Kustomization): Document {
 
 function fill(deployment: Document, { patches = [] }: Kustomization): void {
   const [onlyNamespace] = patches.flatMap(({ patch }) => parse(patch) as { readonly value: unknown }[]);
-  const set = (place: Path, value: unknown): void => deployment.setIn(place, value);
+  const set = (fieldPath: Path, value: unknown): void => deployment.setIn(fieldPath, value);
   set(['spec', 'replicas'], '«replicas»');
   set([...container, 'image'], '«image»');
   set([...container, 'resources'], '«with resources»');
@@ -113,13 +113,13 @@ function fill(deployment: Document, { patches = [] }: Kustomization): void {
 }
 
 /** Repeats the bindings for each listed namespace. Inside `range`, the release is `$.Release`. */
-function inEach(bindings: readonly Document[]): string {
+function forEachNamespace(bindings: readonly Document[]): string {
   const copies = bindings.map((binding) => binding.clone());
   for (const copy of copies) copy.set('metadata', { name: '«bindingInEach»', namespace: '«each»' });
   return `{{- range .Values.namespaces }}\n${textOf(copies).replaceAll(' .Release.', ' $.Release.')}{{- end }}\n`;
 }
 
-function placeSubjects(document: Document): void {
+function setSubjectNamespaces(document: Document): void {
   const { subjects = [] } = document.toJS() as { readonly subjects?: readonly { readonly kind: string }[] };
   for (const [index, { kind }] of subjects.entries()) {
     if (kind === 'ServiceAccount') document.setIn(['subjects', index, 'namespace'], '«namespace»');

@@ -1,6 +1,6 @@
 // values.yaml of the Helm chart, with the defaults of the manifests.
 
-import { defaultArchitecture, nodesOf } from '@thaw/common/cluster/restricted-pod.ts';
+import { architectureSelector, defaultArchitecture } from '@thaw/common/cluster/restricted-pod.ts';
 import { stringify } from 'yaml';
 
 /** Keys of the operator's ConfigMap that have a different name in values.yaml. */
@@ -45,5 +45,5 @@ ${value({ workspace: { size, access, storageClass } })}${ofJobs}
 # With two replicas, one is the leader and the other is a standby.
 ${value({ replicas: 1 })}
 # The operator's pod.
-${value({ ...ofPod, nodeSelector: nodesOf(defaultArchitecture), affinity: {}, priorityClassName: '' })}`;
+${value({ ...ofPod, nodeSelector: architectureSelector(defaultArchitecture), affinity: {}, priorityClassName: '' })}`;
 }

@@ -7,7 +7,7 @@ import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { gridEnd } from '@thaw/common/model/grid-end.ts';
+import { findFeatureMap } from '@thaw/common/model/grid-end.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { type Format, formatNames } from '@thaw/common/results/formats.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
@@ -15,18 +15,23 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { lastName } from '@thaw/models/keras/stored-layer.ts';
 import { possibleFormats } from '@thaw/models/require-formats.ts';
-import { networkFor } from '@thaw/models/sources/for-samples.ts';
-import { timmNetworks, transformersClasses } from '@thaw/models/torch/families.ts';
+import { inflatedModel } from '@thaw/models/sources/for-samples.ts';
+import { timmArchitectures, transformersClasses } from '@thaw/models/torch/families.ts';
 import { clipGraph } from '@thaw/models/transformers/clip-graph.ts';
 import { families } from '@thaw/models/transformers/families.ts';
-import { type Family, isOfClips, isOfPictures, type TransformerFacts } from '@thaw/models/transformers/family.ts';
-import { pictureGraph } from '@thaw/models/transformers/picture-graph.ts';
+import {
+  type Family,
+  isImageTransformer,
+  isVideoTransformer,
+  type TransformerFacts,
+} from '@thaw/models/transformers/family.ts';
+import { imageGraph } from '@thaw/models/transformers/picture-graph.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { tableOf } from './markdown-table.ts';
 
 const size = { height: 224, width: 224 };
 const [frames, tokens] = [16, 8];
-const ofTimm = '[timm](https://huggingface.co/timm)';
+const timmLink = '[timm](https://huggingface.co/timm)';
 /** Config of a tiny transformer, with the key names of every model family. */
 const smallest = {
   ...{ vocab_size: 8, max_position_embeddings: 16, n_positions: 16, patch_size: 16 },
@@ -36,14 +41,14 @@ const smallest = {
 };
 
 /** Returns the table. Models from the same library with the same capabilities share a row. */
-export function networkTable(): string {
+export function modelTable(): string {
   const rows = new Map<string, string[]>();
   const abilities = new Map<string, string>();
-  for (const [from, name, graph, config] of knownNetworks()) {
+  for (const [from, name, graph, config] of knownModels()) {
     // timm models with the same layer kinds have the same capabilities, and checking is slow.
-    const key = from === ofTimm ? partsOf(graph) : from + name;
+    const key = from === timmLink ? partsOf(graph) : from + name;
     const about =
-      abilities.get(key) ?? `${from} | ${abilitiesOf(graph, config, from === ofTimm ? 'transformers' : 'timm')}`;
+      abilities.get(key) ?? `${from} | ${capabilitiesOf(graph, config, from === timmLink ? 'transformers' : 'timm')}`;
     abilities.set(key, about);
     rows.set(about, [...(rows.get(about) ?? []), name]);
   }
@@ -52,8 +57,8 @@ export function networkTable(): string {
 }
 
 /** `other`: the other library's format, which is omitted because it covers only some models of a row. */
-function abilitiesOf(graph: Graph, config: object | undefined, other: Format): string {
-  const tasks = taskNames.filter((task) => canLearn(graph, task));
+function capabilitiesOf(graph: Graph, config: object | undefined, other: Format): string {
+  const tasks = taskNames.filter((task) => supportsTask(graph, task));
   const formats = formatsOf(graph, tasks[0] as TaskName, config).filter((format) => format !== other);
   return [tasks, formats].map((all) => all.map((one) => `\`${one}\``).join(', ')).join(' | ');
 }
@@ -65,9 +70,9 @@ function partsOf({ layers }: Graph): string {
 
 const linked = (title: string, type: string): string => `[${title}](https://huggingface.co/models?other=${type})`;
 
-function knownNetworks(): [from: string, name: string, graph: Graph, config?: object][] {
+function knownModels(): [from: string, name: string, graph: Graph, config?: object][] {
   return [
-    ...[...timmNetworks].map(([name, build]): [string, string, Graph] => [ofTimm, name, build(size).graph]),
+    ...[...timmArchitectures].map(([name, build]): [string, string, Graph] => [timmLink, name, build(size).graph]),
     ...transformersClasses
       .filter(({ type }) => !type.endsWith('_model'))
       .map(({ type, className, config }): [string, string, Graph] => [
@@ -90,28 +95,30 @@ function knownNetworks(): [from: string, name: string, graph: Graph, config?: ob
 
 function smallGraph(family: Family): Graph {
   const facts = { family, ...family.config.parse(smallest) } as TransformerFacts;
-  if (isOfClips(facts)) return clipGraph(facts, { frames, ...size });
-  return isOfPictures(facts) ? pictureGraph(facts, size) : textGraph(facts, { places: tokens, isPooled: true });
+  if (isVideoTransformer(facts)) return clipGraph(facts, { frames, ...size });
+  return isImageTransformer(facts)
+    ? imageGraph(facts, size)
+    : textGraph(facts, { sequenceLength: tokens, isPooled: true });
 }
 
 function sampleShape(task: TaskName): number[] {
-  const { standsInLists, hasStretches } = modalityOf(task);
+  const { canBeInline: standsInLists, hasTimeRanges: hasStretches } = modalityOf(task);
   if (standsInLists) return [tokens];
   return [...(hasStretches ? [frames] : []), size.height, size.width, 3];
 }
 
-function canLearn(graph: Graph, task: TaskName): boolean {
-  const { grid, answers } = objectiveOf(task);
+function supportsTask(graph: Graph, task: TaskName): boolean {
+  const { grid, predictions: answers } = objectiveOf(task);
   const [own, wanted] = [inputShapeOf(graph).length, sampleShape(task)];
   const cut = lastName(graph.output);
-  if (own === 3 && wanted.length === 4) return isPossible(() => networkFor({ graph }, { cut, sampleShape: wanted }));
+  if (own === 3 && wanted.length === 4) return isPossible(() => inflatedModel({ graph }, { cut, sampleShape: wanted }));
   if (own !== wanted.length) return false;
-  if (grid && !modalityOf(task).windows) return gridEnd(graph, { stride: grid.stride, until: cut }) !== null;
-  return writes(graph) === Boolean(answers.areTexts);
+  if (grid && !modalityOf(task).windows) return findFeatureMap(graph, { stride: grid.stride, until: cut }) !== null;
+  return isGenerative(graph) === Boolean(answers.isGenerative);
 }
 
 /** Whether a text model predicts the next token at each position, rather than one output for the whole text. */
-function writes(graph: Graph): boolean {
+function isGenerative(graph: Graph): boolean {
   return inputShapeOf(graph).length === 1 && outputShapeOf(graph).length > 1;
 }
 
@@ -129,7 +136,7 @@ function formatsOf(graph: Graph, task: TaskName, transformersConfig?: object): F
   const inputShape = sampleShape(task);
   const head: HeadLayer[] = [{ kind: 'dense', units: 2, activation: 'softmax', useBias: true }];
   if (outputShapeOf(graph).length > 2) head.unshift({ kind: 'globalAveragePooling' });
-  const ended = writes(graph) ? graph : replaceHead(graph, { cut: lastName(graph.output), head, inputShape });
+  const ended = isGenerative(graph) ? graph : replaceHead(graph, { cut: lastName(graph.output), head, inputShape });
   const preprocessing = { ...pixelPresets.torch, ...size, resize: 'crop', frames, tokens };
   return possibleFormats({ graph: ended, task, preprocessing, transformersConfig }, formatNames);
 }

@@ -53,7 +53,7 @@ export function startCommand(args: readonly string[], { cwd, env, signal }: Comm
       signal?.removeEventListener('abort', interrupt);
       if (signal?.aborted) reject(new ThawError('Cancelled', 'aborted by the signal', { cause: signal.reason }));
       else if (status === 0) resolve();
-      else reject(errorIn(stderr));
+      else reject(parseError(stderr));
     });
   });
   ended.catch(() => undefined); // callers that await it still get the rejection
@@ -74,7 +74,7 @@ function thawCommand(): readonly string[] {
 }
 
 /** Parses the `error [CODE] message` that the CLI prints last. */
-function errorIn(stderr: string): ThawError {
+function parseError(stderr: string): ThawError {
   const [, code = '', message = ''] = /(?:^|\n)error \[(\w+)\] ([\s\S]*)$/.exec(stderr) ?? [];
   if (Object.hasOwn(errorCatalogue, code)) return new ThawError(code as ErrorCode, message.trim());
   return new ThawError('Internal', stderr.trim() || 'the command failed without an error message');

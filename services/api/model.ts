@@ -46,7 +46,7 @@ export interface Model {
 }
 
 /** Maximum number of concurrent requests, equal to the server's batch size. */
-const sentMax = 32;
+const concurrentRequestsMax = 32;
 const busyMilliseconds = 250;
 /** How long to wait for the process's exit to be reported after a request fails. */
 const endMilliseconds = 1000;
@@ -69,26 +69,28 @@ export async function load(out: string, options: LoadOptions = {}): Promise<Mode
     throw new ThawError('Internal', `${out}: the model's process exited before it was ready`);
   }
   const { url, task } = JSON.parse(line as string) as { readonly url: string; readonly task: string };
-  const ask = async (sample: Sample): Promise<Answer> => {
+  const predictOne = async (sample: Sample): Promise<Answer> => {
     const { body, type } = await bodyOf(sample, options.cwd);
     for (;;) {
       const request = { method: 'POST', body, headers: { 'content-type': type } };
-      const response = await fetch(`${url}predict`, request).catch((cause: Error) => unanswered(command, cause));
-      const answer = (await response.json()) as Answer;
-      if (response.status === 200 || response.status === 422) return answer;
-      if (response.status !== 503) throw new ThawError(codeOf(answer), answer.error ?? 'the prediction failed');
+      const response = await fetch(`${url}predict`, request).catch((cause: Error) =>
+        throwRequestFailure(command, cause),
+      );
+      const prediction = (await response.json()) as Answer;
+      if (response.status === 200 || response.status === 422) return prediction;
+      if (response.status !== 503) throw new ThawError(codeOf(prediction), prediction.error ?? 'the prediction failed');
       await delay(busyMilliseconds); // the server's queue is full
     }
   };
   return {
     task,
-    predict: ask,
+    predict: predictOne,
     async predictAll(samples) {
-      const answers: Answer[] = [];
-      for (let from = 0; from < samples.length; from += sentMax) {
-        answers.push(...(await Promise.all(samples.slice(from, from + sentMax).map(ask))));
+      const predictions: Answer[] = [];
+      for (let from = 0; from < samples.length; from += concurrentRequestsMax) {
+        predictions.push(...(await Promise.all(samples.slice(from, from + concurrentRequestsMax).map(predictOne))));
       }
-      return answers;
+      return predictions;
     },
     async close() {
       command.end();
@@ -108,7 +110,7 @@ export async function predict(out: string, samples: readonly Sample[], options: 
 }
 
 /** Throws the error that ended the model's process or, if the process is still running, the connection error. */
-async function unanswered({ ended }: Command, cause: Error): Promise<never> {
+async function throwRequestFailure({ ended }: Command, cause: Error): Promise<never> {
   const isOver = await Promise.race([ended.then(() => true), delay(endMilliseconds).then(() => false)]);
   if (isOver) throw new ThawError('Cancelled', 'the model was closed', { cause });
   const reason = cause.cause instanceof Error ? cause.cause.message : cause.message;

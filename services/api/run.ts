@@ -40,12 +40,12 @@ export function resume(out: string, { finish, ...options }: ResumeOptions = {}) 
   return eventsOf(['--resume', out, ...(finish ? ['--finish'] : [])], options);
 }
 
-async function* eventsOf(what: readonly string[], options: RunOptions): AsyncGenerator<RunEvent, void> {
+async function* eventsOf(args: readonly string[], options: RunOptions): AsyncGenerator<RunEvent, void> {
   const { trainers, out, overwrite, fresh, set = {} } = options;
   const command = startCommand(
     [
       'run',
-      ...what,
+      ...args,
       '--json',
       ...(trainers === undefined ? [] : ['--trainers', String(trainers)]),
       ...(out === undefined ? [] : ['--out', out]),

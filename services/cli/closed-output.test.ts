@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { it } from 'node:test';
 import { compiledProgram } from '../../test/support/compiled-program.ts';
-import { keepOnWithoutReader } from './closed-output.ts';
+import { ignoreBrokenPipe } from './closed-output.ts';
 
 const main = await compiledProgram('cli');
 
@@ -50,7 +50,7 @@ it('fails when the output cannot be written', {
 it('takes every error of the output for a failure, but for that of a closed pipe', () => {
   const output = new PassThrough();
   const failures: string[] = [];
-  keepOnWithoutReader(output as never, ({ code, message }) => failures.push(`${code} ${message}`));
+  ignoreBrokenPipe(output as never, ({ code, message }) => failures.push(`${code} ${message}`));
   for (const code of ['EPIPE', 'EIO']) output.emit('error', Object.assign(new Error(`write ${code}`), { code }));
   assert.deepEqual(failures, ['StorageFailed the output could not be written: write EIO']);
 });

@@ -3,7 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
-export function keepOnWithoutReader(output: NodeJS.WriteStream, fail: (error: ThawError) => void): void {
+export function ignoreBrokenPipe(output: NodeJS.WriteStream, fail: (error: ThawError) => void): void {
   output.on('error', (cause: NodeJS.ErrnoException) => {
     if (cause.code === 'EPIPE') return;
     fail(new ThawError('StorageFailed', `the output could not be written: ${cause.message}`, { cause }));

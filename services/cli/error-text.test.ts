@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { asTyped, errorText } from './error-text.ts';
+import { errorText, withCommandName } from './error-text.ts';
 
 it('prints user errors without a stack trace', () => {
   assert.equal(errorText(new ThawError('JobInvalid', 'line 3')), 'error [JobInvalid] line 3\n');
@@ -26,7 +26,10 @@ for (const defect of [new TypeError('x is undefined'), new ThawError('Internal',
 }
 
 it('changes every command that a message suggests, and no other mention of Thaw', () => {
-  assert.equal(asTyped('thaw says: `thaw plan`, `thaw run`', './thaw'), 'thaw says: `./thaw plan`, `./thaw run`');
+  assert.equal(
+    withCommandName('thaw says: `thaw plan`, `thaw run`', './thaw'),
+    'thaw says: `./thaw plan`, `./thaw run`',
+  );
 });
 
 it('formats a thrown value that is not an Error', () =>

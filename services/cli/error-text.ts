@@ -7,13 +7,13 @@ import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 export function errorText(thrown: unknown, command = 'thaw'): string {
   const error = toThawError(thrown);
   const { code, message, cause } = error;
-  const lines = [`error [${code}] ${asTyped(message, command)}`];
+  const lines = [`error [${code}] ${withCommandName(message, command)}`];
   if (code === 'Internal') lines.push(...framesOf(cause instanceof Error ? cause : error));
   return `${lines.join('\n')}\n`;
 }
 
 /** Replaces `thaw` in suggested commands with the name that the user invoked, such as `./thaw`. */
-export function asTyped(message: string, command: string): string {
+export function withCommandName(message: string, command: string): string {
   return message.replaceAll('`thaw ', `\`${command} `);
 }
 

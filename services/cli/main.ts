@@ -2,7 +2,7 @@
 // success, 1 failure, 2 usage error, 130 interrupted by the user.
 
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
+import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { allCommands } from './program/all-commands.ts';
 import { failed } from './program/exit-status.ts';
 import { processWorld } from './program/process-world.ts';
@@ -10,7 +10,7 @@ import { runCommandLine } from './program/run-command-line.ts';
 import { watchProcess } from './program/watch-process.ts';
 
 const { world, status } = processWorld(process, process.env);
-heedNetwork(networkEnvironment(process.env));
+configureNetwork(networkEnvironment(process.env));
 watchProcess(process, world);
 const program = allCommands(world);
 

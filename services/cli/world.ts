@@ -24,7 +24,7 @@ export interface World {
   /** The program and its arguments, for restarting this command. */
   readonly argv: readonly string[];
   /** Notifies the parent process, if it is waiting (--detach), that the run has started. */
-  readonly underWay: () => void;
+  readonly notifyStarted: () => void;
   /** Sets the status to exit with when the command finishes. The first nonzero status wins. */
   exitWith(status: number): void;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { isLess, metricRules } from './results/metric-text.ts';
+import { isLowerBetter, metricRules } from './results/metric-text.ts';
 import { taskNames } from './task-names.ts';
-import { askCommand, modelWords, nounOf, tasks } from './tasks.ts';
+import { inferenceCommand, modelDescription, nounOf, tasks } from './tasks.ts';
 
 for (const kind of ['losses', 'metrics'] as const) {
   it(`${kind} of one name are the same in all tasks`, () => {
@@ -16,7 +16,7 @@ for (const kind of ['losses', 'metrics'] as const) {
 
 it('the example inference command matches the task', () => {
   const asked = (['chat', 'languageModeling', 'questionAnswering', 'regression'] as const).map((task) =>
-    askCommand('out', task),
+    inferenceCommand('out', task),
   );
   assert.deepEqual(asked, [
     'generate out "Who…?"',
@@ -24,10 +24,10 @@ it('the example inference command matches the task', () => {
     'predict out FILE… --question "Who…?"',
     'predict out FILE…',
   ]);
-  assert.equal(askCommand('out'), 'predict out FILE…');
+  assert.equal(inferenceCommand('out'), 'predict out FILE…');
   assert.deepEqual([nounOf(), nounOf('textClassification')], ['sample', 'text']);
-  assert.equal(modelWords(undefined, ['a', 'b']), 'An image classifier for 2 classes');
-  assert.equal(modelWords('objectDetection'), 'An object detector');
+  assert.equal(modelDescription(undefined, ['a', 'b']), 'An image classifier for 2 classes');
+  assert.equal(modelDescription('objectDetection'), 'An object detector');
 });
 
 it('every task reads the samples and the labels that its name promises', () => {
@@ -54,5 +54,5 @@ it('every task reads the samples and the labels that its name promises', () => {
 });
 
 it('lower is better for error metrics, and higher for all others', () => {
-  assert.deepEqual([...metricRules.keys()].filter(isLess).sort(), ['loss', 'mae', 'perplexity']);
+  assert.deepEqual([...metricRules.keys()].filter(isLowerBetter).sort(), ['loss', 'mae', 'perplexity']);
 });

@@ -11,7 +11,7 @@
 // serving the status until SIGTERM.
 
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
+import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { reportEnd, reportError } from './program/ending.ts';
 import { readEnvironment } from './program/environment.ts';
 import { serveOnCluster } from './program/serve-on-cluster.ts';
@@ -19,7 +19,7 @@ import { serveOptions } from './program/serve-options.ts';
 import { serveJob } from './serve-job.ts';
 
 async function main(): Promise<number> {
-  heedNetwork(networkEnvironment(process.env));
+  configureNetwork(networkEnvironment(process.env));
   const environment = readEnvironment(process.env);
   const { isReplaced, uid } = environment;
   const options = await serveOptions(process, environment);

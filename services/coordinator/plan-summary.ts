@@ -2,14 +2,14 @@
 // resources. Pure.
 
 import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts';
-import type { PerSet } from '@thaw/common/data/manifest.ts';
-import { differentViews } from '@thaw/common/job/alike-views.ts';
+import type { PerSplit } from '@thaw/common/data/manifest.ts';
+import { distinctViews } from '@thaw/common/job/alike-views.ts';
 import { epochsOf, type WindowCounts } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import type { Pace } from '@thaw/common/modalities/modality.ts';
+import type { ThroughputUnit } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { isStoredBefore, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { rankedCount, withBlocksBySize, withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
@@ -18,10 +18,10 @@ import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { testViewRows } from '@thaw/plan/test-view-rows.ts';
-import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsMet } from '@thaw/plan/trainer-needs.ts';
-import { sentBytes, type WayToTrain, waysToTrain } from '@thaw/plan/ways-to-train.ts';
-import { wholeSeconds } from './core/stages/remaining-time.ts';
+import { totalTestViews } from '@thaw/plan/test-view-rows.ts';
+import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
+import { sentBytes, type TrainingMethod, trainingMethods } from '@thaw/plan/ways-to-train.ts';
+import { maxJobSeconds } from './core/stages/remaining-time.ts';
 
 export interface PlanSummary {
   readonly name: string;
@@ -31,11 +31,11 @@ export interface PlanSummary {
     readonly source: string;
     readonly classes: number;
     readonly classSamples: readonly ClassCounts[];
-    readonly samples: PerSet<number>;
+    readonly samples: PerSplit<number>;
     /** Sliding windows over long videos. Absent if the model processes whole samples. */
     readonly windows?: WindowCounts;
     /** The throughput unit and its amount per sample. Absent if throughput is counted in samples. */
-    readonly pace?: Pace;
+    readonly pace?: ThroughputUnit;
     readonly shards: number;
     /** Number of augmented versions of each training sample. */
     readonly views: number;
@@ -77,7 +77,7 @@ export interface PlanSummary {
   readonly warnings: readonly string[];
   readonly stages: readonly StageSummary[];
   /** Alternative choices of trainable layers. Empty if only the head is trained. */
-  readonly ways: readonly WayToTrain[];
+  readonly ways: readonly TrainingMethod[];
 }
 
 export interface StageSummary {
@@ -128,7 +128,7 @@ const floatBytes = 4;
 /** Summarizes the plan. `pace` is the measured speed relative to a typical CPU, if known. */
 export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
   const { job, plan, origin, graph } = prepared;
-  const seconds = wholeSeconds(plan);
+  const seconds = maxJobSeconds(plan);
   const clips = clipCosts(prepared, pace);
   const next = nextBlocks(prepared);
   const stages = prepared.stages.map((stage) => stageSummary(prepared, stage));
@@ -145,10 +145,10 @@ export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
       ...(plan.pace && { pace: plan.pace }),
       shards: plan.shards,
       views: job.data.views,
-      differentViews: differentViews(job),
+      differentViews: distinctViews(job),
     },
     ...testViews(prepared, stages.at(-1), pace),
-    ...oldTask(prepared),
+    ...previousTask(prepared),
     trainers: job.trainers.replicas,
     seconds: seconds && seconds / (pace ?? 1),
     ...(clips.length > 0 && { clips }),
@@ -157,19 +157,19 @@ export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
     ...(job.trainers.gpus > 0 && { gpuMemoryBytes: Math.max(...stages.map((stage) => stage.gpuMemoryBytes ?? 0)) }),
     warnings: plan.warnings ?? [],
     stages,
-    ways: waysToTrain(prepared, pace),
+    ways: trainingMethods(prepared, pace),
   };
 }
 
 function testViews({ job, plan }: PreparedJob, last?: StageSummary, pace = 1): Pick<PlanSummary, 'testViews'> {
   if (!job.data.testViews) return {};
-  const rows = testViewRows(job, plan.samples);
+  const rows = totalTestViews(job, plan.samples);
   const cacheBytes = last?.cacheBytes ? rows * last.boundaryBytesPerSample : 0;
   const seconds = plan.usualTimes ? plan.usualTimes.testSeconds / pace : null;
   return { testViews: { ...job.data.testViews, rows, cacheBytes, seconds } };
 }
 
-function oldTask({ job, plan }: PreparedJob): Pick<PlanSummary, 'oldTask'> {
+function previousTask({ job, plan }: PreparedJob): Pick<PlanSummary, 'oldTask'> {
   if (!job.retention || !plan.retention) return {};
   const { source, maxDrop, onExceed } = job.retention;
   const samples = plan.samples.retention ?? 0;
@@ -183,11 +183,11 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage): StageSumma
   const gradientBytes = trainableParameters * floatBytes;
   const trainers = job.trainers.replicas;
   const ranked = rankedSummary(prepared, stage);
-  const views = viewsMet(prepared, plan);
+  const views = viewsUsed(prepared, plan);
   return {
     name: stage.name,
     select: stage.select,
-    trainableLayers: ranked ? sureLayers(graph, stage) : layers,
+    trainableLayers: ranked ? explicitLayers(graph, stage) : layers,
     trainableParameters,
     ...(ranked && { ranked }),
     frozenParameters: parametersOf(graph.layers) - trainableParameters,
@@ -206,7 +206,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage): StageSumma
     boundaryBytesPerSample: sampleBytesAt(graph, partition),
     viewsMet: views,
     cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views) * sampleBytesAt(graph, partition) : 0,
-    storedBefore: isStoredBefore(
+    storedBefore: isCachedEarlier(
       stageCuts(
         graph,
         job.stages.map((one) => withEveryBlock(one, graph)),
@@ -230,7 +230,7 @@ function rankedSummary({ graph, job }: PreparedJob, stage: ResolvedStage): Stage
   };
 }
 
-function sureLayers(graph: Graph, { select }: ResolvedStage): readonly string[] {
-  const sure = select.filter((pattern) => rankedCount([pattern]) === null);
-  return sure.length > 0 ? selectTrainable(graph, sure).layers : [];
+function explicitLayers(graph: Graph, { select }: ResolvedStage): readonly string[] {
+  const explicit = select.filter((pattern) => rankedCount([pattern]) === null);
+  return explicit.length > 0 ? selectTrainable(graph, explicit).layers : [];
 }

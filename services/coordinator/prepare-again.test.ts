@@ -10,20 +10,20 @@ import { writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../test/support/fixtures/tiny-pairs.ts';
 import {
-  nameChanges,
+  entityChanges,
   questionChanges,
   textChanges,
   textClassChanges,
   writeTinyQuestions,
   writeTinyTexts,
 } from '../../test/support/fixtures/tiny-texts.ts';
-import { type JobText, readGivenJob, requireSameJob, writeGivenJob } from './output/given-job.ts';
+import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/given-job.ts';
 import { prepareAgain } from './prepare-again.ts';
 
 /** What a run is prepared as today, when `begun` is what an earlier Thaw wrote beside its results in `out`. */
 async function goneOnWith(out: string, options: PrepareOptions & JobText, begun: PreparedJob): Promise<PreparedJob> {
-  await writeGivenJob(out, options, begun);
-  const given = await readGivenJob(out);
+  await writeSavedJob(out, options, begun);
+  const given = await readSavedJob(out);
   const again = await prepareAgain(options, given);
   requireSameJob(given, again);
   return again;
@@ -43,8 +43,8 @@ test('a run resumes with the samples and splits of an earlier Thaw, but not with
   assert.deepEqual(begun.plan.samples, { train: 20, validation: 5, test: 1 });
   assert.notEqual((await prepareJob(options)).manifest.digest, begun.manifest.digest);
   const out = path.join(folder, 'out');
-  await writeGivenJob(out, text, begun);
-  const given = await readGivenJob(out);
+  await writeSavedJob(out, text, begun);
+  const given = await readSavedJob(out);
   const again = await prepareAgain(options, given);
   requireSameJob(given, again);
   assert.deepEqual(again.manifest, begun.manifest);
@@ -63,11 +63,11 @@ test('a run continues with an error of a spreadsheet as the class that an earlie
   const text = { jobText: aTinyJob().replace('file:images', 'file:list.csv'), fileName: 'job.yaml', baseDir: folder };
   const options = { ...text, cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true };
   const begun = await prepareJob({ ...options, dataRules: 2 });
-  await writeGivenJob(path.join(folder, 'out'), text, begun);
-  const again = await prepareAgain(options, await readGivenJob(path.join(folder, 'out')));
+  await writeSavedJob(path.join(folder, 'out'), text, begun);
+  const again = await prepareAgain(options, await readSavedJob(path.join(folder, 'out')));
   assert.deepEqual(again.manifest, begun.manifest);
   await copyFile(path.join(folder, 'images/circle/001.png'), path.join(folder, 'images/circle/000.png'));
-  await assert.rejects(prepareAgain(options, await readGivenJob(path.join(folder, 'out'))), /found the label "#N\/A"/);
+  await assert.rejects(prepareAgain(options, await readSavedJob(path.join(folder, 'out'))), /found the label "#N\/A"/);
 });
 
 test('a run resumes with the splits of an earlier Thaw that ignored the group column', async (context) => {
@@ -89,7 +89,7 @@ test('a run resumes with the splits of an earlier Thaw that ignored the group co
 test('a run resumes with the entities and tokens of an earlier Thaw', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
-  const text = { jobText: aTinyJob({ spec: nameChanges }), fileName: 'job.yaml', baseDir: folder };
+  const text = { jobText: aTinyJob({ spec: entityChanges }), fileName: 'job.yaml', baseDir: folder };
   const options = { ...text, cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true };
   const resumed = async (before: string) => {
     const lines = Array.from({ length: 30 }, (_, i) => ({ text: `${before}Ann ${i} went`, entities: [[2, 5, 'PER']] }));
@@ -139,8 +139,8 @@ test('a run that was started without TensorFlow continues where there is one now
   const jobText = aTinyJob({ spec: { trainers: { engine: undefined } } });
   const text = { jobText, fileName: 'job.yaml', baseDir: folder };
   const options = { ...text, cacheDirectory: path.join(folder, 'cache') };
-  await writeGivenJob(path.join(folder, 'out'), text, await prepareJob({ ...options, hasTensorflow: false }));
-  const given = await readGivenJob(path.join(folder, 'out'));
+  await writeSavedJob(path.join(folder, 'out'), text, await prepareJob({ ...options, hasTensorflow: false }));
+  const given = await readSavedJob(path.join(folder, 'out'));
   const again = await prepareAgain({ ...options, hasTensorflow: true }, given);
   assert.equal(again.job.trainers.engine, 'wasm');
   requireSameJob(given, again);

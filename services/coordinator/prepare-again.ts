@@ -4,14 +4,14 @@
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import type { GivenJob } from './output/given-job.ts';
+import type { SavedJob } from './output/given-job.ts';
 
 /**
  * Prepares the job again and throws what prepareJob() throws. Whether it is still the same job is checked by
  * requireSameJob().
  */
-export async function prepareAgain(given: PrepareOptions, begun: GivenJob): Promise<PreparedJob> {
-  const { resolved, modelCommit: commit, dataDigest } = begun;
+export async function prepareAgain(given: PrepareOptions, saved: SavedJob): Promise<PreparedJob> {
+  const { resolved, modelCommit: commit, dataDigest } = saved;
   const options: PrepareOptions = {
     ...given,
     overrides: { ...given.overrides, views: resolved.data.views, microBatch: resolved.train.microBatch },
@@ -19,13 +19,13 @@ export async function prepareAgain(given: PrepareOptions, begun: GivenJob): Prom
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
   };
-  const today = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
-  if ('manifest' in today && today.manifest.digest === dataDigest) return today;
+  const current = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
+  if ('manifest' in current && current.manifest.digest === dataDigest) return current;
   for (const dataRules of earlierRules) {
     // If the older rules reject the dataset, it has changed anyway.
     const earlier = await prepareJob({ ...options, dataRules }).catch(() => null);
     if (earlier?.manifest.digest === dataDigest) return earlier;
   }
-  if ('thrown' in today) throw today.thrown;
-  return today;
+  if ('thrown' in current) throw current.thrown;
+  return current;
 }

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { uploadBegins, uploadIsWhole } from '@thaw/fetching/begun-uploads.ts';
+import { markUploadComplete, markUploadStarted } from '@thaw/fetching/begun-uploads.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
 import { PackageUnreachable } from '@thaw/fetching/packages/fetch-package.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
@@ -20,10 +20,10 @@ test('a job waits until what it names is uploaded as a whole', async (context) =
     code: 'NotUploaded',
     message: /^spec\.data\.source: file:images .*workspace yet; .*`thaw upload JOB`/,
   });
-  await uploadBegins(cache, 'images');
+  await markUploadStarted(cache, 'images');
   await mkdir(path.join(baseDir, 'images'));
   await assert.rejects(requireUploads(job, cache), { code: 'NotUploaded', message: /file:images is not fully/ });
-  await uploadIsWhole(cache, 'images');
+  await markUploadComplete(cache, 'images');
   await requireUploads(job, cache);
 });
 

@@ -3,7 +3,12 @@
 
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { isOfCluster, type JobSource, ownFolders, writtenSources } from '@thaw/common/cluster/job-sources.ts';
+import {
+  clusterFolders,
+  isInClusterFolder,
+  type JobSource,
+  uncheckedFileSources,
+} from '@thaw/common/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
@@ -14,14 +19,14 @@ import type { JobText } from './output/given-job.ts';
 
 /** Throws NotUploaded if a source is missing or incomplete, and JobInvalid. */
 export async function requireUploads({ jobText, fileName, baseDir }: JobText, cacheDirectory: string): Promise<void> {
-  const sources = writtenSources(parseJobFile(jobText, fileName));
+  const sources = uncheckedFileSources(parseJobFile(jobText, fileName));
   // Results of other jobs and volumes of the pod are not uploaded, so they are not waited for.
-  const uploaded = sources.filter((source) => !isOfCluster(source) && !path.isAbsolute(source.location));
+  const uploaded = sources.filter((source) => !isInClusterFolder(source) && !path.isAbsolute(source.location));
   for (const source of uploaded) {
     if (await isUploading(cacheDirectory, source.location)) throw notUploaded(source, 'is not fully uploaded yet');
     const isThere = await stat(path.resolve(baseDir, source.location)).catch(() => null);
     if (isThere) continue;
-    throw notUploaded(source, `is not in the workspace yet${await besides(baseDir, source.location)}`);
+    throw notUploaded(source, `is not in the workspace yet${await nearbyEntries(baseDir, source.location)}`);
   }
 }
 
@@ -41,11 +46,11 @@ export function orNotUploaded(thrown: unknown): unknown {
 const namesMax = 5;
 
 /** Lists the entries near a missing path, most similar first, in case of a typo. */
-async function besides(baseDir: string, location: string): Promise<string> {
+async function nearbyEntries(baseDir: string, location: string): Promise<string> {
   const parent = path.posix.dirname(location);
   const found = await readdir(path.resolve(baseDir, parent)).catch(() => null);
-  if (found === null) return besides(baseDir, parent);
-  const names = found.filter((name) => parent !== '.' || !ownFolders.includes(name)).sort();
+  if (found === null) return nearbyEntries(baseDir, parent);
+  const names = found.filter((name) => parent !== '.' || !clusterFolders.includes(name)).sort();
   if (names.length === 0) return '';
   const near = nearest(path.posix.basename(location), names, namesMax);
   const shown = [...near, ...names.filter((name) => !near.includes(name))].slice(0, namesMax);
@@ -53,7 +58,7 @@ async function besides(baseDir: string, location: string): Promise<string> {
   return ` (${parent === '.' ? 'the workspace' : parent} contains ${shown.join(', ')}${more})`;
 }
 
-function notUploaded({ field, location }: JobSource, isNot: string): ThawError {
-  const found = `${field.join('.')}: file:${location} ${isNot}`;
+function notUploaded({ field, location }: JobSource, problem: string): ThawError {
+  const found = `${field.join('.')}: file:${location} ${problem}`;
   return new ThawError('NotUploaded', `${found}; run \`thaw upload JOB\`, and the job starts automatically`);
 }

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
-import { dialled } from '@thaw/common/environment/address.ts';
+import { localDialAddress } from '@thaw/common/environment/address.ts';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
@@ -12,14 +12,14 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
-import { searchBeside } from '@thaw/datasets/near-duplicates/search-beside.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
+import { searchInBackground } from '@thaw/datasets/near-duplicates/search-beside.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { placesIn, trainerNeeds } from '@thaw/plan/trainer-needs.ts';
+import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { createBlobService } from './adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from './adapters/blob-store.ts';
-import { brokerPatienceMilliseconds, connectBroker, watchBroker } from './adapters/broker.ts';
+import { brokerTimeoutMilliseconds, connectBroker, watchBroker } from './adapters/broker.ts';
 import { type OpenEventStream, openEventStream } from './adapters/event-stream.ts';
 import { createFeatureService } from './adapters/feature-service.ts';
 import { isDiskFull, orFullDisk } from './adapters/full-disk.ts';
@@ -28,8 +28,8 @@ import { openJobKey } from './adapters/job-key.ts';
 import { createJobsService } from './adapters/jobs-service.ts';
 import { createSampleService } from './adapters/sample-service.ts';
 import { createSessionService, type SessionService } from './adapters/session-service.ts';
-import { findSnapshot, snapshotStore } from './adapters/snapshot-store.ts';
-import { keptStages } from './adapters/stage-cache/kept-stages.ts';
+import { checkpointStore, findCheckpoint } from './adapters/snapshot-store.ts';
+import { createStageCache } from './adapters/stage-cache/kept-stages.ts';
 import { isLostWithProcess } from './core/checkpoints/take-over.ts';
 import { withPause } from './core/pauses/pause-point.ts';
 import { continueLog } from './core/state/event-log.ts';
@@ -39,14 +39,14 @@ import { serveLivePage } from './live/serve-live-page.ts';
 import { coordinatorMetrics } from './metrics/coordinator-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metrics.ts';
 import { resultExporter } from './output/export-result.ts';
-import { withdrawResult } from './output/output-folder.ts';
+import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
-import { type Before, Coordinator, type CoordinatorPorts, type FirstEvent } from './runtime/coordinator.ts';
-import type { TakenUp } from './runtime/ports.ts';
+import { Coordinator, type CoordinatorPorts, type FirstEvent, type Inherited } from './runtime/coordinator.ts';
+import type { LoadedCheckpoint } from './runtime/ports.ts';
 import { createSeenSamples } from './runtime/seen-samples.ts';
 import { storeArtifacts } from './store-artifacts.ts';
 import { startTracking } from './tracking/start-tracking.ts';
-import { brokerWait, type Waiting } from './waiting.ts';
+import { brokerWait, type WaitReporter } from './waiting.ts';
 
 export interface RunOptions {
   /** The claimed output folder. */
@@ -55,7 +55,7 @@ export interface RunOptions {
   /** How long to wait for an unreachable broker. Defaults to 30 s. */
   readonly brokerMilliseconds?: number;
   /** Reports what a coordinator on a cluster is waiting for. */
-  readonly waiting?: Waiting | undefined;
+  readonly waiting?: WaitReporter | undefined;
   /** True when a launcher has started the broker for this run alone, in the output folder. */
   readonly launched: boolean;
   /** Folder of the cache, which holds stages that were trained before. */
@@ -73,7 +73,7 @@ export interface RunOptions {
   /** The live page's host:port. Omit to disable it. */
   readonly pageListen?: string;
   /** The coordinator's TLS certificates and their folder, or null for plaintext. */
-  readonly secured: Secured | null;
+  readonly secured: TlsSettings | null;
   /** Token that every client must present, or null to require none. */
   readonly token: string | null;
   readonly uid: string;
@@ -97,7 +97,7 @@ export interface RunOptions {
   /** Called when all servers listen. */
   readonly ready: (announcement: Announcement) => void;
   /** Receives the shutdown functions before the job starts. Throws if the job has already been cancelled. */
-  readonly started: (ways: WaysToEnd) => void;
+  readonly started: (ways: ShutdownHandle) => void;
   /**
    * Set in a process that is restarted whenever it ends, as pods are. Such a process waits for a broker that has yet to
    * start.
@@ -114,12 +114,12 @@ export interface NatsUrls {
   readonly trainer: string;
 }
 
-export interface Secured {
+export interface TlsSettings {
   readonly folder: string;
   readonly certificates: Certificates;
 }
 
-export interface WaysToEnd {
+export interface ShutdownHandle {
   /** Shuts down gracefully after saving a checkpoint. */
   stop(reason: string): void;
   cancel(reason: string): void;
@@ -147,9 +147,13 @@ const closingMilliseconds = 1000;
 export async function runJob(prepared: PreparedJob, options: RunOptions): Promise<JobState> {
   const blobs = diskBlobStore(resultFiles(options.out).blobs);
   // On a cluster, blobs are stored eagerly: a newer release may take over and could not reproduce lazily offered blobs.
-  const plan = await storeArtifacts(prepared, { blobs, findings: weightFindings(options), offers: options.launched });
+  const plan = await storeArtifacts(prepared, {
+    blobs,
+    findings: weightDigestCache(options),
+    offers: options.launched,
+  });
   const certificates = options.secured?.certificates ?? null;
-  const patienceMilliseconds = options.brokerMilliseconds ?? brokerPatienceMilliseconds;
+  const patienceMilliseconds = options.brokerMilliseconds ?? brokerTimeoutMilliseconds;
   const broker = await connectBroker({
     ...{ url: options.natsUrls.coordinator, name: 'thaw-coordinator', certificates },
     patienceMilliseconds: options.takeOver || options.replaced ? patienceMilliseconds : 0,
@@ -169,20 +173,20 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
     if (stored.eventSequence === 0 && stream.written > 0) throw stateLost(options.out, stream.written);
     const logged = continueLog(stored, stream.written);
     const taken = options.takeOver ? withPause(logged, plan.pause) : logged;
-    const begun = await beginWith(taken, { options, plan, blobs, lines: stream.lines });
+    const begun = await startState(taken, { options, plan, blobs, lines: stream.lines });
     return await coordinate({ prepared, options, blobs, broker, store, stream, ...begun });
   } finally {
     await Promise.race([broker.close(), delay(closingMilliseconds, undefined, { ref: false })]);
   }
 }
 
-interface Begun {
+interface StartState {
   readonly taken: JobState;
   readonly firstEvent: FirstEvent;
-  readonly before: Before;
+  readonly before: Inherited;
 }
 
-interface Found {
+interface StartContext {
   readonly options: RunOptions;
   readonly plan: JobPlan;
   readonly blobs: BlobStore;
@@ -190,7 +194,7 @@ interface Found {
   readonly lines: readonly string[];
 }
 
-async function beginWith(taken: JobState, { options, plan, blobs, lines }: Found): Promise<Begun> {
+async function startState(taken: JobState, { options, plan, blobs, lines }: StartContext): Promise<StartState> {
   const { runToken, resume, takeOver } = options;
   // A run that logged no event has nothing to resume, so it starts with the current plan.
   if (taken.eventSequence === 0 || !(resume || takeOver)) {
@@ -207,8 +211,8 @@ async function beginWith(taken: JobState, { options, plan, blobs, lines }: Found
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines } };
   }
   // A job that has succeeded has no states left.
-  const { badSamples: met } = await findSnapshot(blobs, taken.phase === 'Succeeded' ? [] : taken.restorePoints);
-  const badSamples = [...met, ...taken.badSamples.listed];
+  const { badSamples: seen } = await findCheckpoint(blobs, taken.phase === 'Succeeded' ? [] : taken.restorePoints);
+  const badSamples = [...seen, ...taken.badSamples.listed];
   return { taken, firstEvent: { kind: 'tookOver' }, before: { badSamples, lines } };
 }
 
@@ -222,19 +226,19 @@ async function resumed(
   taken: JobState,
   { plan, runToken, blobs }: { readonly plan: JobPlan; readonly runToken: string; readonly blobs: BlobStore },
 ): Promise<Extract<FirstEvent, { readonly kind: 'resumed' }>> {
-  const found = await takeUp({ plan, restorePoints: taken.restorePoints }, blobs);
+  const found = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
   // Some of these samples were encountered after the checkpoint and will be encountered again.
-  const met = found.snapshot ? [...found.badSamples, ...taken.badSamples.listed] : [];
-  const badSamples = createSeenSamples(met).all();
+  const seen = found.snapshot ? [...found.badSamples, ...taken.badSamples.listed] : [];
+  const badSamples = createSeenSamples(seen).all();
   return { kind: 'resumed', plan, runToken, isSameReign: false, ...found, badSamples };
 }
 
 /** Finds the checkpoint to resume from and removes all leftover blobs. */
-async function takeUp(
+async function loadCheckpoint(
   { plan, restorePoints: before }: Pick<JobState, 'plan' | 'restorePoints'>,
   blobs: BlobStore,
-): Promise<TakenUp> {
-  const found = await findSnapshot(blobs, before);
+): Promise<LoadedCheckpoint> {
+  const found = await findCheckpoint(blobs, before);
   const { job, graph, oldGraph, manifest, weights, served } = plan.artifacts;
   const points = found.restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
   const artifacts = [job, graph, manifest, oldGraph, served, ...weights].filter((digest) => digest !== undefined);
@@ -242,7 +246,7 @@ async function takeUp(
   return found;
 }
 
-interface Parts extends Begun {
+interface Parts extends StartState {
   readonly prepared: PreparedJob;
   readonly options: RunOptions;
   readonly blobs: BlobStore;
@@ -279,7 +283,7 @@ async function coordinate({
   // A trial that is paused to be compared has no report yet.
   const lookalikes = prepared.plan.pause
     ? null
-    : searchBeside({
+    : searchInBackground({
         ...{ ...prepared, task: prepared.job.task, cacheDirectory },
         failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
       });
@@ -291,17 +295,17 @@ async function coordinate({
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,
     natsUrl: natsUrls.trainer,
-    trainerPlaces: options.trainerPlaces && placesIn(availableMemory(), needs, options.trainerPlaces),
+    trainerPlaces: options.trainerPlaces && trainerSlotsIn(availableMemory(), needs, options.trainerPlaces),
     isReplaced: options.replaced !== undefined,
     exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(lookalikes && { lookalikes }) }),
-    withdraw: () => withdrawResult(out),
-    stages: keptStages({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),
-    snapshots: snapshotStore(blobs),
+    withdraw: () => removeExport(out),
+    stages: createStageCache({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),
+    snapshots: checkpointStore(blobs),
     discard: (digest) => blobs.remover(digest),
-    takeUp: (state) => takeUp(state, blobs),
+    loadCheckpoint: (state) => loadCheckpoint(state, blobs),
   };
   const coordinator: Coordinator = new Coordinator(taken, ports, firstEvent, before);
-  const patience = options.brokerMilliseconds ?? brokerPatienceMilliseconds;
+  const patience = options.brokerMilliseconds ?? brokerTimeoutMilliseconds;
   void watchBroker(broker, patience, (message) => coordinator.post({ kind: 'broken', code: 'BrokerLost', message }));
   if (firstEvent.kind === 'tookOver' && taken.stopping?.next === 'end') cancelLater(taken.stopping.reason);
   const jobs = createJobsService({
@@ -371,7 +375,7 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
       ...{ grpcPort: grpc.port, metricsPort: metrics.port, metricsAddress: metrics.address, uid },
       pageAddress: page?.address ?? null,
     };
-    const address = dialled(listen, grpc.port);
+    const address = localDialAddress(listen, grpc.port);
     await writeRunAddress(out, {
       ...{ address, pid: process.pid, uid },
       ...(page && { page: page.address }),
@@ -394,8 +398,8 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
 /** Runs the job and logs its progress to TensorBoard and MLflow. */
 async function runTracked(coordinator: Coordinator, { options, prepared }: Services): Promise<JobState> {
   const { out, uid, log, mlflow = null, warn = () => undefined } = options;
-  const told = { out, uid, log, mlflow, warn };
-  const tracking = startTracking({ ...told, job: coordinator, prepared, clock: systemClock });
+  const settings = { out, uid, log, mlflow, warn };
+  const tracking = startTracking({ ...settings, job: coordinator, prepared, clock: systemClock });
   try {
     return await coordinator.run();
   } finally {

@@ -21,8 +21,8 @@ import { diskBlobStore } from './adapters/blob-store.ts';
 import { connectBroker } from './adapters/broker.ts';
 import { openJobKey } from './adapters/job-key.ts';
 import type { JobState } from './core/state/state.ts';
-import { runningMark, writeMark } from './output/output-folder.ts';
-import type { Announcement, WaysToEnd } from './run-job.ts';
+import { requireJobMarker, writeJobMarker } from './output/output-folder.ts';
+import type { Announcement, ShutdownHandle } from './run-job.ts';
 import { type ServeOptions, serveJob } from './serve-job.ts';
 import { aHello } from './testing/builders.ts';
 
@@ -51,7 +51,7 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
   });
   const ready = Promise.race([announced, ended.then(() => announced)]).then(([one]) => one as Announcement);
   ready.catch(() => undefined);
-  const ways = endable.then(([given]) => given as WaysToEnd);
+  const ways = endable.then(([given]) => given as ShutdownHandle);
   const cancel = async () => {
     await ready;
     (await ways).cancel('seen enough');
@@ -72,7 +72,7 @@ async function leaveAs(last: JobState, changes: Partial<JobState>): Promise<void
 }
 
 async function markOf(run: string) {
-  const { uid, state, pid } = await runningMark(path.join(folder, run));
+  const { uid, state, pid } = await requireJobMarker(path.join(folder, run));
   return [uid, state, pid];
 }
 
@@ -163,7 +163,7 @@ describe('a coordinator', () => {
     const { uid, term, plan } = await start('resumed', { ...again, finish: true }).cancel();
     assert.deepEqual([uid, term, plan.isToFinish, await readdir(blobs)], ['resumed', 2, true, artifacts]);
     assert.deepEqual(await eventsOf('resumed'), ['jobStarted', 'jobCancelled', 'jobResumed', 'jobCancelled']);
-    await writeMark(out, { ...(await runningMark(out)), uid: 'unknown' });
+    await writeJobMarker(out, { ...(await requireJobMarker(out)), uid: 'unknown' });
     await assert.rejects(start('resumed', again).ended, { code: 'OutputConflict', message: /4 events.*no job state/ });
     assert.deepEqual(await markOf('resumed'), ['unknown', 'Failed', null]);
   });

@@ -7,14 +7,14 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { JobState } from './core/state/state.ts';
-import { type JobText, readGivenJob, requireSameJob, writeGivenJob } from './output/given-job.ts';
-import { jobFolder, orMoved } from './output/job-folder.ts';
+import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/given-job.ts';
+import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
-import { claimOutput, reclaimOutput, removeStates, runningMark, writeMark } from './output/output-folder.ts';
+import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMarker } from './output/output-folder.ts';
 import { prepareAgain } from './prepare-again.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
 import { withServed } from './repeat/served-model.ts';
-import { type NatsUrls, type RunOptions, runJob, type WaysToEnd } from './run-job.ts';
+import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
 
 export interface ServeOptions
   extends Omit<PrepareOptions, keyof JobText>,
@@ -36,34 +36,34 @@ export interface ServeOptions
   /** True to skip further training, and only test and export the resumed run's best epoch. */
   readonly finish?: boolean | undefined;
   /** Receives the shutdown functions immediately, because a job can be cancelled during preparation. */
-  readonly onEndable: (ways: WaysToEnd) => void;
+  readonly onEndable: (shutdown: ShutdownHandle) => void;
 }
 
 /** Resolves with the job's final state. Throws startup errors, Cancelled and TermSuperseded. */
 export async function serveJob(options: ServeOptions): Promise<JobState> {
   const { out, resume, takeOver } = options;
   const early = cancelledEarly();
-  let ways: WaysToEnd = early;
-  options.onEndable({ stop: (reason) => ways.stop(reason), cancel: (reason) => ways.cancel(reason) });
-  const before = resume || takeOver ? await readGivenJob(out) : null;
+  let shutdown: ShutdownHandle = early;
+  options.onEndable({ stop: (reason) => shutdown.stop(reason), cancel: (reason) => shutdown.cancel(reason) });
+  const before = resume || takeOver ? await readSavedJob(out) : null;
   const text = options.given ?? (before && { ...before, baseDir: jobFolder(before, out) });
   invariant(text !== null, 'a new run must have a job file');
   const given = { ...options, ...text };
   const preparing = before ? prepareAgain(given, before) : prepareJob(given);
-  const beside = preparing.then((alone) => withServed(alone, out));
-  const prepared = await Promise.race([beside, early.asked]).catch((thrown: unknown) => {
-    throw before && !options.given ? orMoved(thrown, out) : thrown;
+  const withServedModel = preparing.then((alone) => withServed(alone, out));
+  const prepared = await Promise.race([withServedModel, early.asked]).catch((thrown: unknown) => {
+    throw before && !options.given ? withMovedHint(thrown, out) : thrown;
   });
   if (before) requireSameJob(before, prepared);
   const { pause, finish } = options;
   const plan = { ...prepared.plan, ...(pause && { pause }), ...(finish && { isToFinish: true as const }) };
   const { uid, ...claimed } = await claim(options, prepared);
-  if (!before) await writeGivenJob(out, text, prepared);
+  if (!before) await writeSavedJob(out, text, prepared);
   const token = await openToken(out, options.token);
   const log = options.openLog();
   let isOurs = !takeOver;
   const mark = async (pid: number | null, state: string): Promise<void> => {
-    await writeMark(out, { uid, ...claimed, pid, state });
+    await writeJobMarker(out, { uid, ...claimed, pid, state });
     if (pid === null) await concludeRun(out, { job: prepared.job, hasSucceeded: state === 'Succeeded', log });
     // The run stays resumable until its folder is marked as succeeded.
     if (state !== 'Succeeded') return;
@@ -75,9 +75,9 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     uid,
     token,
     log,
-    started(ofRun: WaysToEnd): void {
+    started(ofRun: ShutdownHandle): void {
       early.check();
-      ways = ofRun;
+      shutdown = ofRun;
     },
     async taken() {
       if (!isOurs) await mark(process.pid, 'Running');
@@ -104,8 +104,8 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   } catch (thrown) {
     const { code } = toThawError(thrown);
     if (code === 'Cancelled') state = 'Cancelled';
-    const isGoneOnWith = code === 'TermSuperseded' || (options.dismissed !== undefined && code === 'BrokerLost');
-    if (isGoneOnWith) isOurs = false;
+    const isTakenOver = code === 'TermSuperseded' || (options.dismissed !== undefined && code === 'BrokerLost');
+    if (isTakenOver) isOurs = false;
     throw thrown;
   } finally {
     const marked = isOurs ? mark(null, state) : Promise.resolve();
@@ -120,7 +120,7 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
   const { out, resume, takeOver, launched, overwrite, newUid } = options;
   if (resume || takeOver) {
     // Coordinators without a common launcher are arbitrated by the job's key.
-    const { uid, name } = takeOver && !launched ? await runningMark(out) : await reclaimOutput(out);
+    const { uid, name } = takeOver && !launched ? await requireJobMarker(out) : await reclaimOutput(out);
     return { uid, name, jobDigest };
   }
   const claimed = { uid: newUid(), name: job.name, jobDigest };
@@ -129,7 +129,7 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
 }
 
 /** Shutdown functions for a job that is still being prepared. Both abort the preparation. */
-function cancelledEarly(): WaysToEnd & { readonly asked: Promise<never>; check(): void } {
+function cancelledEarly(): ShutdownHandle & { readonly asked: Promise<never>; check(): void } {
   const asking = new AbortController();
   const { signal } = asking;
   const asked = new Promise<never>((_resolve, reject) => {

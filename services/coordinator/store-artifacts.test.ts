@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { digestOf, fileNameOf } from '@thaw/common/data/digest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { diskBlobStore } from './adapters/blob-store.ts';
@@ -49,7 +49,7 @@ it('weights that an earlier run has stored are only offered, where that is allow
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));
     const weights = new Map([...prepared.weights, ['backbone/scale/gamma', gamma]]);
     const blobs = diskBlobStore(path.join(folder, run));
-    const findings = run === 'uncached' ? null : weightFindings({ cacheDirectory: folder });
+    const findings = run === 'uncached' ? null : weightDigestCache({ cacheDirectory: folder });
     const [digest = ''] = (await storeArtifacts({ ...prepared, weights }, { blobs, findings, offers })).artifacts
       .weights;
     const isWritten = (await readdir(path.join(folder, run))).includes(fileNameOf(digest));

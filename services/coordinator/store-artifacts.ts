@@ -3,26 +3,26 @@
 
 import { mkdir } from 'node:fs/promises';
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
-import { factsOfWeights } from '@thaw/common/tensors/weight-findings.ts';
+import { weightsCacheKey } from '@thaw/common/tensors/weight-findings.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 import { weightBlobs } from './weight-blobs.ts';
 
-export interface Storing {
+export interface StoreOptions {
   readonly blobs: BlobStore;
   /** Cached blob digests from earlier runs, if available. */
-  readonly findings?: KeptFindings | null;
+  readonly findings?: DigestCache | null;
   /** Whether to store known blobs lazily, because local trainers already have them in their cache. */
   readonly offers?: boolean;
 }
 
-export async function storeArtifacts(prepared: PreparedJob, storing: Storing): Promise<JobPlan> {
+export async function storeArtifacts(prepared: PreparedJob, storing: StoreOptions): Promise<JobPlan> {
   const { blobs } = storing;
   const { job, graph, oldGraph, manifest, weights, dataRoot, sharedFolder, sharedBucket, plan } = prepared;
   const weightsDigests: Digest[] = [];
@@ -37,14 +37,16 @@ export async function storeArtifacts(prepared: PreparedJob, storing: Storing): P
       weights: weightsDigests,
       ...(prepared.servedState && { served: await blobs.put(prepared.servedState) }),
       dataRoot,
-      ...(sharedFolder !== undefined && { sharedFolder: sharedBucket ? sharedFolder : await made(sharedFolder) }),
+      ...(sharedFolder !== undefined && {
+        sharedFolder: sharedBucket ? sharedFolder : await ensureFolder(sharedFolder),
+      }),
     },
   };
 }
 
-async function storeWeights(weights: Weights, { blobs, findings, offers = false }: Storing): Promise<Digest> {
+async function storeWeights(weights: Weights, { blobs, findings, offers = false }: StoreOptions): Promise<Digest> {
   const pieces = () => piecesAsStored(weights);
-  const facts = findings && factsOfWeights(weights);
+  const facts = findings && weightsCacheKey(weights);
   if (!facts) return blobs.putPieces(pieces());
   const key = findings.keyOf({ asked: 'blob', facts });
   const known = findings.find(key) as Digest | undefined;
@@ -55,7 +57,7 @@ async function storeWeights(weights: Weights, { blobs, findings, offers = false 
   return digest;
 }
 
-async function made(folder: string): Promise<string> {
+async function ensureFolder(folder: string): Promise<string> {
   await mkdir(folder, { recursive: true }).catch((thrown: unknown) => {
     throw storageFailed(thrown, folder, 'creating the folder of trainers.cache.shared');
   });

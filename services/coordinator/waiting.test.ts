@@ -5,17 +5,17 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
-import { brokerWait, untilUploaded, type Wait, waitingAt } from './waiting.ts';
+import { brokerWait, createWaitReporter, untilUploaded, type Wait } from './waiting.ts';
 
 it('reports each wait to a watcher, and frees its address afterward', async (context) => {
   const port = await freePorts();
   const [listen, said] = [`127.0.0.1:${port}`, [] as string[]];
-  const waiting = waitingAt({
+  const waiting = createWaitReporter({
     listen,
     job: 'uid',
     token: 't',
     certificates: null,
-    say: ({ message }) => said.push(message),
+    onWait: ({ message }) => said.push(message),
   });
   for (const message of ['photos', 'photos']) waiting.report({ reason: 'NotUploaded', message });
   const client = connectJobs(listen, { certificates: null, token: 't' });

@@ -17,7 +17,7 @@ export interface Wait {
   readonly message: string;
 }
 
-export interface Waiting {
+export interface WaitReporter {
   report(wait: Wait): void;
   /** Resolves when the address is free again. */
   over(): Promise<void>;
@@ -27,13 +27,13 @@ export interface WaitingOptions extends Omit<ServerAccess, 'refused'> {
   /** host:port that gRPC listens on. */
   readonly listen: string;
   /** Called once per wait, for the pod's log. */
-  readonly say: (wait: Wait) => void;
+  readonly onWait: (wait: Wait) => void;
 }
 
 type Watcher = ServerWritableStream<unknown, JobUpdate>;
 
 /** Creates the wait reporter. Its server starts only when there is a wait to report. */
-export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
+export function createWaitReporter({ listen, onWait, ...access }: WaitingOptions): WaitReporter {
   const watchers = new Set<Watcher>();
   let current: Wait | null = null;
   let server: Promise<RunningServer> | null = null;
@@ -46,7 +46,7 @@ export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
     report(wait) {
       if (wait.message === current?.message) return;
       current = wait;
-      say(wait);
+      onWait(wait);
       server ??= startServer(listen, { ...access, rules: callers, refused: () => undefined }, (started) =>
         started.addService(thawProto().Jobs.service, { Watch: watch }),
       );
@@ -63,7 +63,11 @@ export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
 }
 
 /** Retries `work` at the given interval for as long as it throws NotUploaded. */
-export async function untilUploaded<T>(waiting: Waiting, milliseconds: number, work: () => Promise<T>): Promise<T> {
+export async function untilUploaded<T>(
+  waiting: WaitReporter,
+  milliseconds: number,
+  work: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     try {
       return await work();

@@ -13,15 +13,17 @@ const blobFloats = 2 ** 27;
 export function weightBlobs(graph: Graph, weights: Weights): Weights[] {
   const ofAdapters = new Set(graph.adapters?.flatMap(adapterKernels));
   // Randomly initialized weights are stored separately from the pretrained ones, which other jobs share.
-  const isDrawn = (name: string): boolean => name.startsWith('head/') || ofAdapters.has(name);
+  const isRandomlyInitialized = (name: string): boolean => name.startsWith('head/') || ofAdapters.has(name);
   const inGraph = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const fed = fedWeights(graph);
-  const those = (is: (name: string) => boolean): Weights => new Map([...weights].filter(([name]) => is(name)));
-  const oldClassifier = those((name) => !inGraph.has(name));
+  const select = (is: (name: string) => boolean): Weights => new Map([...weights].filter(([name]) => is(name)));
+  const oldClassifier = select((name) => !inGraph.has(name));
   return [
-    ...inParts([...fed].filter((name) => !isDrawn(name)).map((name) => [name, weights.get(name) as Tensor])),
-    those((name) => !isDrawn(name) && inGraph.has(name) && !fed.has(name)),
-    those(isDrawn),
+    ...inParts(
+      [...fed].filter((name) => !isRandomlyInitialized(name)).map((name) => [name, weights.get(name) as Tensor]),
+    ),
+    select((name) => !isRandomlyInitialized(name) && inGraph.has(name) && !fed.has(name)),
+    select(isRandomlyInitialized),
     ...(oldClassifier.size > 0 ? [oldClassifier] : []),
   ];
 }

@@ -10,7 +10,7 @@ import { photograph } from './formats/annotations/testing/take-pictures.ts';
 import { smallBucket } from './remote/testing/small-bucket.ts';
 import { assertMessages } from './testing/assert-messages.ts';
 
-const picture = await photograph({ width: 4, height: 4 });
+const image = await photograph({ width: 4, height: 4 });
 
 /** The spec of a job that sets only its task and its data. */
 function specOf(task: string, data: Fields) {
@@ -179,7 +179,7 @@ test('a conversation without an answer is reported as missing, even if it is the
 
 test('bucket samples are read remotely, and have a label but no line', async (context) => {
   const names = [1, 2, 3, 4].flatMap((i) => [`cat/${i}.jpg`, `dog/${i}.jpg`]);
-  const objects = { ...Object.fromEntries(names.map((name) => [name, picture])), 'dog/5.jpg': 'no picture' };
+  const objects = { ...Object.fromEntries(names.map((name) => [name, image])), 'dog/5.jpg': 'no picture' };
   const s3 = { endpoint: await smallBucket(context, objects) };
   const { samples, unreadable } = await checkedAs(context, { data: { source: 's3://data' } }, {}, s3);
   assert.deepEqual(
@@ -195,7 +195,7 @@ test('flip augmentation without keypoint pairs causes a warning', async (context
     categories: [{ id: 1, name: 'fish', keypoints: ['eye'] }],
     annotations: ids.map((id) => ({ image_id: id, category_id: 1, bbox: [0, 0, 2, 2], keypoints: [1, 1, 2] })),
   });
-  const files = { 'points.json': coco, ...Object.fromEntries(ids.map((id) => [`${id}.jpg`, picture])) };
+  const files = { 'points.json': coco, ...Object.fromEntries(ids.map((id) => [`${id}.jpg`, image])) };
   for (const [more, isWarned] of [
     [[{ flip: {} }], true],
     [[], false],

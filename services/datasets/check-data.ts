@@ -1,26 +1,26 @@
 // Reads every sample of a job's dataset before training, and reports missing, unreadable and duplicate samples.
 
 import { badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
-import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import {
   type DataManifest,
   fileIdentityOf,
   type SplitName,
   splitNames,
-  stretchOf,
+  timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
-import { readsAtOnce } from '@thaw/common/data/reads-at-once.ts';
-import { openedPlace, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { readConcurrency } from '@thaw/common/data/reads-at-once.ts';
+import { fileLocation, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
-import type { Cutter, SampleCheck } from '@thaw/common/modalities/modality.ts';
+import type { Chunker, SampleCheck } from '@thaw/common/modalities/modality.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { type CutOptions, openCutterFor, type UncutData } from './cutting/cut-samples.ts';
+import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './cutting/cut-samples.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';
-import { lackText } from './formats/tables/missing.ts';
-import { findSamples, type IndexedDataSet, indexFound } from './index-data-set.ts';
+import { incompleteRowText } from './formats/tables/missing.ts';
+import { findSamples, type IndexedDataset, indexFound } from './index-data-set.ts';
 import type { IndexOptions } from './locate-source.ts';
 import type { SampleList } from './sample-list.ts';
 
@@ -67,33 +67,33 @@ export interface TooManyBad {
 
 export interface CheckOptions extends IndexOptions {
   /** The job's model, for checks that need its tokenizer. */
-  readonly model?: (Pick<CutOptions, 'source'> & Pick<UncutData, 'samples'>) | undefined;
+  readonly model?: (Pick<ChunkingOptions, 'source'> & Pick<UnchunkedData, 'samples'>) | undefined;
 }
 
 /** Checks a job's dataset. Reports missing files and values, and throws for other problems with the source. */
 export async function checkData(
   spec: JobSpec,
   { model, ...options }: CheckOptions,
-  tell: (done: number, total: number) => void,
+  onProgress: (done: number, total: number) => void,
 ): Promise<CheckedData> {
   const dataSpec = { ...dataSpecOf(spec), missingMax: 1 };
   const found = await findSamples(dataSpec, options);
-  const { momentCount } = found.listed;
+  const { segmentCount } = found.listed;
   const misplaced = found.listed.misplaced.map((one) => ({ ...one, set: null }));
   const missing = [
     ...found.listed.missing.map((id) => ({ id, set: null, reason: 'is missing' })),
-    ...found.listed.lacking.map((row) => ({ id: row.id, set: null, reason: lackText(row), line: row.line })),
-    ...(momentCount > 0 ? [] : misplaced),
+    ...found.listed.lacking.map((row) => ({ id: row.id, set: null, reason: incompleteRowText(row), line: row.line })),
+    ...(segmentCount > 0 ? [] : misplaced),
   ];
   const samples = found.listed.length + missing.length;
   const overOf = (of: TooManyBad['of'], bad: number, all: number): TooManyBad[] => {
     const allowed = badSamplesAllowed(spec.data.maxBadSamples, all);
     return bad > allowed ? [{ of, bad, samples: all, allowed }] : [];
   };
-  const ofMoments = momentCount > 0 && { moments: { listed: momentCount, unusable: misplaced } };
+  const segmentReport = segmentCount > 0 && { moments: { listed: segmentCount, unusable: misplaced } };
   const overList = [
     ...overOf('listed', missing.length, samples),
-    ...(ofMoments ? overOf('moments', misplaced.length, momentCount) : []),
+    ...(segmentReport ? overOf('moments', misplaced.length, segmentCount) : []),
   ];
   const data = await indexFound(found, dataSpec, options).catch((thrown: unknown) => {
     if (missing.length + misplaced.length === 0 || !(thrown instanceof ThawError)) throw thrown;
@@ -104,38 +104,38 @@ export async function checkData(
     return {
       samples,
       missing,
-      ...ofMoments,
+      ...segmentReport,
       ...nothing,
       over: overList,
       ...(found.listed.length > 0 && { problem: data.message }),
     };
   }
   const modality = modalityOf(spec.task);
-  const cutter =
-    model && (await openCutterFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
+  const chunker =
+    model && (await openChunkerFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
   const reader = await modality.openCheck(spec.model.input ?? {}, {
     encoding: spec.data.encoding,
     arePairs: data.arePairs,
   });
-  const lengths = new KeptLengths(options.cacheDirectory);
-  const { unreadable, doubtful } = await readEach(data, { reader, lengths, doubtsOf: cutter?.doubtsOf }, tell);
+  const lengths = new DurationCache(options.cacheDirectory);
+  const { unreadable, doubtful } = await readEach(data, { reader, lengths, doubtsOf: chunker?.issuesOf }, onProgress);
   const overSets = splitNames.flatMap((set) => {
     const bad = unreadable.filter((one) => one.set === set).length;
     return overOf(set, bad, data.manifest.sets[set].ids.length);
   });
   const over = [...overList, ...overSets];
   const bad = new Set(unreadable.map(({ set, id }) => `${set} ${id}`));
-  const copies = copiesIn(data.manifest, bad);
-  const told = toldBy(found.listed);
+  const copies = findDuplicates(data.manifest, bad);
+  const withDetails = sourceDetailsFrom(found.listed);
   return {
     samples,
-    ...ofMoments,
-    ...{ missing, unreadable: unreadable.map(told), copies: copies.map(told) },
-    ...(doubtful.length > 0 && { doubtful: doubtful.map(told) }),
+    ...segmentReport,
+    ...{ missing, unreadable: unreadable.map(withDetails), copies: copies.map(withDetails) },
+    ...(doubtful.length > 0 && { doubtful: doubtful.map(withDetails) }),
     isEnough: over.length === 0,
     over,
     warnings: [
-      ...data.ofList,
+      ...data.listingWarnings,
       ...flipWarnings(
         data.manifest.skeleton,
         spec.data.augment.some((one) => 'flip' in one),
@@ -145,7 +145,7 @@ export async function checkData(
 }
 
 /** Returns a function that adds a sample's label and line number to a finding. */
-function toldBy(listed: SampleList): (one: FoundSample) => FoundSample {
+function sourceDetailsFrom(listed: SampleList): (one: FoundSample) => FoundSample {
   const indices = new Map(Array.from(listed.ids, (id, index) => [id, index]));
   const lines = listed.lists.flatMap(({ lines }) => [...lines]);
   return (one) => {
@@ -155,16 +155,16 @@ function toldBy(listed: SampleList): (one: FoundSample) => FoundSample {
   };
 }
 
-interface Reading {
+interface ReadContext {
   readonly reader: SampleCheck;
-  readonly lengths: KeptLengths;
-  readonly doubtsOf: Cutter['doubtsOf'];
+  readonly lengths: DurationCache;
+  readonly doubtsOf: Chunker['issuesOf'];
 }
 
 async function readEach(
-  { manifest, root, remote }: IndexedDataSet,
-  { reader, lengths, doubtsOf }: Reading,
-  tell: (done: number, total: number) => void,
+  { manifest, root, remote }: IndexedDataset,
+  { reader, lengths, doubtsOf }: ReadContext,
+  onProgress: (done: number, total: number) => void,
 ): Promise<Record<'unreadable' | 'doubtful', FoundSample[]>> {
   const { read, opensFiles, secondsOf } = reader;
   const places = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
@@ -181,25 +181,25 @@ async function readEach(
         if (!isOpened) requireOpenable(columns.byteLengths[row]);
         const readAll = () =>
           remote ? remote.read({ ...file, path: listed, look: columns.looks?.at(row) }) : readSampleFile(file);
-        const bytes = isOpened ? openedPlace(file) : await readAll();
+        const bytes = isOpened ? fileLocation(file) : await readAll();
         const fileSeconds = secondsOf && (await lengths.of(fileIdentityOf(columns, row), () => secondsOf(bytes)));
-        await read({ bytes, stretch: stretchOf(columns, row), fileSeconds }, null);
+        await read({ bytes, stretch: timeRangeOf(columns, row), fileSeconds }, null);
         if (doubtsOf && bytes instanceof Uint8Array) doubts.set(position, doubtsOf(bytes));
       } catch (thrown) {
         if (!(thrown instanceof BadSample)) throw thrown;
         reasons.set(position, [thrown.message]);
       }
       done += 1;
-      tell(done, places.length);
+      onProgress(done, places.length);
     }
   };
-  const atOnce = readsAtOnce(
+  const atOnce = readConcurrency(
     reader,
     splitNames.flatMap((set) => Array.from(manifest.sets[set].byteLengths)),
   );
   await Promise.all(Array.from({ length: atOnce }, worker));
-  const foundIn = (said: typeof reasons): FoundSample[] =>
-    places.flatMap(({ set, id }, index) => said.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
+  const foundIn = (messages: typeof reasons): FoundSample[] =>
+    places.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
   return { unreadable: foundIn(reasons), doubtful: foundIn(doubts) };
 }
 
@@ -207,20 +207,20 @@ async function readEach(
  * Finds exact duplicates, which requires content digests in the manifest. `bad` contains the split and id of each
  * sample that is skipped anyway.
  */
-function copiesIn({ sets, classes }: DataManifest, bad: ReadonlySet<string>): FoundSample[] {
+function findDuplicates({ sets, classes }: DataManifest, bad: ReadonlySet<string>): FoundSample[] {
   const firsts = new Map<string, { readonly name: string; readonly label: number }>();
   return splitNames.flatMap((set) =>
     Array.from(sets[set].ids, (id, row) => ({ set, id, row })).flatMap(({ id, row }) => {
       const content = sets[set].contents?.at(row);
       if (content === undefined || bad.has(`${set} ${id}`)) return [];
-      const key = JSON.stringify([content, stretchOf(sets[set], row)]);
+      const key = JSON.stringify([content, timeRangeOf(sets[set], row)]);
       const label = sets[set].labels[row] as number;
       const first = firsts.get(key);
       if (first === undefined) firsts.set(key, { name: `${id} (${set})`, label });
       if (first === undefined) return [];
       const [one, other] = [classes[first.label], classes[label]];
-      const isTorn = one !== other ? `, but has the label "${other}" instead of "${one}"` : '';
-      return [{ set, id, reason: `is an exact duplicate of ${first.name}${isTorn}` }];
+      const labelConflict = one !== other ? `, but has the label "${other}" instead of "${one}"` : '';
+      return [{ set, id, reason: `is an exact duplicate of ${first.name}${labelConflict}` }];
     }),
   );
 }

@@ -5,7 +5,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 
 /** Returns undefined for tasks other than language modeling. */
-export async function endMarkFor(task: TaskName, tokenizer: TokenizerFiles | undefined): Promise<string | undefined> {
+export async function eosTokenFor(task: TaskName, tokenizer: TokenizerFiles | undefined): Promise<string | undefined> {
   if (objectiveOf(task).labels !== 'none' || !tokenizer) return undefined;
   const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
   return (await openTokenizer(tokenizer)).endToken?.name;

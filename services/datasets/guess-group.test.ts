@@ -5,8 +5,8 @@ import { temporaryFolder, writeFiles } from '../../test/support/fixtures/tempora
 import { guessGroup } from './guess-group.ts';
 
 const folder = await temporaryFolder({ after });
-const pictures = Array.from({ length: 20 }, (_, i) => `${i}.png`);
-await writeFiles(folder, Object.fromEntries([...pictures, 'a.mp4', 'b.mp4', 'c.mp4'].map((name) => [name, ''])));
+const images = Array.from({ length: 20 }, (_, i) => `${i}.png`);
+await writeFiles(folder, Object.fromEntries([...images, 'a.mp4', 'b.mp4', 'c.mp4'].map((name) => [name, ''])));
 
 async function guessed(task: TaskName, ...lines: readonly string[]) {
   await writeFiles(folder, { 'list.csv': lines.join('\n') });
@@ -14,7 +14,7 @@ async function guessed(task: TaskName, ...lines: readonly string[]) {
 }
 
 test('a column of groups is suggested if every sample has a value in it', async () => {
-  const [first, ...rows] = pictures.map((name, i) => `${name},${i % 2},g${i >> 1}`);
+  const [first, ...rows] = images.map((name, i) => `${name},${i % 2},g${i >> 1}`);
   const withFirst = (row = '') => guessed('imageClassification', 'path,label,group', row, ...rows);
   assert.deepEqual(await withFirst(first), { group: 'group', missing: undefined, hasMoments: false });
   assert.equal((await withFirst('0.png,0,')).group, undefined);
@@ -26,9 +26,9 @@ test('files that are missing and rows without a label are reported', async () =>
 });
 
 test('time ranges may be segments if more than half of the videos have several', async () => {
-  const haveMoments = async (videos: string): Promise<boolean> => {
+  const haveSegments = async (videos: string): Promise<boolean> => {
     const rows = [...videos].map((name, i) => `${name}.mp4,${i},${i + 1},${i % 2}`);
     return (await guessed('videoClassification', 'path,start,end,label', ...rows)).hasMoments;
   };
-  assert.deepEqual([await haveMoments('aabbc'), await haveMoments('aaab')], [true, false]);
+  assert.deepEqual([await haveSegments('aabbc'), await haveSegments('aaab')], [true, false]);
 });

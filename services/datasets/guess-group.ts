@@ -4,10 +4,10 @@ import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { readCsvList } from './formats/tables/csv-list.ts';
+import { readSampleTable } from './formats/tables/csv-list.ts';
 import { missingText } from './formats/tables/missing.ts';
 import type { SampleList } from './sample-list.ts';
-import { divideSamples } from './splits/divide-samples.ts';
+import { assignSplits } from './splits/divide-samples.ts';
 
 interface GuessedGroup {
   /** The column to group by, if grouping leaves samples for every split. */
@@ -24,17 +24,17 @@ export async function guessGroup(
   { task, columns }: { readonly task: TaskName; readonly columns: ColumnNames | undefined },
 ): Promise<GuessedGroup> {
   const [of, { labels }] = [modalityOf(task), objectiveOf(task)];
-  const { samples } = await readCsvList(file, 'spec.data.source', { of, labels, columns, mayMiss: true });
+  const { samples } = await readSampleTable(file, 'spec.data.source', { of, labels, columns, mayMiss: true });
   samples.useOneSpelling();
-  const isWhole = samples.missing.length + samples.lacking.length === 0;
-  const missing = isWhole ? undefined : missingText(samples);
-  const { groupColumn } = divideSamples(samples, { split: resolveSplit({}), of, labels });
+  const isComplete = samples.missing.length + samples.lacking.length === 0;
+  const missing = isComplete ? undefined : missingText(samples);
+  const { groupColumn } = assignSplits(samples, { split: resolveSplit({}), of, labels });
   // A job that names the column would skip samples that have no value in it.
   const isFilled = Array.from(samples, ({ likelyGroup }) => likelyGroup).every((group) => group !== undefined);
-  return { group: isFilled ? groupColumn : undefined, missing, hasMoments: haveMoments(samples) };
+  return { group: isFilled ? groupColumn : undefined, missing, hasMoments: haveSegments(samples) };
 }
 
-function haveMoments(samples: SampleList): boolean {
+function haveSegments(samples: SampleList): boolean {
   const rows = new Map<string, number>();
   if (samples.stretches) for (const file of samples.files) rows.set(file, (rows.get(file) ?? 0) + 1);
   return [...rows.values()].filter((count) => count > 1).length > rows.size / 2;

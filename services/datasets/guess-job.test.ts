@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { usualMicroBatch } from '@thaw/common/job/resolve.ts';
+import { defaultMicroBatch } from '@thaw/common/job/resolve.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeVideos } from './formats/actions/testing/take-moments.ts';
-import { guessJob, isList } from './guess-job.ts';
+import { guessJob, isSampleTable } from './guess-job.ts';
 
 type Files = Readonly<Record<string, string | Buffer>>;
 
@@ -240,7 +240,7 @@ test('a small dataset gets a micro-batch size that gives ten steps per epoch', a
     return (await guessJob(path.join(folder, 'list.csv'))).microBatch;
   };
   assert.deepEqual(
-    [await microBatchOf(299), await microBatchOf(300), await microBatchOf(100 * usualMicroBatch)],
+    [await microBatchOf(299), await microBatchOf(300), await microBatchOf(100 * defaultMicroBatch)],
     [2, 3, undefined],
   );
 });
@@ -317,5 +317,5 @@ test('keypoints and instance masks are reported in addition to boxes', async (co
 
 test('CSV and JSONL files are sample tables, but possible job files are not', () => {
   const lists = ['a.csv', 'a.TSV', 'a.jsonl', 'a.ndjson'];
-  assert.deepEqual([...lists, 'a.json', 'a.yaml', 'a.csv.yaml'].filter(isList), lists);
+  assert.deepEqual([...lists, 'a.json', 'a.yaml', 'a.csv.yaml'].filter(isSampleTable), lists);
 });

@@ -4,28 +4,28 @@ import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { usualMicroBatch } from '@thaw/common/job/resolve.ts';
+import { defaultMicroBatch } from '@thaw/common/job/resolve.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import { usualTokens } from '@thaw/common/modalities/texts/text-settings.ts';
+import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { boris } from './formats/actions/boris.ts';
 import { masks } from './formats/annotations/masks/masks.ts';
-import { liesInClass } from './formats/annotations/pair-files.ts';
+import { isInClassFolder } from './formats/annotations/pair-files.ts';
 import { yolo } from './formats/annotations/yolo.ts';
 import { beginsWithTags } from './formats/entities/list-entities.ts';
 import { fileKinds } from './formats/folders/passed-over.ts';
-import { findData, formats, toldFormats } from './formats/formats.ts';
-import { isFileOf, ListedPlace } from './formats/listed-place.ts';
-import { type ListedObject, objectLists, objectsOf } from './formats/tables/json-objects.ts';
+import { detectableFormats, findData, formats } from './formats/formats.ts';
+import { DataPath, isSampleFile } from './formats/listed-place.ts';
+import { jsonFileNames, type ListedObject, objectsOf } from './formats/tables/json-objects.ts';
 import { missingText } from './formats/tables/missing.ts';
-import { firstNames } from './formats/tars/tar-shards.ts';
-import { listsAt, textOf } from './formats/texts/text-lists.ts';
+import { firstTarMembers } from './formats/tars/tar-shards.ts';
+import { textFilesAt, textOf } from './formats/texts/text-lists.ts';
 import { guessGroup } from './guess-group.ts';
-import { guessList } from './guess-list.ts';
+import { guessTable } from './guess-list.ts';
 import { requireClasses } from './splits/class-checks.ts';
 
 export interface GuessedJob {
@@ -58,26 +58,26 @@ export function isTable(file: string): boolean {
 }
 
 /** Whether a file is a CSV, TSV or JSONL file of samples, as opposed to a job file. */
-export function isList(file: string): boolean {
+export function isSampleTable(file: string): boolean {
   return isTable(file) || /\.(jsonl|ndjson)$/i.test(file);
 }
 
 const field = 'spec.data.source';
-const pictureModel = 'hf:timm/resnet18.a1_in1k';
+const imageModel = 'hf:timm/resnet18.a1_in1k';
 const detectorModel = 'hf:timm/resnet50.a1_in1k';
 
 /** Guesses the job for an absolute path. Throws SourceNotFound or DataInvalid. */
 export async function guessJob(location: string): Promise<GuessedJob> {
-  const dataPath = await ListedPlace.at(location, field);
+  const dataPath = await DataPath.at(location, field);
   const inTars = await taskInTars(dataPath);
-  if (inTars) return ofClasses(dataPath, inTars);
-  if (dataPath.isFile && beginsWithTags(await headOf(location))) return ofEntities(dataPath);
-  if (isTable(location)) return (await ofEvents(dataPath)) ?? ofTable(location);
-  if (dataPath.isFile) return (await ofObjects(dataPath)) ?? (await ofLabelled(location)) ?? ofFile(location);
+  if (inTars) return classificationJob(dataPath, inTars);
+  if (dataPath.isFile && beginsWithTags(await headOf(location))) return nerJob(dataPath);
+  if (isTable(location)) return (await borisJob(dataPath)) ?? tableJob(location);
+  if (dataPath.isFile) return (await jsonJob(dataPath)) ?? (await jsonTableJob(location)) ?? plainFileJob(location);
   const files = [...(await dataPath.listing()).files];
-  const { task, most } = mostOf(files);
+  const { task, most } = dominantTask(files);
   if (most === 0) {
-    const listed = await ofObjects(dataPath);
+    const listed = await jsonJob(dataPath);
     if (listed) return listed;
     const found = files.length === 0 ? 'nothing' : fileKinds(files);
     throw new ThawError(
@@ -85,22 +85,22 @@ export async function guessJob(location: string): Promise<GuessedJob> {
       `${location}: found ${found}; expected images, videos or texts in one folder per class`,
     );
   }
-  if (task === 'imageClassification') return ofPictures(dataPath, files, most);
+  if (task === 'imageClassification') return imageJob(dataPath, files, most);
   // A YOLO dataset has one text file per image, and often one more for the classes.
-  const ofBoxes = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
-  const pictures = files.filter((file) => isFileOf(ofBoxes.of, file)).length;
-  if (task === 'textClassification' && pictures > 0 && (await yolo.find(dataPath, ofBoxes).catch(() => null)))
-    return ofPictures(dataPath, files, pictures);
+  const boxOptions = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
+  const images = files.filter((file) => isSampleFile(boxOptions.of, file)).length;
+  if (task === 'textClassification' && images > 0 && (await yolo.find(dataPath, boxOptions).catch(() => null)))
+    return imageJob(dataPath, files, images);
   const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
-  if (!isFlat) return ofClasses(dataPath, task);
+  if (!isFlat) return classificationJob(dataPath, task);
   return { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', found: plural(most, 'text') };
 }
 
 const classTasks = ['imageClassification', 'videoClassification', 'textClassification'] as const;
 
 /** Returns the task whose modality matches the most files, and their number. */
-function mostOf(files: readonly string[]) {
-  const counts = classTasks.map((task) => files.filter((file) => isFileOf(modalityOf(task), file)).length);
+function dominantTask(files: readonly string[]) {
+  const counts = classTasks.map((task) => files.filter((file) => isSampleFile(modalityOf(task), file)).length);
   const most = Math.max(...counts);
   return { task: classTasks[counts.indexOf(most)] ?? 'imageClassification', most };
 }
@@ -109,30 +109,30 @@ function mostOf(files: readonly string[]) {
  * Returns the task for the samples in the tars at a path; null if there are none, or if extracted samples are next to
  * them.
  */
-async function taskInTars(dataPath: ListedPlace): Promise<(typeof classTasks)[number] | null> {
+async function taskInTars(dataPath: DataPath): Promise<(typeof classTasks)[number] | null> {
   const extensions = new Set(classTasks.slice(0, 2).flatMap((task) => [...modalityOf(task).extensions]));
-  const names = await firstNames(dataPath, { extensions });
-  const { task, most } = mostOf(names ?? []);
-  const hasTexts = !dataPath.isFile && mostOf([...(await dataPath.listing()).files]).most > 0;
+  const names = await firstTarMembers(dataPath, { extensions });
+  const { task, most } = dominantTask(names ?? []);
+  const hasTexts = !dataPath.isFile && dominantTask([...(await dataPath.listing()).files]).most > 0;
   return most === 0 || (task === 'textClassification' && hasTexts) ? null : task;
 }
 
 /** Proposes a job for a folder of images, with annotation files or one subfolder per class. */
-async function ofPictures(dataPath: ListedPlace, files: readonly string[], count: number): Promise<GuessedJob> {
+async function imageJob(dataPath: DataPath, files: readonly string[], count: number): Promise<GuessedJob> {
   const samples = plural(count, 'image');
   const options = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
-  const areNoClasses = !files.some((file) => isFileOf(options.of, file) && liesInClass(file));
-  let lacking: unknown;
+  const areNoClasses = !files.some((file) => isSampleFile(options.of, file) && isInClassFolder(file));
+  let formatError: unknown;
   for (const format of formats.boxes) {
     const found = await format.find(dataPath, options).catch((thrown: unknown) => {
       // Masks are detected only by name, and a class folder could have such a name too.
-      if (format !== masks || areNoClasses) lacking ??= thrown;
+      if (format !== masks || areNoClasses) formatError ??= thrown;
       return null;
     });
     if (found && format === masks)
-      return { task: 'semanticSegmentation', model: pictureModel, found: 'images with masks' };
+      return { task: 'semanticSegmentation', model: imageModel, found: 'images with masks' };
     if (!found) continue;
-    const beside = ((await found.besideBoxes?.()) ?? []).filter((kind) => formats[kind].includes(format));
+    const beside = ((await found.extraAnnotations?.()) ?? []).filter((kind) => formats[kind].includes(format));
     const labels = `${format.title} annotations`;
     return {
       task: 'objectDetection',
@@ -141,15 +141,15 @@ async function ofPictures(dataPath: ListedPlace, files: readonly string[], count
       ...(beside.length > 0 && { beside }),
     };
   }
-  if (lacking !== undefined && areNoClasses) throw lacking;
+  if (formatError !== undefined && areNoClasses) throw formatError;
   // Files that only resemble annotations may be next to class folders. Without class folders, report the annotation
   // error.
-  return ofClasses(dataPath, 'imageClassification').catch((thrown: unknown) => {
-    throw lacking ?? thrown;
+  return classificationJob(dataPath, 'imageClassification').catch((thrown: unknown) => {
+    throw formatError ?? thrown;
   });
 }
 
-async function ofClasses(dataPath: ListedPlace, task: (typeof classTasks)[number]): Promise<GuessedJob> {
+async function classificationJob(dataPath: DataPath, task: (typeof classTasks)[number]): Promise<GuessedJob> {
   const of = modalityOf(task);
   const { samples } = await (await findData(dataPath, { of })).read();
   requireClasses(samples.labels, samples, dataPath.location);
@@ -158,62 +158,62 @@ async function ofClasses(dataPath: ListedPlace, task: (typeof classTasks)[number
 }
 
 /** The minimum number of steps per epoch, the default number of shards, and the default training fraction. */
-const [stepsMin, shards, trainedShare] = [10, 8, 0.8];
+const [stepsMin, shards, trainFraction] = [10, 8, 0.8];
 
 /** Reduces the micro-batch size for a small dataset, whose epochs would otherwise have only one or two steps. */
 function microBatchFor(samples: number): number | undefined {
-  const most = Math.max(2, Math.floor((trainedShare * samples) / (shards * stepsMin)));
-  return most < usualMicroBatch ? most : undefined;
+  const most = Math.max(2, Math.floor((trainFraction * samples) / (shards * stepsMin)));
+  return most < defaultMicroBatch ? most : undefined;
 }
 
 /** Proposes a job for a BORIS export; null for other tables. */
-async function ofEvents(dataPath: ListedPlace): Promise<GuessedJob | null> {
+async function borisJob(dataPath: DataPath): Promise<GuessedJob | null> {
   const { labels } = objectiveOf('actionDetection');
-  return (await boris.find(dataPath, { labels, of: modalityOf('actionDetection') })) && ofMoments(dataPath);
+  return (await boris.find(dataPath, { labels, of: modalityOf('actionDetection') })) && actionDetectionJob(dataPath);
 }
 
-async function ofMoments(dataPath: ListedPlace): Promise<GuessedJob> {
+async function actionDetectionJob(dataPath: DataPath): Promise<GuessedJob> {
   const task = 'actionDetection';
   const data = await findData(dataPath, { labels: objectiveOf(task).labels, of: modalityOf(task) });
   const { samples } = await data.read();
   const isWhole = samples.missing.length + samples.lacking.length === 0;
-  const found = `${plural(samples.length, 'video')} with ${plural(samples.momentCount, 'action segment')}`;
-  return { task, model: pictureModel, found, missing: isWhole ? undefined : missingText(samples) };
+  const found = `${plural(samples.length, 'video')} with ${plural(samples.segmentCount, 'action segment')}`;
+  return { task, model: imageModel, found, missing: isWhole ? undefined : missingText(samples) };
 }
 
-async function ofTable(location: string): Promise<GuessedJob> {
-  const { task, samples, classes, columns, arePairs } = await guessList(location, field);
+async function tableJob(location: string): Promise<GuessedJob> {
+  const { task, samples, classes, columns, arePairs } = await guessTable(location, field);
   const areTagged = objectiveOf(task).labels === 'tags';
   const shown = areTagged ? `with any of ${plural(classes, 'label')}` : `in ${classes} classes`;
   const found = `${plural(samples, arePairs ? 'text pair' : modalityOf(task).noun)} ${shown}`;
   // The commands that read the samples report errors in the table.
-  const kept = await guessGroup(location, { task, columns }).catch((thrown: unknown) => {
+  const grouping = await guessGroup(location, { task, columns }).catch((thrown: unknown) => {
     if (thrown instanceof ThawError) return {};
     throw thrown;
   });
-  return { task, model: modelFor(task), found, columns, microBatch: microBatchFor(samples), ...kept };
+  return { task, model: modelFor(task), found, columns, microBatch: microBatchFor(samples), ...grouping };
 }
 
 /** Proposes a job for a JSON file of labeled rows; null for other files. */
-async function ofLabelled(location: string): Promise<GuessedJob | null> {
-  if (!objectLists.test(location)) return null;
-  return ofTable(location).catch((thrown: unknown) => {
+async function jsonTableJob(location: string): Promise<GuessedJob | null> {
+  if (!jsonFileNames.test(location)) return null;
+  return tableJob(location).catch((thrown: unknown) => {
     if (thrown instanceof ThawError && thrown.code === 'DataInvalid') return null;
     throw thrown;
   });
 }
 
 function modelFor(task: TaskName): string {
-  return modalityOf(task).standsInLists ? 'hf:distilbert/distilbert-base-uncased' : pictureModel;
+  return modalityOf(task).canBeInline ? 'hf:distilbert/distilbert-base-uncased' : imageModel;
 }
 
-function ofFile(location: string): GuessedJob {
+function plainFileJob(location: string): GuessedJob {
   if (path.extname(location).toLowerCase() === '.txt')
     return { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', found: 'a text file' };
   const page = manualPage('data.md');
   const expected = `expected a folder, or a job file that sets task, model and data (${page})`;
-  if (isList(location)) {
-    const titles = toldFormats.map(({ title }) => title).join('; ');
+  if (isSampleTable(location)) {
+    const titles = detectableFormats.map(({ title }) => title).join('; ');
     const found = 'cannot infer the task from the first object';
     throw new ThawError('DataInvalid', `${location}: ${found}; expected a job file for it, or one of these: ${titles}`);
   }
@@ -223,27 +223,27 @@ function ofFile(location: string): GuessedJob {
 /**
  * Proposes a job for a JSON file, based on its first object; null if there is no such file or its format is unknown.
  */
-async function ofObjects(dataPath: ListedPlace): Promise<GuessedJob | null> {
-  const [list] = (await listsAt(dataPath, objectLists)).filter((file) => objectLists.test(file));
+async function jsonJob(dataPath: DataPath): Promise<GuessedJob | null> {
+  const [list] = (await textFilesAt(dataPath, jsonFileNames)).filter((file) => jsonFileNames.test(file));
   const first = list === undefined ? null : await firstObject(list, dataPath);
   if (!first) return null;
-  const told = toldFormats.find(({ begins }) => begins(first));
-  return (told && (await listJobs[told.labels]?.(dataPath))) ?? null;
+  const detected = detectableFormats.find(({ begins }) => begins(first));
+  return (detected && (await jsonJobs[detected.labels]?.(dataPath))) ?? null;
 }
 
 /** Job builders for the formats that are detected from their first object, by label type. */
-const listJobs: Partial<Record<Objective['labels'], (dataPath: ListedPlace) => Promise<GuessedJob>>> = {
-  replies: ofConversations,
+const jsonJobs: Partial<Record<Objective['labels'], (dataPath: DataPath) => Promise<GuessedJob>>> = {
+  replies: chatJob,
   async answers(dataPath) {
     const task = 'questionAnswering';
     const found = `${plural(await countOf(dataPath, task), 'question')} with answers`;
     return { task, model: 'hf:distilbert/distilbert-base-cased-distilled-squad', found };
   },
-  entities: ofEntities,
-  moments: ofMoments,
+  entities: nerJob,
+  moments: actionDetectionJob,
 };
 
-async function ofEntities(dataPath: ListedPlace): Promise<GuessedJob> {
+async function nerJob(dataPath: DataPath): Promise<GuessedJob> {
   const task = 'tokenClassification';
   const found = `${plural(await countOf(dataPath, task), 'text')} with entities`;
   return { task, model: 'hf:distilbert/distilbert-base-cased', found };
@@ -262,41 +262,44 @@ async function headOf(file: string): Promise<string> {
   }
 }
 
-async function countOf(dataPath: ListedPlace, task: TaskName): Promise<number> {
+async function countOf(dataPath: DataPath, task: TaskName): Promise<number> {
   const data = await findData(dataPath, { labels: objectiveOf(task).labels, of: modalityOf(task) });
   return (await data.read()).samples.length;
 }
 
-async function firstObject(list: string, { isFile }: ListedPlace): Promise<ListedObject['object'] | undefined> {
+async function firstObject(list: string, { isFile }: DataPath): Promise<ListedObject['object'] | undefined> {
   try {
     const [first] = objectsOf(await textOf(list), list);
     return first?.object;
   } catch (thrown) {
     // A folder may contain unrelated JSON files.
-    if (isFile || isList(list)) throw thrown;
+    if (isFile || isSampleTable(list)) throw thrown;
     return undefined;
   }
 }
 
-async function ofConversations(dataPath: ListedPlace): Promise<GuessedJob> {
-  let rows = 0;
+async function chatJob(dataPath: DataPath): Promise<GuessedJob> {
+  let sequences = 0;
   const add = (sample: string) => {
     const turns = JSON.parse(sample) as readonly Turn[];
     // Estimate the number of packed sequences. A long conversation takes exactly one, however long it is.
-    rows += Math.min(1, turns.reduce((sum, { content }) => sum + content.length, turnCharacters) / rowCharacters);
+    sequences += Math.min(
+      1,
+      turns.reduce((sum, { content }) => sum + content.length, turnCharacters) / sequenceCharacters,
+    );
     return { file: dataPath.location, offset: 0, bytes: sample.length };
   };
   const data = await findData(dataPath, { labels: 'replies', of: modalityOf('chat'), written: { add } });
   const { samples } = await data.read();
   const model = 'hf:HuggingFaceTB/SmolLM2-135M-Instruct';
-  const isSmall = trainedShare * rows < answerStepsMin * usualStepRows;
+  const isSmall = trainFraction * sequences < chatStepsMin * defaultStepSequences;
   const found = plural(samples.length, 'conversation');
   return { task: 'chat', model, found, hasAdapters: true, ...(isSmall && { shards: fewShards }) };
 }
 
 /** Estimated characters per packed sequence, and the chat template's overhead per conversation. */
-const [rowCharacters, turnCharacters] = [4 * usualTokens, 120];
+const [sequenceCharacters, turnCharacters] = [4 * defaultSequenceLength, 120];
 /** The default number of sequences per step for a generative model, and the minimum number of steps per epoch. */
-const [usualStepRows, answerStepsMin] = [16, 30];
+const [defaultStepSequences, chatStepsMin] = [16, 30];
 /** Number of shards for a dataset that would have fewer steps per epoch. */
 const fewShards = 4;

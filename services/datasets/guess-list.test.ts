@@ -3,12 +3,12 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from './guess-job.ts';
-import { guessList } from './guess-list.ts';
+import { guessTable } from './guess-list.ts';
 
 async function guessed(context: TestContext, ...lines: readonly string[]) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': `${lines.join('\n')}\n` });
-  return guessList(path.join(folder, 'list.csv'), 'the data');
+  return guessTable(path.join(folder, 'list.csv'), 'the data');
 }
 
 test('the longest column has the texts, and the one with the fewest values the classes', async (context) => {

@@ -8,7 +8,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { columnKey, usualNames } from './formats/tables/column-names.ts';
 import { readRows } from './formats/tables/csv-rows.ts';
 import { FilesOnDisk } from './formats/tables/files-on-disk.ts';
-import { isUnlabelled } from './formats/tables/missing.ts';
+import { isUnlabeled } from './formats/tables/missing.ts';
 import { usualPair } from './formats/tables/text-pairs.ts';
 import { guessTags } from './guess-tags.ts';
 
@@ -21,7 +21,7 @@ const taggings = {
   textClassification: 'textTagging',
 } as const satisfies Record<ClassTask, TaskName>;
 
-interface GuessedList {
+interface GuessedTable {
   readonly task: ClassTask | (typeof taggings)[ClassTask];
   readonly samples: number;
   readonly classes: number;
@@ -38,7 +38,7 @@ interface Column {
 }
 
 /** Throws DataInvalid if the table has no sample column or no label column. */
-export async function guessList(file: string, field: string): Promise<GuessedList> {
+export async function guessTable(file: string, field: string): Promise<GuessedTable> {
   const of = modalityOf('textClassification');
   const { header, rows } = await readRows({ file, field, encoding: undefined, of });
   const all = [...rows];
@@ -49,12 +49,12 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
   });
   const folder = path.dirname(file);
   const task = (['imageClassification', 'videoClassification'] as const).find((one) =>
-    columns.some(holds(one, folder)),
+    columns.some(containsFilesOf(one, folder)),
   );
   const pair = task ? undefined : usualPair(header)?.map((index) => columns[index] as Column);
   const samples = task
-    ? columns.find(holds(task, folder))
-    : (pair?.[0] ?? columns.toSorted((a, b) => lettersOf(b) - lettersOf(a))[0]);
+    ? columns.find(containsFilesOf(task, folder))
+    : (pair?.[0] ?? columns.toSorted((a, b) => characterCount(b) - characterCount(a))[0]);
   const own = task ? 'path' : 'text';
   const tagging = taggings[task ?? 'textClassification'];
   const named = { [own]: samples?.name };
@@ -87,12 +87,12 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
     );
   }
   const index = header.indexOf(label.name);
-  const unlabelled = all.filter((row) => isUnlabelled(row, { label: index })).length;
+  const unlabeled = all.filter((row) => isUnlabeled(row, { label: index })).length;
   const isUsual = samples.name === own && label.name === 'label' && !pair;
   const textPair = pair?.[1]?.name;
   return {
     arePairs: pair !== undefined,
-    ...{ task: task ?? 'textClassification', samples: samples.values.length - unlabelled, classes: label.distinct },
+    ...{ task: task ?? 'textClassification', samples: samples.values.length - unlabeled, classes: label.distinct },
     ...(!isUsual && {
       columns: { [own]: samples.name, ...(textPair !== undefined && { textPair }), label: label.name },
     }),
@@ -100,20 +100,23 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
 }
 
 /** Number of extensionless names to look up on disk. */
-const lookedMax = 8;
+const lookupsMax = 8;
 
 /**
  * Whether a column contains file paths for a task, judging by their extensions or by the files in the table's folder.
  */
-function holds(task: 'imageClassification' | 'videoClassification', folder: string): (column: Column) => boolean {
+function containsFilesOf(
+  task: 'imageClassification' | 'videoClassification',
+  folder: string,
+): (column: Column) => boolean {
   const { extensions } = modalityOf(task);
   const isNamed = (name: string): boolean => extensions.has(path.extname(name).toLowerCase());
   const onDisk = new FilesOnDisk(extensions);
   const isThere = (name: string): boolean => name !== '' && isNamed(onDisk.find(path.resolve(folder, name)) ?? '');
   return ({ values }) =>
-    values.length > 0 && (values.every(isNamed) || values.slice(0, lookedMax).every((value) => isThere(value)));
+    values.length > 0 && (values.every(isNamed) || values.slice(0, lookupsMax).every((value) => isThere(value)));
 }
 
-function lettersOf({ values }: Column): number {
+function characterCount({ values }: Column): number {
   return values.reduce((sum, value) => sum + value.length, 0);
 }

@@ -9,7 +9,7 @@ import type { CsvRows } from './formats/tables/list-rows.ts';
 import { hasUsualLabel, withLabelColumn } from './formats/tags/flag-columns.ts';
 import { taggedRows } from './formats/tags/tagged-rows.ts';
 
-interface ListOfTask {
+interface TableOptions {
   readonly file: string;
   readonly field: string;
   readonly task: TaskName;
@@ -31,21 +31,21 @@ const flagsMin = 3;
 /**
  * Returns null unless the table is clearly multi-label. Throws DataInvalid for an invalid value in multi-hot columns.
  */
-export function guessTags(list: CsvRows, of: ListOfTask): GuessedTags | null {
+export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
   const { columns = of.columns, ...labelled } = withLabelColumn(list, of);
   const flags = list.header.length - labelled.header.length + 1;
   if (flags > 1) return flags >= flagsMin ? countTags(labelled, of) : null;
-  if (columns.label !== undefined || hasUsualLabel(list.header)) return severalIn(list, { ...of, columns });
+  if (columns.label !== undefined || hasUsualLabel(list.header)) return multiLabelColumn(list, { ...of, columns });
   const others = list.header.filter((name) => name !== '' && !Object.values(columns).includes(name));
   const found = others.flatMap((label) => {
-    const counted = severalIn(list, { ...of, columns: { ...columns, label } });
+    const counted = multiLabelColumn(list, { ...of, columns: { ...columns, label } });
     return counted ? [{ ...counted, label }] : [];
   });
   return found.length === 1 ? (found[0] ?? null) : null;
 }
 
 /** Counts the labels of a multi-label column; null for any other column. */
-function severalIn(list: CsvRows, of: ListOfTask): GuessedTags | null {
+function multiLabelColumn(list: CsvRows, of: TableOptions): GuessedTags | null {
   try {
     const { most, combinations, ...counted } = countTags(list, of);
     // Names such as "Lyon, France" yield more parts than combinations; real labels have at least as many combinations.
@@ -56,7 +56,7 @@ function severalIn(list: CsvRows, of: ListOfTask): GuessedTags | null {
   }
 }
 
-function countTags(list: CsvRows, { file, field, task, columns }: ListOfTask) {
+function countTags(list: CsvRows, { file, field, task, columns }: TableOptions) {
   const known = findColumns(list, { file, field, of: modalityOf(task), named: columns });
   const [all, combinations] = [new Set<string>(), new Set<string>()];
   let [samples, most] = [0, 0];

@@ -3,20 +3,20 @@ import { cp, rename, symlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { findSamples, type IndexedDataSet, indexDataSet } from './index-data-set.ts';
+import { findSamples, type IndexedDataset, indexDataset } from './index-data-set.ts';
 import type { DataSpec } from './list-samples.ts';
 import { assertMessages } from './testing/assert-messages.ts';
 
 const byHash = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
-function indexed(baseDirectory: string, spec: Partial<DataSpec> = {}): Promise<IndexedDataSet> {
+function indexed(baseDirectory: string, spec: Partial<DataSpec> = {}): Promise<IndexedDataset> {
   const whole = { source: 'file:set', split: byHash, of: anySample, ...spec };
-  return indexDataSet(whole, { baseDirectory, cacheDirectory: path.join(baseDirectory, 'cache') });
+  return indexDataset(whole, { baseDirectory, cacheDirectory: path.join(baseDirectory, 'cache') });
 }
 
 /** Ten files a class whose bytes are their names. */
@@ -98,14 +98,14 @@ test('files with too many bytes to read are identified by name, length and time'
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const spec = { source: 'file:set', split: byHash, of: anySample };
-  const unread = () => indexDataSet(spec, { ...directories, readBytesMax: 59 });
+  const unread = () => indexDataset(spec, { ...directories, readBytesMax: 59 });
   const { manifest, warnings } = await unread();
   assert.match(warnings.join(), /^20 files \(60 B\) .*duplicates/);
   assert.deepEqual([manifest.sets.train.contents, manifest.sets.train.looks?.length], [undefined, 12]);
   // A dataset exactly at the limit is hashed, and so is any dataset under the first data rules.
-  const read = await indexDataSet(spec, { ...directories, readBytesMax: 60 });
+  const read = await indexDataset(spec, { ...directories, readBytesMax: 60 });
   assert.deepEqual([read.manifest.looksDigest, read.warnings], [undefined, []]);
-  const byFirstRules = await indexDataSet(spec, { ...directories, readBytesMax: 59, dataRules: 1 });
+  const byFirstRules = await indexDataset(spec, { ...directories, readBytesMax: 59, dataRules: 1 });
   assert.deepEqual(byFirstRules.manifest.digest, read.manifest.digest);
   const later = new Date(Date.now() + 60_000);
   await utimes(path.join(folder, 'set/a/3.png'), later, later);
@@ -303,7 +303,7 @@ test('skipped files and suspicious class names cause warnings', async (context) 
     'set/cat/notes.txt': 'text',
     'set/c.png': 'nowhere',
   });
-  const { warnings } = await indexed(folder, { of: pictures });
+  const { warnings } = await indexed(folder, { of: imageModality });
   const [left, beside, twins, garbled, ...others] = warnings;
   assert.match(left ?? '', /^skipped 2 of 32 files in .*set .*: 2 \.CR2$/);
   assert.match(beside ?? '', /^skipped 1 image in .*set outside .*: c\.png$/);
@@ -368,7 +368,7 @@ test('earlier rules read no HEIC, and the first ones no JFIF either', async (con
   const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
   const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
     const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-    return (await findSamples({ source: 'file:set', split: byHash, of: pictures }, directories)).listed.length;
+    return (await findSamples({ source: 'file:set', split: byHash, of: imageModality }, directories)).listed.length;
   };
   assert.deepEqual([await countBy(1), await countBy(2), await countBy(3)], [1, 2, 3]);
 });
@@ -389,7 +389,10 @@ test('a brace pattern of tars is one dataset, whose duplicates are counted as sa
   const folder = await temporaryFolder(context);
   const tar = (first: string) => tarFile({ '1.png': first, '1.cls': 'a', '2.png': `not ${first}`, '2.cls': 'b' });
   await writeFiles(folder, { 'set/train.tar': tar('one'), 'set/val.tar': tar('two'), 'set/test.tar': tar('one') });
-  const { root, format, warnings } = await indexed(folder, { source: 'file:set/{train,val,test}.tar', of: pictures });
+  const { root, format, warnings } = await indexed(folder, {
+    source: 'file:set/{train,val,test}.tar',
+    of: imageModality,
+  });
   assert.deepEqual([root, format], [path.join(folder, 'set'), 'webdataset']);
   assert.match(warnings.join(), /2 images .*across splits/);
 });
@@ -400,7 +403,7 @@ test('a folder may have its format named, and each file as a group of its own', 
     source: 'file:set',
     format: 'imageFolder',
     split: { ...byHash, group: 'path' },
-    of: pictures,
+    of: imageModality,
   } as const;
   const { listed } = await findSamples(spec, { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') });
   assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
@@ -411,7 +414,7 @@ test('a spreadsheet error is not a class, except under earlier data rules', asyn
   const folder = await folderWith(context, csvRows(rows));
   const spec = { source: 'file:set.csv', split: byHash, of: anySample };
   const by = (dataRules: 2 | 3) =>
-    indexDataSet(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache`, dataRules });
+    indexDataset(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache`, dataRules });
   await assert.rejects(by(3), { code: 'DataInvalid', message: /set\.csv:3: found the label "#N\/A"/ });
   assert.deepEqual((await by(2)).manifest.classes, ['#N/A', 'a']);
 });
@@ -430,7 +433,7 @@ test('a dataset reports whether its samples are text pairs', async (context) => 
   const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `It is ${label}.,So ${set}.,${label},${set}`));
   const arePairsWith = async (second: string) => {
     const folder = await folderWith(context, { 'set.csv': [`text,${second},label,split`, ...rows].join('\n') });
-    return (await indexed(folder, { source: 'file:set.csv', of: texts })).arePairs;
+    return (await indexed(folder, { source: 'file:set.csv', of: textModality })).arePairs;
   };
   assert.deepEqual([await arePairsWith('text_pair'), await arePairsWith('note')], [true, undefined]);
 });
@@ -440,7 +443,8 @@ test('jobs that read a table in different ways do not write its texts into one f
   const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
   const fileOf = async (spec: Partial<DataSpec>, rules: { readonly dataRules?: 3 } = {}) => {
     const options = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, ...rules };
-    return (await findSamples({ source: 'file:a.csv', split: byHash, of: texts, ...spec }, options)).listed.at(0)?.file;
+    return (await findSamples({ source: 'file:a.csv', split: byHash, of: textModality, ...spec }, options)).listed.at(0)
+      ?.file;
   };
   const files = [await fileOf({}), await fileOf({}, { dataRules: 3 })];
   for (const spec of [

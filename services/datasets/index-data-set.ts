@@ -10,10 +10,10 @@ import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { digestUpTo, type FactColumn, type LookedAt } from './digests/digest-files.ts';
-import { eachOnce } from './each-once.ts';
-import { shownClasses } from './formats/annotations/classes/shown-classes.ts';
-import { fitColumns } from './formats/formats.ts';
+import { digestUpTo, type FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
+import { readDistinctFiles } from './each-once.ts';
+import { annotatedClasses } from './formats/annotations/classes/shown-classes.ts';
+import { supportsTables } from './formats/formats.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
@@ -21,23 +21,23 @@ import { makeManifest } from './make-manifest.ts';
 import { readLabels } from './read-labels.ts';
 import { isRemoteData, listRemote } from './remote/remote-source.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
-import { requireClasses, requireNoErrors, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
-import { copiesWarnings, type FiledSample, repeatedPlaces } from './splits/copies.ts';
-import { type Divided, divideSamples } from './splits/divide-samples.ts';
-import { shownTags } from './splits/shown-tags.ts';
-import { listWriting } from './written-samples.ts';
+import { rejectSpreadsheetErrors, requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
+import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/copies.ts';
+import { type AssignedSplits, assignSplits } from './splits/divide-samples.ts';
+import { collectTags } from './splits/shown-tags.ts';
+import { listWithExtraction } from './written-samples.ts';
 
-export interface IndexedDataSet {
+export interface IndexedDataset {
   readonly manifest: DataManifest;
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
   readonly format: DataFormat;
   /** How the splits were determined. */
-  readonly dividedBy: Divided['dividedBy'];
+  readonly dividedBy: AssignedSplits['dividedBy'];
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
   /** The subset of `warnings` about parsing and splitting. */
-  readonly ofList: readonly string[];
+  readonly listingWarnings: readonly string[];
   /** Ids of listed samples that are skipped because their file or a value is missing. */
   readonly missing: readonly string[];
   /** Name of the label writer for the source's format; absent if there is none. */
@@ -53,12 +53,12 @@ export interface IndexedDataSet {
 /** Maximum size of a dataset that is hashed before training, which takes a minute or two on a fast disk. */
 const readBytesMax = 20e9;
 
-const isNewer = /\.(jfif|jpe)$/i;
+const addedInRules2 = /\.(jfif|jpe)$/i;
 /** Extensions that earlier rules did not read. */
-const newest = new Set(['.heic', '.heif', '.hif']);
+const addedInRules3 = new Set(['.heic', '.heif', '.hif']);
 
 /** Indexes a job's dataset. Throws SourceNotFound, DataInvalid or NotSupported. */
-export async function indexDataSet(spec: DataSpec, options: IndexOptions): Promise<IndexedDataSet> {
+export async function indexDataset(spec: DataSpec, options: IndexOptions): Promise<IndexedDataset> {
   const found = await findSamples(spec, options);
   requireFewMissing(found.listed, spec);
   try {
@@ -75,10 +75,10 @@ export async function indexDataSet(spec: DataSpec, options: IndexOptions): Promi
  * Lists the samples of a source, before it is checked any further. Throws SourceNotFound, DataInvalid or NotSupported.
  */
 export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
-  requireNear(spec);
-  const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !newest.has(extension);
+  requireLocalAnnotations(spec);
+  const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
   const known = { ...spec, of: { ...spec.of, extensions: new Set([...spec.of.extensions].filter(isRead)) } };
-  return isRemoteData(spec.source) ? foundElsewhere(known, options) : foundHere(known, options);
+  return isRemoteData(spec.source) ? findRemoteSamples(known, options) : findLocalSamples(known, options);
 }
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
@@ -86,32 +86,33 @@ export async function indexFound(
   { listed, place, format, root, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
   { dataRules }: Pick<IndexOptions, 'dataRules'>,
-): Promise<IndexedDataSet> {
+): Promise<IndexedDataset> {
   const { split, labels = 'classes' } = spec;
   const hasClasses = labels === 'classes';
-  const ofMissing = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
+  const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
   const ownClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
-  if (hasClasses && !isReadBy(2, dataRules)) requireNoErrors(listed);
+  if (hasClasses && !isReadBy(2, dataRules)) rejectSpreadsheetErrors(listed);
   if (hasClasses) requireClasses(ownClasses, listed, place);
-  const { sets, dividedBy, warnings: ofSets } = divideSamples(listed, { ...spec, dataRules });
+  const { sets, dividedBy, warnings: splitWarnings } = assignSplits(listed, { ...spec, dataRules });
   requireSamples(listed, { sets, split, dividedBy });
-  const tags = labels === 'tags' ? shownTags(listed, sets, place) : null;
-  const ofClasses = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
-  const classes = hasClasses ? ownClasses : (tags?.classes ?? shownClasses(listed, sets, { labels, place }));
-  const labelsRead = readLabels(listed, { labels, classes, areByThemselves: isReadBy(2, dataRules) });
+  const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
+  const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
+  const classes = hasClasses ? ownClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
+  const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
   const files = await filesOf();
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
-  const ofFiles = 'looks' in files ? unreadWarnings(files) : copiesWarnings(repeatedSamples(listed, sets, files), noun);
+  const fileWarnings =
+    'looks' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
   const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root });
-  const ofList = [...warnings, ...ofSets, ...labelsRead.warnings, ...ofClasses];
+  const listingWarnings = [...warnings, ...splitWarnings, ...labelsRead.warnings, ...classWarnings];
   return {
     manifest,
     root,
     format,
     dividedBy,
     missing: [...listed.missing, ...listed.lacking.map(({ id }) => id)],
-    warnings: [...ofList, ...ofMissing, ...ofFiles],
-    ofList,
+    warnings: [...listingWarnings, ...skipWarnings, ...fileWarnings],
+    listingWarnings,
     labelForm: listed.labelForm,
     ...(remote && { remote }),
     ...(areParts && { areParts }),
@@ -128,22 +129,22 @@ export interface FoundSamples {
   readonly root: string;
   readonly warnings: readonly string[];
   /** Returns the files' digests or stamps. Called only after the listing is validated. */
-  readonly filesOf: () => Promise<FactColumn | LookedAt>;
+  readonly filesOf: () => Promise<FileDigestColumn | StampedFiles>;
   readonly remote?: RemoteFiles;
   readonly areParts?: true;
   readonly arePairs?: true | undefined;
 }
 
 /** Rejects remote datasets in annotation formats, because reading those requires the header of every image. */
-function requireNear({ source, labels }: DataSpec): void {
-  if (!isRemoteData(source) || fitColumns(labels)) return;
+function requireLocalAnnotations({ source, labels }: DataSpec): void {
+  if (!isRemoteData(source) || supportsTables(labels)) return;
   const found = `${source} is remote, but labels for this task can only be read locally`;
   throw new ThawError('NotSupported', `spec.data.source: ${found}; download the data and use file:PATH`);
 }
 
-async function foundHere(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+async function findLocalSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
   const main = await locate(spec.source, 'spec.data.source', options);
-  const { format, samples, warnings, written, areParts, arePairs } = await listHere(spec, main, options);
+  const { format, samples, warnings, written, areParts, arePairs } = await listLocal(spec, main, options);
   const isByFirstRules = options.dataRules === 1;
   const listed = isByFirstRules && format === 'imageFolder' ? withoutNewer(samples, main) : samples;
   const root = await folderOf(main);
@@ -156,31 +157,37 @@ async function foundHere(spec: DataSpec, options: IndexOptions): Promise<FoundSa
     digestUpTo(bytesMax, files, { ...options, ...pieces, source: main, now: systemClock.wall() });
   const filesOf = async () => {
     if (written.length > 0) return written.facts();
-    return listed.stretches ? eachOnce(listed.files, digest) : digest(listed.files);
+    return listed.stretches ? readDistinctFiles(listed.files, digest) : digest(listed.files);
   };
   return { listed, place: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
 }
 
-function listHere(spec: DataSpec, main: string, options: IndexOptions) {
+function listLocal(spec: DataSpec, main: string, options: IndexOptions) {
   const { columns, encoding, split, labels, endMark } = spec;
   const source = JSON.stringify([main, columns, encoding, split, labels, endMark, options.dataRules ?? 'today']);
-  return listWriting(options.cacheDirectory, source, (written) => listSamples(spec, main, { ...options, written }));
+  return listWithExtraction(options.cacheDirectory, source, (written) =>
+    listSamples(spec, main, { ...options, written }),
+  );
 }
 
-async function foundElsewhere(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+async function findRemoteSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
   const { samples, looked, ...found } = await listRemote(spec, options);
   samples.useOneSpelling();
   return { ...found, listed: samples, filesOf: async () => looked };
 }
 
-function repeatedSamples(listed: SampleList, sets: readonly SplitName[], { digests }: FactColumn): FiledSample[] {
-  return Array.from(repeatedPlaces(digests), (index) => {
+function repeatedSamples(
+  listed: SampleList,
+  sets: readonly SplitName[],
+  { digests }: FileDigestColumn,
+): HashedSample[] {
+  return Array.from(duplicateIndices(digests), (index) => {
     const { id, label, stretch } = listed.at(index) as ListedSample;
     return { id, label, stretch, set: sets[index] as SplitName, sha256: digests.at(index) as string };
   });
 }
 
-function unreadWarnings({ bytes, isOfServer }: LookedAt): string[] {
+function unreadWarnings({ bytes, isFromServer: isOfServer }: StampedFiles): string[] {
   if (isOfServer) return [];
   const all = bytes.reduce((sum, one) => sum + one, 0);
   return [
@@ -191,6 +198,6 @@ function unreadWarnings({ bytes, isOfServer }: LookedAt): string[] {
 
 function withoutNewer(samples: SampleList, root: string): SampleList {
   const left = new SampleList(root);
-  for (const sample of samples) if (!isNewer.test(sample.file)) left.push(sample);
+  for (const sample of samples) if (!addedInRules2.test(sample.file)) left.push(sample);
   return left;
 }

@@ -2,25 +2,25 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { classesIn } from '@thaw/common/data/regions.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { photograph } from './formats/annotations/testing/take-pictures.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 
 type Lists = readonly [train: string, validation: string, test: string];
 
-const picture = await photograph({ width: 4, height: 4 });
+const image = await photograph({ width: 4, height: 4 });
 
 /** Lists the samples of three tables, one per split, next to three images and three videos. */
 async function listed(context: TestContext, ending: string, [train, validation, test]: Lists, spec: Partial<DataSpec>) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [`a.${ending}`]: train, [`b.${ending}`]: validation, [`c.${ending}`]: test });
   await writeFiles(folder, {
-    '1.jpg': picture,
-    '2.jpg': picture,
-    '3.jpg': picture,
+    '1.jpg': image,
+    '2.jpg': image,
+    '3.jpg': image,
     '1.mp4': '',
     '2.mp4': '',
     '3.mp4': '',
@@ -33,7 +33,7 @@ async function listed(context: TestContext, ending: string, [train, validation, 
   } as const;
   const written = { add: (text: string) => ({ file: 'texts', offset: 0, bytes: text.length }) };
   const options = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), written };
-  return listSamples({ source: 'file:.', split, of: texts, ...spec }, folder, options);
+  return listSamples({ source: 'file:.', split, of: textModality, ...spec }, folder, options);
 }
 
 test('splits share one class list, and missing samples are reported with their split', async (context) => {
@@ -42,9 +42,9 @@ test('splits share one class list, and missing samples are reported with their s
     'path,label\n2.jpg,fly|jump\ngone.jpg,run',
     'path,label\n3.jpg,fly\n,run',
   ] as const;
-  const { samples } = await listed(context, 'csv', lists, { of: pictures, labels: 'tags', missingMax: 1 });
+  const { samples } = await listed(context, 'csv', lists, { of: imageModality, labels: 'tags', missingMax: 1 });
   const labelsOf = (regions?: Uint8Array) =>
-    Array.from(classesIn(regions as Uint8Array), (label) => samples.regionNames[label]).sort();
+    Array.from(classesIn(regions as Uint8Array), (label) => samples.annotationClasses[label]).sort();
   assert.deepEqual(
     Array.from(samples, ({ id, regions }) => `${id} ${labelsOf(regions)}`),
     ['train/1.jpg jump,run', 'validation/2.jpg fly,jump', 'test/3.jpg fly'],
@@ -83,7 +83,7 @@ test('all splits have the keypoints of the training set', async (context) => {
       annotations: [{ image_id: id, category_id: 1, bbox: [0, 0, 2, 2], keypoints: [1, 1, 2] }],
     });
   const withLast = (point: string) =>
-    listed(context, 'json', [coco(1, 'eye'), coco(2, 'eye'), coco(3, point)], { of: pictures, labels: 'points' });
+    listed(context, 'json', [coco(1, 'eye'), coco(2, 'eye'), coco(3, point)], { of: imageModality, labels: 'points' });
   assert.deepEqual((await withLast('eye')).samples.skeleton?.names, ['eye']);
   await assert.rejects(
     withLast('fin'),
@@ -113,16 +113,16 @@ test('splits keep the lines, the form and the groups of their tables', async (co
   const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
   const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
   assert.deepEqual(
-    [path.basename(samples.placeOf('spam')), samples.labelForm, samples.groupColumn, samples.alike, areParts],
+    [path.basename(samples.locationOf('spam')), samples.labelForm, samples.groupColumn, samples.alike, areParts],
     ['b.csv:3', 'csv', 'group', 'from the column "group"', undefined],
   );
 });
 
 test('the segments of all splits are counted together', async (context) => {
   const list = (video: number) => `path,start,end,label,video_duration\n${video}.mp4,1,2,run,9\n${video}.mp4,3,4,run,9`;
-  const of = { ...clips, secondsOf: async () => null };
+  const of = { ...clipModality, secondsOf: async () => null };
   const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of, labels: 'moments' });
-  assert.deepEqual([samples.length, samples.momentCount], [3, 6]);
+  assert.deepEqual([samples.length, samples.segmentCount], [3, 6]);
 });
 
 test('splits that are one text each are parts', async (context) => {

@@ -1,22 +1,22 @@
 // Lists the samples of a job's dataset, from one source or from one source per split.
 
 import { realpath } from 'node:fs/promises';
-import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat, ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
-import { joinNames } from './formats/annotations/classes/region-names.ts';
-import { requireSamePoints } from './formats/annotations/keypoints/settle-skeleton.ts';
-import { findData, fitColumns } from './formats/formats.ts';
-import { ListedPlace } from './formats/listed-place.ts';
-import type { SampleWishes } from './formats/sample-format.ts';
+import { mergeClasses } from './formats/annotations/classes/region-names.ts';
+import { requireSameKeypoints } from './formats/annotations/keypoints/settle-skeleton.ts';
+import { findData, supportsTables } from './formats/formats.ts';
+import { DataPath } from './formats/listed-place.ts';
+import type { SampleReadOptions } from './formats/sample-format.ts';
 import { tarsAt } from './formats/tars/tar-shards.ts';
 import { type IndexOptions, locate } from './locate-source.ts';
-import { type Listed, type ListedSample, SampleList } from './sample-list.ts';
-import { eachByItself } from './splits/likely-groups.ts';
+import { type ListedSample, SampleList, type SampleListing } from './sample-list.ts';
+import { noGrouping } from './splits/likely-groups.ts';
 
-export interface DataSpec extends Pick<SampleWishes, 'labels' | 'of' | 'columns' | 'encoding' | 'endMark'> {
+export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'columns' | 'encoding' | 'endMark'> {
   readonly source: string;
   /** Format of the source; detected if absent. */
   readonly format?: DataFormat | undefined;
@@ -26,18 +26,18 @@ export interface DataSpec extends Pick<SampleWishes, 'labels' | 'of' | 'columns'
 }
 
 const sourceField = 'spec.data.source';
-const setField = 'spec.data.split.folders';
+const foldersField = 'spec.data.split.folders';
 
 /** Lists the samples. `main` is the source's local path. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function listSamples(
   { split, format: wanted, missingMax, ...known }: DataSpec,
   main: string,
-  { written, ...options }: IndexOptions & Pick<SampleWishes, 'written'>,
-): Promise<Listed & { readonly format: DataFormat }> {
-  const decisive = split.kind === 'explicit' ? await locate(split.train, `${setField}.train`, options) : main;
-  const dataPath = await ListedPlace.at(decisive, sourceField);
+  { written, ...options }: IndexOptions & Pick<SampleReadOptions, 'written'>,
+): Promise<SampleListing & { readonly format: DataFormat }> {
+  const decisive = split.kind === 'explicit' ? await locate(split.train, `${foldersField}.train`, options) : main;
+  const dataPath = await DataPath.at(decisive, sourceField);
   const usual = (await tarsAt(dataPath, known.of)) ? 'webdataset' : dataPath.isFile ? 'csv' : 'imageFolder';
-  if (wanted !== undefined && wanted !== usual && fitColumns(known.labels)) {
+  if (wanted !== undefined && wanted !== usual && supportsTables(known.labels)) {
     // The job may have specified jsonl, which maps to csv.
     const format = wanted === 'csv' ? 'csv/jsonl' : wanted;
     const found = `found ${format} for ${decisive}, which is a ${dataPath.isFile ? 'file' : 'folder'}`;
@@ -46,7 +46,7 @@ export async function listSamples(
   const format = wanted ?? usual;
   const { dataRules, cacheDirectory } = options;
   const { labels, of, columns, encoding, endMark } = known;
-  const lengths = new KeptLengths(cacheDirectory);
+  const lengths = new DurationCache(cacheDirectory);
   const reading = { written, lengths, cacheDirectory, mayMiss: missingMax !== undefined, dataRules };
   const readOptions = { labels, of, columns, encoding, endMark, ...reading };
   const { samples, warnings, areParts, arePairs } =
@@ -57,9 +57,9 @@ export async function listSamples(
   return { format, samples, warnings, ...(areParts && { areParts }), ...(arePairs && { arePairs }) };
 }
 
-async function listWhole(dataPath: ListedPlace, options: SampleWishes, format: DataFormat): Promise<Listed> {
+async function listWhole(dataPath: DataPath, options: SampleReadOptions, format: DataFormat): Promise<SampleListing> {
   const { group } = options;
-  if (format === 'csv' || group === undefined || group === eachByItself)
+  if (format === 'csv' || group === undefined || group === noGrouping)
     return (await findData(dataPath, options)).read();
   throw new ThawError(
     'DataInvalid',
@@ -68,30 +68,32 @@ async function listWhole(dataPath: ListedPlace, options: SampleWishes, format: D
 }
 
 /** Lists the samples at a path, both as an array and as a packed list. Throws the same errors as `findData`. */
-export async function listPlace(
+export async function listSamplesAt(
   location: string,
   field: string,
-  options: SampleWishes,
-): Promise<Omit<Listed, 'samples'> & { readonly samples: readonly ListedSample[]; readonly column: SampleList }> {
-  const data = await findData(await ListedPlace.at(location, field), options);
+  options: SampleReadOptions,
+): Promise<
+  Omit<SampleListing, 'samples'> & { readonly samples: readonly ListedSample[]; readonly column: SampleList }
+> {
+  const data = await findData(await DataPath.at(location, field), options);
   const { samples, ...found } = await data.read();
   return { ...found, samples: [...samples], column: samples };
 }
 
 async function listExplicit(
   split: Extract<ResolvedSplit, { kind: 'explicit' }>,
-  readOptions: SampleWishes,
+  readOptions: SampleReadOptions,
   { main, ...options }: IndexOptions & { readonly main: string },
-): Promise<Listed> {
+): Promise<SampleListing> {
   const samples = new SampleList(main);
   const warnings: string[] = [];
   let areParts = true;
   const paired: SplitName[] = [];
   for (const set of splitNames) {
-    const field = `${setField}.${set}`;
+    const field = `${foldersField}.${set}`;
     const found = await locate(split[set], field, options);
     const location = await realpath(found).catch(() => found);
-    const listed = await (await findData(await ListedPlace.at(location, field), readOptions)).read();
+    const listed = await (await findData(await DataPath.at(location, field), readOptions)).read();
     areParts &&= listed.areParts === true;
     if (listed.arePairs) paired.push(set);
     // Splits with the same columns produce the same warnings.
@@ -99,8 +101,8 @@ async function listExplicit(
     const { skeleton } = listed.samples;
     samples.skeleton ??= skeleton;
     if (skeleton && samples.skeleton)
-      requireSamePoints(skeleton, samples.skeleton, { place: field, of: 'the training set' });
-    const joined = joinNames(samples, listed.samples.regionNames);
+      requireSameKeypoints(skeleton, samples.skeleton, { place: field, of: 'the training set' });
+    const joined = mergeClasses(samples, listed.samples.annotationClasses);
     for (const sample of listed.samples) samples.push({ ...joined(sample), id: `${set}/${sample.id}`, set });
     samples.lists.push(...listed.samples.lists);
     samples.labelForm ??= listed.samples.labelForm;
@@ -108,24 +110,24 @@ async function listExplicit(
     samples.alike ??= listed.samples.alike;
     for (const id of listed.samples.missing) samples.missing.push(`${set}/${id}`);
     for (const one of listed.samples.lacking) samples.lacking.push({ ...one, id: `${set}/${one.id}` });
-    samples.momentCount += listed.samples.momentCount;
+    samples.segmentCount += listed.samples.segmentCount;
     for (const one of listed.samples.misplaced) samples.misplaced.push({ ...one, id: `${set}/${one.id}` });
   }
-  requireApart(samples);
+  requireDisjoint(samples);
   if (paired.length % splitNames.length === 0)
     return { samples, warnings, ...(areParts && { areParts }), ...(paired.length > 0 && { arePairs: true }) };
   const found = `found text pairs in ${paired.join(' and ')}, but single texts in the other splits`;
   throw new ThawError('DataInvalid', `spec.data.split.folders: ${found}; expected the same columns in all of them`);
 }
 
-function requireApart(samples: SampleList): void {
+function requireDisjoint(samples: SampleList): void {
   if (samples.offsets.length > 0 || !mayRepeat(samples.files)) return;
   const setOf = new Map<string, SplitName | undefined>();
   for (const { file, set } of samples) {
     const other = setOf.get(file) ?? set;
     if (other !== set) {
       const expected = 'expected each sample in only one split';
-      throw new ThawError('DataInvalid', `${setField}.${set}: ${file} is also in the ${other} set; ${expected}`);
+      throw new ThawError('DataInvalid', `${foldersField}.${set}: ${file} is also in the ${other} set; ${expected}`);
     }
     setOf.set(file, set);
   }

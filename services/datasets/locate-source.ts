@@ -5,11 +5,11 @@ import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
 import { exampleData } from './examples/example-data.ts';
-import { namedFiles } from './formats/named-files.ts';
+import { expandPath } from './formats/named-files.ts';
 
-export interface IndexOptions extends MayFetch {
+export interface IndexOptions extends WithDownloadListener {
   /** Folder where relative `file:` paths start. */
   readonly baseDirectory: string;
   /** The cache folder, for example datasets and file digests. */
@@ -34,7 +34,7 @@ export async function locate(source: string, field: string, options: IndexOption
     );
   }
   const location = path.resolve(options.baseDirectory, rest);
-  if ((await stat(location).catch(() => null)) || namedFiles(location)) return location;
+  if ((await stat(location).catch(() => null)) || expandPath(location)) return location;
   throw new ThawError('SourceNotFound', `${field}: ${source} does not exist (resolved to ${location})`);
 }
 
@@ -42,5 +42,5 @@ export async function locate(source: string, field: string, options: IndexOption
 export async function folderOf(location: string): Promise<string> {
   const found = await stat(location).catch(() => null);
   if (found) return found.isFile() ? path.dirname(location) : location;
-  return namedFiles(location)?.folder ?? location;
+  return expandPath(location)?.folder ?? location;
 }

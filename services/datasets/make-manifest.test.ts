@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { DigestColumn } from '@thaw/common/data/columns.ts';
-import { classesIn, packRegions } from '@thaw/common/data/regions.ts';
-import { FactColumn } from './digests/digest-files.ts';
+import { classesIn, packAnnotations } from '@thaw/common/data/regions.ts';
+import { FileDigestColumn } from './digests/digest-files.ts';
 import { type ManifestParts, makeManifest } from './make-manifest.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
 
@@ -13,7 +13,7 @@ test('the digest is that of the classes, the keypoints, and each sample once, ho
     '/data',
     ids.map((id) => ({ id, file: `/data/${id}`, label: 'cat' })),
   );
-  const files = new FactColumn(new Float64Array(ids.length), new Uint8Array(32 * ids.length));
+  const files = new FileDigestColumn(new Float64Array(ids.length), new Uint8Array(32 * ids.length));
   const parts = {
     listed,
     sets: ids.map(() => 'train' as const),
@@ -34,11 +34,16 @@ test('the digest is that of the classes, the keypoints, and each sample once, ho
 });
 
 const box = (label: number, right = 1) =>
-  packRegions({ kind: 'boxes', width: 4, height: 4, boxes: [{ label, isIgnored: false, edges: [0, 0, right, 1] }] });
+  packAnnotations({
+    kind: 'boxes',
+    width: 4,
+    height: 4,
+    boxes: [{ label, isIgnored: false, edges: [0, 0, right, 1] }],
+  });
 const lookedAt = (stamp: number, isOfServer: boolean) => ({
   bytes: Float64Array.of(Number.NaN, 7),
   looks: new DigestColumn(Buffer.alloc(32, stamp), 32),
-  isOfServer,
+  isFromServer: isOfServer,
 });
 
 /** The manifest of two samples that are not listed in the order of their ids, with changes to the first one. */
@@ -47,8 +52,8 @@ function ofTwo(changes: Partial<ListedSample> = {}, parts: Partial<ManifestParts
     { id: 'b', file: '/data/in/b', label: '', stretch: { start: 1, end: 2 }, offset: 5, regions: box(0), ...changes },
     { id: 'a', file: '/database/a', label: '', stretch: { start: 3, end: 4 }, offset: 9, regions: box(1) },
   ]);
-  listed.regionNames = ['dog', 'cat'];
-  const files = new FactColumn(Float64Array.of(6, 7), new Uint8Array(64).fill(1, 32));
+  listed.annotationClasses = ['dog', 'cat'];
+  const files = new FileDigestColumn(Float64Array.of(6, 7), new Uint8Array(64).fill(1, 32));
   return makeManifest({
     listed,
     sets: ['test', 'test'],

@@ -12,8 +12,8 @@ import {
   type SplitName,
   splitNames,
 } from '@thaw/common/data/manifest.ts';
-import type { FactColumn, LookedAt } from './digests/digest-files.ts';
-import { renumbered } from './formats/annotations/classes/region-names.ts';
+import type { FileDigestColumn, StampedFiles } from './digests/digest-files.ts';
+import { remapClasses } from './formats/annotations/classes/region-names.ts';
 import type { ListedSample, SampleList } from './sample-list.ts';
 
 export interface ManifestParts {
@@ -23,7 +23,7 @@ export interface ManifestParts {
   readonly classes: readonly string[];
   /** Returns a label's class index or regression target. */
   readonly labelOf: (label: string) => number;
-  readonly files: FactColumn | LookedAt;
+  readonly files: FileDigestColumn | StampedFiles;
   readonly root: string;
 }
 
@@ -32,9 +32,9 @@ const hashedCharacters = 64 * 1024;
 
 export function makeManifest(parts: ManifestParts): DataManifest {
   const { listed, sets, classes, labelOf, files } = parts;
-  const hasRegions = listed.regionNames.length > 0;
+  const hasAnnotations = listed.annotationClasses.length > 0;
   // A numeric label is hashed as written, unless its value depends on the column's notation.
-  const toldLabel = (label: string): string =>
+  const hashedLabel = (label: string): string =>
     classes.length > 0 || Number(label) === labelOf(label) ? label : String(labelOf(label));
   const order = listed.ids.order();
   const { skeleton } = listed;
@@ -42,8 +42,8 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   let text = '';
   for (const index of order) {
     const { id, label, stretch } = listed.at(index) as ListedSample;
-    const known = [id, toldLabel(label), sets[index], toldOf(files, index)];
-    if (hasRegions) known.push(digestOf(regionsAt(parts, index)));
+    const known = [id, hashedLabel(label), sets[index], portableIdentity(files, index)];
+    if (hasAnnotations) known.push(digestOf(annotationsAt(parts, index)));
     text += JSON.stringify(stretch ? [...known, stretch.start, stretch.end] : known);
     if (text.length < hashedCharacters) continue;
     hash.update(text);
@@ -63,17 +63,17 @@ export function makeManifest(parts: ManifestParts): DataManifest {
     ...(skeleton && { skeleton }),
     sets: columns,
     digest,
-    ...('looks' in files && { looksDigest: looksDigest(digest, columns) }),
+    ...('looks' in files && { looksDigest: stampsDigest(digest, columns) }),
   };
 }
 
 /** Returns an identity of a sample's file that is the same on every machine. */
-function toldOf(files: FactColumn | LookedAt, index: number): string | number | undefined {
+function portableIdentity(files: FileDigestColumn | StampedFiles, index: number): string | number | undefined {
   if (!('looks' in files)) return files.digests.at(index);
-  return files.isOfServer ? files.looks.at(index) : files.bytes[index];
+  return files.isFromServer ? files.looks.at(index) : files.bytes[index];
 }
 
-function looksDigest(digest: string, sets: Readonly<Record<SplitName, SampleColumns>>): string {
+function stampsDigest(digest: string, sets: Readonly<Record<SplitName, SampleColumns>>): string {
   const hash = createHash('sha256').update(digest);
   for (const set of splitNames) for (const stamp of sets[set].looks ?? []) hash.update(stamp);
   return `sha256:${hash.digest('hex')}`;
@@ -97,20 +97,20 @@ function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
       : { contents: files.digests.pick(indices, contentDigits) }),
     ...(stretches && { stretches: pairsAt(stretches, indices) }),
     ...(offsets.length > 0 && { offsets: Float64Array.from(indices, (index) => offsets[index] as number) }),
-    ...(listed.regionNames.length > 0 && { regions: regionColumn(indices, parts) }),
+    ...(listed.annotationClasses.length > 0 && { regions: annotationColumn(indices, parts) }),
   };
 }
 
-function regionColumn(indices: Uint32Array, parts: ManifestParts): PieceColumn {
+function annotationColumn(indices: Uint32Array, parts: ManifestParts): PieceColumn {
   const regions = new PieceList();
-  for (const index of indices) regions.push(regionsAt(parts, index));
+  for (const index of indices) regions.push(annotationsAt(parts, index));
   return regions.packed();
 }
 
 /** Returns a sample's annotations with the manifest's class indices. */
-function regionsAt({ listed, classes }: Pick<ManifestParts, 'listed' | 'classes'>, index: number): Uint8Array {
-  const { regionNames } = listed;
-  return renumbered(listed.at(index)?.regions, (label) => classes.indexOf(regionNames[label] as string));
+function annotationsAt({ listed, classes }: Pick<ManifestParts, 'listed' | 'classes'>, index: number): Uint8Array {
+  const { annotationClasses: regionNames } = listed;
+  return remapClasses(listed.at(index)?.regions, (label) => classes.indexOf(regionNames[label] as string));
 }
 
 function pairsAt(pairs: Uint32Array, indices: Uint32Array): Uint32Array {

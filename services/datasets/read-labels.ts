@@ -2,26 +2,26 @@
 // labels.
 
 import type { Objective } from '@thaw/common/objectives/objective.ts';
-import { nameWarnings } from './formats/folders/class-names.ts';
-import { type NumberLabels, numberByItself, readNumbers } from './formats/tables/number-labels.ts';
+import { classNameWarnings } from './formats/folders/class-names.ts';
+import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tables/number-labels.ts';
 import type { LabelColumn } from './sample-list.ts';
 
 const field = 'spec.data.source';
 
-interface Reading {
+interface LabelOptions {
   readonly labels: Objective['labels'];
   /** Class names by index; empty unless the labels are classes. */
   readonly classes: readonly string[];
   /** True to parse each number independently, as data rules 2 and earlier do. */
-  readonly areByThemselves: boolean;
+  readonly parsesIndependently: boolean;
 }
 
 /** Returns a function from labels to numbers. Throws DataInvalid. */
-export function readLabels(column: LabelColumn, { labels, classes, areByThemselves }: Reading): NumberLabels {
+export function readLabels(column: LabelColumn, { labels, classes, parsesIndependently }: LabelOptions): NumberLabels {
   if (labels !== 'classes' && labels !== 'numbers') return { numberOf: () => 0, warnings: [] };
   if (labels === 'numbers') {
-    return areByThemselves ? { numberOf: numberByItself, warnings: [] } : readNumbers(column, field);
+    return parsesIndependently ? { numberOf: parsePlainNumber, warnings: [] } : readNumbers(column, field);
   }
   const numbers = new Map(classes.map((name, number) => [name, number]));
-  return { numberOf: (label) => numbers.get(label) as number, warnings: nameWarnings(column, classes) };
+  return { numberOf: (label) => numbers.get(label) as number, warnings: classNameWarnings(column, classes) };
 }

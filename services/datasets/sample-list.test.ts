@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ListedSample, SampleList, stretchesOf } from './sample-list.ts';
+import { type ListedSample, SampleList, timeRangesOf } from './sample-list.ts';
 
 const samples: ListedSample[] = [
   { id: 'b/1.png', file: '/data/b/1.png', label: 'b', set: 'test' },
@@ -34,10 +34,10 @@ test('likely groups and annotation classes get one spelling too', () => {
     '/data',
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
   );
-  list.regionNames = ['é', 'e\u0301'];
+  list.annotationClasses = ['é', 'e\u0301'];
   list.useOneSpelling();
   assert.deepEqual(
-    [Array.from(list, ({ likelyGroup }) => likelyGroup), list.regionNames],
+    [Array.from(list, ({ likelyGroup }) => likelyGroup), list.annotationClasses],
     [
       ['b', 'é', 'é'],
       ['é', 'é'],
@@ -48,12 +48,12 @@ test('likely groups and annotation classes get one spelling too', () => {
 test('a label is found in the first table that has it, by its line', () => {
   const lines = (...numbers: readonly number[]) => numbers;
   const list = new SampleList('/data', samples);
-  assert.equal(list.placeOf('é'), '/elsewhere/7.png');
-  assert.equal(list.placeOf('no label'), '/data/');
+  assert.equal(list.locationOf('é'), '/elsewhere/7.png');
+  assert.equal(list.locationOf('no label'), '/data/');
   list.lists.push({ file: 'a.csv', lines: lines(2), separator: ';' });
   list.lists.push({ file: 'b.csv', lines: lines(2, 5), separator: ';' });
   assert.deepEqual(
-    ['b', 'é', 'e\u0301'].map((label) => list.placeOf(label)),
+    ['b', 'é', 'e\u0301'].map((label) => list.locationOf(label)),
     ['a.csv:2', 'b.csv:2', 'b.csv:5'],
   );
   assert.equal(list.separator, ';');
@@ -79,6 +79,6 @@ test('time ranges are stored in milliseconds, and byte ranges by offset', () => 
 
 test('samples have a column of milliseconds only if they are time ranges', () => {
   const timeRanges = samples.map((sample, i) => ({ ...sample, stretch: { start: i, end: i + 0.5 } }));
-  assert.deepEqual(stretchesOf(timeRanges), { stretches: [0, 500, 1000, 1500, 2000, 2500] });
-  assert.deepEqual(stretchesOf(samples), {});
+  assert.deepEqual(timeRangesOf(timeRanges), { stretches: [0, 500, 1000, 1500, 2000, 2500] });
+  assert.deepEqual(timeRangesOf(samples), {});
 });

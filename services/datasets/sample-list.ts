@@ -3,11 +3,11 @@
 
 import path from 'node:path';
 import { type Column, CountList, eachOf, PieceList, TextList } from '@thaw/common/data/columns.ts';
-import { type SplitName, type Stretch, stretchOf, stretchTimes } from '@thaw/common/data/manifest.ts';
+import { type SplitName, type TimeRange, timeRangeMilliseconds, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
-import { oneSpelling } from '@thaw/common/text/same-name.ts';
+import { unifySpellings } from '@thaw/common/text/same-name.ts';
 
-export interface Listed {
+export interface SampleListing {
   readonly samples: SampleList;
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
@@ -30,12 +30,12 @@ export interface ListedSample {
   /** The sample's split, from split folders or a split column. */
   readonly set?: SplitName;
   /** The sample's time range, if it is not the whole file. */
-  readonly stretch?: Stretch;
+  readonly stretch?: TimeRange;
   /** Byte offset of the sample, if it is a byte range of its file. */
   readonly offset?: number;
   /** Length of the byte range. */
   readonly bytes?: number;
-  /** Packed annotations. Their classes are indices into the list's `regionNames`. */
+  /** Packed annotations. Their classes are indices into the list's `annotationClasses`. */
   readonly regions?: Uint8Array;
 }
 
@@ -46,11 +46,11 @@ export interface LabelColumn {
   /** The CSV delimiter; absent for other formats, and if several files use different delimiters. */
   readonly separator?: string | undefined;
   /** Returns the location of a label's first occurrence, for messages: `table:line`, or the sample's file. */
-  placeOf(label: string): string;
+  locationOf(label: string): string;
 }
 
 /** A table row that is skipped because a required value is missing. */
-export interface LackingRow {
+export interface IncompleteRow {
   /** The sample's id, or the file and line if the row has no id. */
   readonly id: string;
   /** Name of the column without a value. */
@@ -62,7 +62,7 @@ export interface LackingRow {
 }
 
 /** A table that samples were read from, with the line number of each sample. */
-export interface ReadList {
+export interface SourceTable {
   readonly file: string;
   readonly lines: Column<number>;
   readonly separator?: string | undefined;
@@ -71,16 +71,16 @@ export interface ReadList {
 export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Ids of listed samples whose files are missing. */
   readonly missing: string[] = [];
-  readonly lacking: LackingRow[] = [];
+  readonly lacking: IncompleteRow[] = [];
   /**
    * Texts with wrong label offsets, conversations without an assistant reply, and action segments that do not fit their
    * videos. Each `reason` completes a sentence that starts with the id.
    */
   readonly misplaced: { readonly id: string; readonly reason: string }[] = [];
   /** Number of listed action segments, including those that do not fit; 0 for other tasks. */
-  momentCount = 0;
+  segmentCount = 0;
   /** The tables that the samples were read from, in order; empty for folder datasets. */
-  readonly lists: ReadList[] = [];
+  readonly lists: SourceTable[] = [];
   /** Name of the label writer for this dataset's format; absent if there is none. */
   labelForm: string | undefined;
   /** Name of the column that the likely groups come from. */
@@ -95,20 +95,20 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Group of each sample; empty if it has none. Splits are stored the same way. */
   readonly #groups = new NameList();
   readonly #likelyGroups = new NameList();
-  readonly #sets = new NameList();
+  readonly #splits = new NameList();
   /**
    * Start and end of each time range in milliseconds, interleaved. Either all samples have a time range, or none has.
    */
-  readonly #stretches = new CountList();
+  readonly #timeRanges = new CountList();
   /** Byte offsets of samples that are byte ranges of files. Either all samples have one, or none has. */
   readonly offsets: number[] = [];
   /** Lengths of the byte ranges. */
   readonly lengths: number[] = [];
   /** Class names of the annotations, by class index. */
-  regionNames: readonly string[] = [];
+  annotationClasses: readonly string[] = [];
   /** The keypoint definition; absent if objects have no keypoints. */
   skeleton: Skeleton | undefined;
-  readonly #regions = new PieceList();
+  readonly #annotations = new PieceList();
 
   /** `root`: the folder that contains most of the files. */
   constructor(root: string, samples: Iterable<ListedSample> = []) {
@@ -130,7 +130,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return others.every((separator) => separator === first) ? first : undefined;
   }
 
-  placeOf(label: string): string {
+  locationOf(label: string): string {
     let index = 0;
     while (index < this.length && this.#labels.at(index) !== label) index += 1;
     const listed = this.at(index)?.file ?? this.#root;
@@ -147,20 +147,20 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     this.#labels.push(label);
     this.#groups.push(group);
     this.#likelyGroups.push(likelyGroup);
-    this.#sets.push(set ?? '');
+    this.#splits.push(set ?? '');
     if (piece.offset !== undefined) {
       this.offsets.push(piece.offset);
       this.lengths.push(piece.bytes ?? 0);
     }
-    if (regions) this.#regions.push(regions);
+    if (regions) this.#annotations.push(regions);
     if (!stretch) return;
-    for (const time of stretchTimes(stretch)) this.#stretches.push(Math.round(time));
+    for (const time of timeRangeMilliseconds(stretch)) this.#timeRanges.push(Math.round(time));
   }
 
   at(index: number): ListedSample | undefined {
     const id = this.#ids.at(index);
     if (id === undefined) return undefined;
-    const [group, likelyGroup, set] = [this.#groups, this.#likelyGroups, this.#sets].map((list) => list.at(index));
+    const [group, likelyGroup, set] = [this.#groups, this.#likelyGroups, this.#splits].map((list) => list.at(index));
     return {
       id,
       file: this.#files.at(index) || this.#root + id,
@@ -168,9 +168,9 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
       ...(group && { group }),
       ...(likelyGroup && { likelyGroup }),
       ...(set && { set: set as SplitName }),
-      ...(this.stretches && { stretch: stretchOf(this, index) as Stretch }),
+      ...(this.stretches && { stretch: timeRangeOf(this, index) as TimeRange }),
       ...(this.offsets.length > 0 && { offset: this.offsets[index] as number, bytes: this.lengths[index] as number }),
-      ...(this.#regions.length > 0 && { regions: this.#regions.at(index) as Uint8Array }),
+      ...(this.#annotations.length > 0 && { regions: this.#annotations.at(index) as Uint8Array }),
     };
   }
 
@@ -185,7 +185,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
 
   /** The time ranges in milliseconds, in the manifest's layout. */
   get stretches(): Uint32Array | undefined {
-    return this.#stretches.length === 0 ? undefined : this.#stretches.packed();
+    return this.#timeRanges.length === 0 ? undefined : this.#timeRanges.packed();
   }
 
   get files(): Column<string> {
@@ -201,30 +201,30 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
 
   /** Merges class names and group names that have two spellings. */
   useOneSpelling(): void {
-    this.#labels.names = oneSpelling(this.#labels.names);
-    this.#groups.names = oneSpelling(this.#groups.names);
-    this.#likelyGroups.names = oneSpelling(this.#likelyGroups.names);
-    this.regionNames = oneSpelling(this.regionNames);
+    this.#labels.names = unifySpellings(this.#labels.names);
+    this.#groups.names = unifySpellings(this.#groups.names);
+    this.#likelyGroups.names = unifySpellings(this.#likelyGroups.names);
+    this.annotationClasses = unifySpellings(this.annotationClasses);
   }
 }
 
 /** Returns the manifest's time range column, if the samples have time ranges. */
-export function stretchesOf(samples: readonly ListedSample[]): { readonly stretches?: readonly number[] } {
-  const stretches = samples.flatMap(({ stretch }) => (stretch ? stretchTimes(stretch) : []));
+export function timeRangesOf(samples: readonly ListedSample[]): { readonly stretches?: readonly number[] } {
+  const stretches = samples.flatMap(({ stretch }) => (stretch ? timeRangeMilliseconds(stretch) : []));
   return stretches.length === 0 ? {} : { stretches };
 }
 
 /** A list of names that often repeat, each stored once. */
 class NameList {
   names: string[] = [];
-  readonly #places = new Map<string, number>();
+  readonly #indices = new Map<string, number>();
   readonly #chosen = new CountList();
 
   push(name: string): void {
-    let index = this.#places.get(name);
+    let index = this.#indices.get(name);
     if (index === undefined) {
       index = this.names.push(name) - 1;
-      this.#places.set(name, index);
+      this.#indices.set(name, index);
     }
     this.#chosen.push(index);
   }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { SampleColumns } from '@thaw/common/data/manifest.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { sampleWarnings, unlessSound } from './sample-warnings.ts';
+import { inspectUnlessPassed, sampleWarnings } from './sample-warnings.ts';
 import { assertMessages } from './testing/assert-messages.ts';
 
 /** An image of each level in each split, or the bytes themselves. */
@@ -13,19 +13,19 @@ async function warningsOf(context: TestContext, given: readonly (number | Buffer
   const root = await temporaryFolder(context);
   const paths = given.map((_, i) => `${i}.png`);
   const byteLengths: number[] = [];
-  for (const [i, picture] of given.entries()) {
-    const background = { r: Number(picture), g: Number(picture), b: Number(picture) };
+  for (const [i, image] of given.entries()) {
+    const background = { r: Number(image), g: Number(image), b: Number(image) };
     const made = (): Promise<Buffer> =>
       sharp({ create: { width: 4, height: 4, channels: 3, background } })
         .png()
         .toBuffer();
-    const bytes = typeof picture === 'number' ? await made() : picture;
+    const bytes = typeof image === 'number' ? await made() : image;
     await writeFiles(root, { [`${i}.png`]: bytes });
     byteLengths.push(bytes.length);
   }
   const train: SampleColumns = { ids: paths, paths, labels: paths.map(() => 0), byteLengths };
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
-  return sampleWarnings(pictures, { sets: { train, validation: none, test: none }, root });
+  return sampleWarnings(imageModality, { sets: { train, validation: none, test: none }, root });
 }
 
 test('distinct images cause no warning, even if each has a single color', async (context) => {
@@ -86,7 +86,7 @@ test('a clean dataset is not inspected again, unless it or its settings change',
   const seen = { cacheDirectory: await temporaryFolder(context), data: digestOf('data'), settings: { side: 8 } };
   const isLookedAt = async (changes: object, warnings: string[] = []): Promise<boolean> => {
     const look = context.mock.fn(async () => warnings);
-    assert.deepEqual(await unlessSound({ ...seen, ...changes }, look), warnings);
+    assert.deepEqual(await inspectUnlessPassed({ ...seen, ...changes }, look), warnings);
     return look.mock.callCount() === 1;
   };
   assert.ok(await isLookedAt({}, ['all are black']));

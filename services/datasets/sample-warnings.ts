@@ -1,7 +1,7 @@
 // Inspects a few samples of each split before training, and warns about anomalies.
 
-import { KeptFindings } from '@thaw/common/data/kept-findings.ts';
-import { type DataManifest, splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
+import { DigestCache } from '@thaw/common/data/kept-findings.ts';
+import { type DataManifest, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
@@ -15,7 +15,7 @@ export interface SampleFolder extends Pick<DataManifest, 'sets'> {
   readonly remote?: Pick<RemoteFiles, 'read'> | undefined;
 }
 
-interface Seen {
+interface InspectionKey {
   readonly cacheDirectory: string;
   /** False for a command that writes nothing. */
   readonly keepsDigests?: boolean | undefined;
@@ -29,14 +29,14 @@ interface Seen {
  * Runs the inspection unless it has already passed for this dataset; for clips it takes a second. Warnings are never
  * cached, because their cause may be outside the data.
  */
-export async function unlessSound(
-  { cacheDirectory, keepsDigests: keeps, data, settings }: Seen,
-  look: () => Promise<string[]>,
+export async function inspectUnlessPassed(
+  { cacheDirectory, keepsDigests: keeps, data, settings }: InspectionKey,
+  inspect: () => Promise<string[]>,
 ): Promise<string[]> {
-  const findings = new KeptFindings({ cacheDirectory, name: 'sound-samples-1', keeps });
+  const findings = new DigestCache({ cacheDirectory, name: 'sound-samples-1', keeps });
   const key = findings.keyOf({ data, settings });
   if (findings.find(key)) return [];
-  const warnings = await look();
+  const warnings = await inspect();
   if (warnings.length === 0) findings.keep(key, data);
   return warnings;
 }
@@ -56,7 +56,7 @@ export async function sampleWarnings(
     const chosen = Array.from({ length: count }, (_, i) => rows[Math.floor((i * rows.length) / count)] as number);
     const samples = chosen.map((row) => ({
       id: ids.at(row) as string,
-      stretch: stretchOf(sets[set], row),
+      stretch: timeRangeOf(sets[set], row),
       read: () => {
         const sample = { ...sampleFile({ sets }, root, { set, index: row }), content: undefined };
         return remote ? remote.read({ ...sample, path: paths.at(row) as string }) : readSampleFile(sample);

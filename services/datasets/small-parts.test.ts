@@ -8,10 +8,10 @@ import { temporaryFolder, writeFiles } from '../../test/support/fixtures/tempora
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { writeModel } from '../../test/support/fixtures/tiny-texts.ts';
 import { dataSpecOf } from './data-spec.ts';
-import { FactColumn } from './digests/digest-files.ts';
-import { eachAhead } from './each-ahead.ts';
-import { eachOnce } from './each-once.ts';
-import { endMarkFor } from './end-mark.ts';
+import { FileDigestColumn } from './digests/digest-files.ts';
+import { mapConcurrently } from './each-ahead.ts';
+import { readDistinctFiles } from './each-once.ts';
+import { eosTokenFor } from './end-mark.ts';
 import { locate } from './locate-source.ts';
 import { readLabels } from './read-labels.ts';
 import { SampleList } from './sample-list.ts';
@@ -19,15 +19,15 @@ import { SampleList } from './sample-list.ts';
 test('a file with several samples is read once, and each sample gets its size and digest', async () => {
   const files = new TextList();
   for (const file of ['b', 'a', 'b', 'c', 'a']) files.push(file);
-  const facts = await eachOnce(files, async (unique) => {
+  const facts = await readDistinctFiles(files, async (unique) => {
     assert.deepEqual([...unique], ['b', 'a', 'c']);
-    return new FactColumn(
+    return new FileDigestColumn(
       Float64Array.of(1, 2, 3),
       Uint8Array.from({ length: 96 }, (_, i) => Math.floor(i / 32)),
     );
   });
   assert.deepEqual([...facts.bytes], [1, 2, 1, 3, 2]);
-  assert.ok(facts instanceof FactColumn);
+  assert.ok(facts instanceof FileDigestColumn);
   assert.deepEqual(
     [...facts.digests].map((digest) => digest.slice(-2)),
     ['00', '01', '00', '02', '01'],
@@ -74,7 +74,7 @@ test('labels become class indices, regression targets or 0', () => {
       '/',
       labels.map((label, i) => ({ id: String(i), file: `/${i}`, label })),
     );
-  const reading = { classes: ['b', 'a'], areByThemselves: false };
+  const reading = { classes: ['b', 'a'], parsesIndependently: false };
   assert.equal(readLabels(column('a', 'b'), { ...reading, labels: 'classes' }).numberOf('a'), 1);
   assert.equal(readLabels(column('2,5', '3'), { ...reading, classes: [], labels: 'numbers' }).numberOf('2,5'), 2.5);
   assert.equal(readLabels(column('a'), { ...reading, labels: 'regions' as never }).numberOf('a'), 0);
@@ -82,10 +82,10 @@ test('labels become class indices, regression targets or 0', () => {
 
 test("each sample of an unhashed file gets the file's stamp", async () => {
   const looks = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
-  const found = await eachOnce(['a', 'a', 'b'], async () => ({
+  const found = await readDistinctFiles(['a', 'a', 'b'], async () => ({
     bytes: Float64Array.of(1, 2),
     looks,
-    isOfServer: false,
+    isFromServer: false,
   }));
   assert.ok('looks' in found);
   assert.deepEqual(
@@ -111,7 +111,7 @@ test('a few items are worked on ahead, and their results and errors come in thei
     return item.toUpperCase();
   };
   await assert.rejects(async () => {
-    for await (const result of eachAhead('abcd', work, 3)) journal.push(result);
+    for await (const result of mapConcurrently('abcd', work, 3)) journal.push(result);
   }, /d is torn/);
   assert.equal(journal.join(''), 'abcAdBC');
 });
@@ -120,6 +120,6 @@ test('only language modeling splits files at an end-of-text token', async (conte
   const folder = await temporaryFolder(context);
   await writeModel(folder, {}, new Map());
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };
-  assert.equal(await endMarkFor('languageModeling', files), '<|endoftext|>');
-  assert.equal(await endMarkFor('textClassification', files), undefined);
+  assert.equal(await eosTokenFor('languageModeling', files), '<|endoftext|>');
+  assert.equal(await eosTokenFor('textClassification', files), undefined);
 });

@@ -4,12 +4,12 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
-import { listWriting, writtenFolder } from './written-samples.ts';
+import { listWithExtraction, writtenFolder } from './written-samples.ts';
 
 test('inline texts are byte ranges of one file', async (context) => {
   const folder = await temporaryFolder(context);
   const texts = ['Grüße', '', 'z'];
-  const { pieces, written } = await listWriting(folder, 'list', async (list) => ({
+  const { pieces, written } = await listWithExtraction(folder, 'list', async (list) => ({
     pieces: texts.map((text) => list.add(text)),
   }));
   assert.deepEqual(
@@ -28,17 +28,17 @@ test('inline texts are byte ranges of one file', async (context) => {
 
 test('texts beyond the write buffer are written once, and each table has its own file', async (context) => {
   const folder = await temporaryFolder(context);
-  const long = await listWriting(folder, 'list', async (list) => {
+  const long = await listWithExtraction(folder, 'list', async (list) => {
     list.add('x'.repeat(2 ** 20));
     return list.add('end');
   });
-  const other = await listWriting(folder, 'another', async (list) => list.add('other'));
+  const other = await listWithExtraction(folder, 'another', async (list) => list.add('other'));
   assert.equal((await readFile(long.file)).subarray(long.offset).toString().slice(0, 9), 'end');
   assert.equal(await readFile(other.file, 'utf8'), 'other');
 });
 
 test('digests of more than a thousand texts stay in their order', async (context) => {
-  const { written } = await listWriting(await temporaryFolder(context), 'list', async (list) => {
+  const { written } = await listWithExtraction(await temporaryFolder(context), 'list', async (list) => {
     for (let i = 0; i < 2500; i++) list.add(String(i));
     return {};
   });
@@ -51,14 +51,14 @@ test('digests of more than a thousand texts stay in their order', async (context
 
 test('a failed or empty listing leaves no file', async (context) => {
   const folder = await temporaryFolder(context);
-  const failing = listWriting(folder, 'list', async (list) => {
+  const failing = listWithExtraction(folder, 'list', async (list) => {
     // More than the write buffer holds.
     list.add('x'.repeat(2 ** 20));
     throw new Error('no list');
   });
   await assert.rejects(failing, { message: 'no list' });
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
-  await listWriting(folder, 'another', async () => ({}));
+  await listWithExtraction(folder, 'another', async () => ({}));
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
 });
 
@@ -66,7 +66,7 @@ test('an unwritable cache folder is reported with the failed operation', async (
   const folder = await temporaryFolder(context);
   await writeFile(path.join(folder, writtenFolder), 'a file where the folder would be');
   await assert.rejects(
-    listWriting(folder, 'list', async (list) => list.add('text')),
+    listWithExtraction(folder, 'list', async (list) => list.add('text')),
     { code: 'StorageFailed', message: /caching inline texts/ },
   );
 });

@@ -7,16 +7,16 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import type { FilePiece } from '@thaw/common/modalities/modality.ts';
+import type { FileRange } from '@thaw/common/modalities/modality.ts';
 import { temporaryName } from '@thaw/common/system/write-file.ts';
-import { FactColumn } from './digests/digest-files.ts';
+import { FileDigestColumn } from './digests/digest-files.ts';
 
 /** Folder in the cache for these files. */
 export const writtenFolder = 'written';
 
-const writtenBytes = 2 ** 20;
+const writeBufferBytes = 2 ** 20;
 
-export class WrittenSamples {
+export class ExtractedSamples {
   readonly #file: string;
   readonly #temporary: string;
   #handle: number | null = null;
@@ -36,22 +36,22 @@ export class WrittenSamples {
     return this.#lengths.length;
   }
 
-  add(text: string): FilePiece {
+  add(text: string): FileRange {
     const bytes = Buffer.from(text);
-    const place = { file: this.#file, offset: this.#offset, bytes: bytes.length };
+    const range = { file: this.#file, offset: this.#offset, bytes: bytes.length };
     this.#offset += bytes.length;
     this.#keepDigest(createHash('sha256').update(bytes).digest());
     this.#lengths.push(bytes.length);
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
-    if (this.#waitingBytes >= writtenBytes) this.#flush();
-    return place;
+    if (this.#waitingBytes >= writeBufferBytes) this.#flush();
+    return range;
   }
 
   /** Sizes and digests of the samples, in the order in which they were added. */
-  facts(): FactColumn {
+  facts(): FileDigestColumn {
     const { length } = this;
-    return new FactColumn(Float64Array.from(this.#lengths), this.#digests.subarray(0, digestBytes * length));
+    return new FileDigestColumn(Float64Array.from(this.#lengths), this.#digests.subarray(0, digestBytes * length));
   }
 
   /** Gives the file its final name if it is complete, and removes it otherwise. */
@@ -90,12 +90,12 @@ export class WrittenSamples {
 }
 
 /** Runs `list` and returns its result with the extracted samples. If `list` fails, the samples are discarded. */
-export async function listWriting<Found extends object>(
+export async function listWithExtraction<Found extends object>(
   cacheDirectory: string,
   source: string,
-  list: (written: WrittenSamples) => Promise<Found>,
-): Promise<Found & { readonly written: WrittenSamples }> {
-  const written = new WrittenSamples(cacheDirectory, source);
+  list: (written: ExtractedSamples) => Promise<Found>,
+): Promise<Found & { readonly written: ExtractedSamples }> {
+  const written = new ExtractedSamples(cacheDirectory, source);
   let isWhole = false;
   try {
     const found = await list(written);

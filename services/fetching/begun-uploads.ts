@@ -4,25 +4,25 @@
 import { rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { makeFolder, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 
 /** Path of the marker. `source`: the normalized path from the workspace root. */
-function noteOf(cacheDirectory: string, source: string): string {
+function markerOf(cacheDirectory: string, source: string): string {
   return path.join(cacheDirectory, 'uploads', `.${digestOf(source).slice('sha256:'.length)}.begun`);
 }
 
-export async function uploadBegins(cacheDirectory: string, source: string): Promise<void> {
-  const note = noteOf(cacheDirectory, source);
-  await makeFolder(path.dirname(note));
-  await writeFileWhole(note, `${source}\n`, `recording that ${source} is being uploaded`);
+export async function markUploadStarted(cacheDirectory: string, source: string): Promise<void> {
+  const marker = markerOf(cacheDirectory, source);
+  await makeFolder(path.dirname(marker));
+  await writeFileAtomic(marker, `${source}\n`, `recording that ${source} is being uploaded`);
 }
 
-export async function uploadIsWhole(cacheDirectory: string, source: string): Promise<void> {
-  await rm(noteOf(cacheDirectory, source), { force: true });
+export async function markUploadComplete(cacheDirectory: string, source: string): Promise<void> {
+  await rm(markerOf(cacheDirectory, source), { force: true });
 }
 
 export async function isUploading(cacheDirectory: string, source: string): Promise<boolean> {
-  return stat(noteOf(cacheDirectory, source)).then(
+  return stat(markerOf(cacheDirectory, source)).then(
     () => true,
     () => false,
   );

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { type DownloadOptions, download } from './download.ts';
-import { parseAddress } from './remote-address.ts';
+import { parseSourceUrl } from './remote-address.ts';
 
 type Answer = readonly [status: number, headers?: OutgoingHttpHeaders, body?: string];
 
@@ -24,7 +24,7 @@ async function continued(
     ];
     response.writeHead(status, headers).end(body);
   });
-  const address = parseAddress(`http://127.0.0.1:${await listeningPort(context, server)}/net.h5`);
+  const address = parseSourceUrl(`http://127.0.0.1:${await listeningPort(context, server)}/net.h5`);
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { part: begun, 'part.etag': '"a"' });
   const part = path.join(folder, 'part');

@@ -3,10 +3,10 @@
 
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { MayFetch } from './fetching.ts';
-import { packingOf, type Refusal } from './file-server.ts';
-import type { Address } from './remote-address.ts';
-import { GivenUp, ServerBusy, tried } from './try-again.ts';
+import type { WithDownloadListener } from './fetching.ts';
+import { compressionOf, type Refusal } from './file-server.ts';
+import type { SourceUrl } from './remote-address.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from './try-again.ts';
 
 export interface DownloadLimits {
   readonly bytesMax: number;
@@ -28,7 +28,7 @@ const defaultLimits: DownloadLimits = {
   pauseMilliseconds: 500,
 };
 
-export interface DownloadOptions extends MayFetch {
+export interface DownloadOptions extends WithDownloadListener {
   /** Path of the file to write. While it is incomplete, its ETag is in a file next to it. */
   readonly part: string;
   /** ETag of the file that the caller already has; null if it has none. */
@@ -39,13 +39,17 @@ export interface DownloadOptions extends MayFetch {
 }
 
 /** Returns the ETag of the whole file, null if the server gives none, or `unchanged`. Throws SourceNotFound. */
-export async function download(address: Address, options: DownloadOptions): Promise<string | null> {
+export async function download(address: SourceUrl, options: DownloadOptions): Promise<string | null> {
   const limits = { ...defaultLimits, ...options.limits };
   const { fetching } = options;
   try {
-    return await tried(() => tryOnce(address, { ...options, limits }), { ...limits, shown: address.shown, fetching });
+    return await retryRequest(() => tryOnce(address, { ...options, limits }), {
+      ...limits,
+      shown: address.shown,
+      fetching,
+    });
   } catch (thrown) {
-    throw thrown instanceof GivenUp ? notFetched(address, thrown.message, thrown.cause) : thrown;
+    throw thrown instanceof RetriesExhausted ? notFetched(address, thrown.message, thrown.cause) : thrown;
   }
 }
 
@@ -53,24 +57,24 @@ interface Attempt extends DownloadOptions {
   readonly limits: DownloadLimits;
 }
 
-async function tryOnce(address: Address, attempt: Attempt): Promise<string | null> {
+async function tryOnce(address: SourceUrl, attempt: Attempt): Promise<string | null> {
   const { part, known, limits, fetching, isFixed = false } = attempt;
   const started = await startedPart(part, isFixed);
-  const silence = new AbortController();
+  const stall = new AbortController();
   const { silenceMilliseconds, progressBytes } = limits;
-  const said = `the download stalled (fewer than ${progressBytes} bytes in ${silenceMilliseconds} ms)`;
-  const endSilence = (): void => silence.abort(new Error(said));
-  const timer = setTimeout(endSilence, silenceMilliseconds);
+  const stallMessage = `the download stalled (fewer than ${progressBytes} bytes in ${silenceMilliseconds} ms)`;
+  const abortStalled = (): void => stall.abort(new Error(stallMessage));
+  const timer = setTimeout(abortStalled, silenceMilliseconds);
   try {
     const { server, url } = address;
     const headers: Record<string, string> = { 'accept-encoding': 'identity' };
     if (started) headers.range = `bytes=${started.bytes}-`;
     if (started && !isFixed) headers[server.ifSame] = started.etag;
     else if (known !== null && !started) headers['if-none-match'] = known;
-    const response = await server.ask(url, headers, silence.signal);
+    const response = await server.request(url, headers, stall.signal);
     if (!(response instanceof Response)) throw refused(address, response);
     if (response.status === 304 && !started && known !== null) return 'unchanged';
-    await requireAnswer(address, response, part);
+    await requireUsableResponse(address, response, part);
     const from = response.status === 206 ? (started?.bytes ?? 0) : 0;
     const length = lengthOf(response, from);
     if (length > limits.bytesMax)
@@ -83,13 +87,13 @@ async function tryOnce(address: Address, attempt: Attempt): Promise<string | nul
     await writeFile(etagFile(part), etag !== null && !etag.startsWith('W/') ? etag : '');
     fetching?.(address.shown);
     timer.refresh();
-    const written = await append({ response, part, from, limits, heard: () => timer.refresh() });
+    const written = await append({ response, part, from, limits, onProgress: () => timer.refresh() });
     if (written > limits.bytesMax) throw notFetched(address, `it has more than ${limits.bytesMax} bytes`);
     if (!Number.isNaN(length) && written !== length) throw new Error(`found ${written} bytes; expected ${length}`);
     return etag;
   } finally {
     clearTimeout(timer);
-    silence.abort(); // an unconsumed response body would keep its connection open
+    stall.abort(); // an unconsumed response body would keep its connection open
   }
 }
 
@@ -115,13 +119,13 @@ async function startedPart(part: string, isFixed: boolean): Promise<{ bytes: num
 }
 
 /** Throws an Error if another try may help, and SourceNotFound if not. */
-async function requireAnswer(address: Address, response: Response, part: string): Promise<void> {
+async function requireUsableResponse(address: SourceUrl, response: Response, part: string): Promise<void> {
   const { ok, status, statusText } = response;
-  const packing = packingOf(response);
-  if (ok && packing === null) return;
+  const encoding = compressionOf(response);
+  if (ok && encoding === null) return;
   // It could decompress to any size, and ranges would refer to the compressed bytes.
   if (ok)
-    throw notFetched(address, `the response is compressed (content-encoding ${packing}); expected the file unencoded`);
+    throw notFetched(address, `the response is compressed (content-encoding ${encoding}); expected the file unencoded`);
   if (status === 304 || status === 412 || status === 416) {
     // The partial download is stale, or the 304 was unsolicited. The next attempt starts from the beginning.
     await writeFile(etagFile(part), '');
@@ -130,8 +134,8 @@ async function requireAnswer(address: Address, response: Response, part: string)
   throw refused(address, await address.server.refusal(response));
 }
 
-function refused(address: Address, refusal: Refusal): Error {
-  return refusal.mayPass ? new ServerBusy(refusal) : notFetched(address, refusal.reason);
+function refused(address: SourceUrl, refusal: Refusal): Error {
+  return refusal.isRetryable ? new ServerBusy(refusal) : notFetched(address, refusal.reason);
 }
 
 interface Append {
@@ -140,20 +144,20 @@ interface Append {
   readonly from: number;
   readonly limits: DownloadLimits;
   /** Called each time enough bytes have come to count as progress. */
-  readonly heard: () => void;
+  readonly onProgress: () => void;
 }
 
 /** Appends a response body to the file and syncs it. Returns the new file size. */
-async function append({ response, part, from, limits, heard }: Append): Promise<number> {
+async function append({ response, part, from, limits, onProgress }: Append): Promise<number> {
   const handle = await open(part, from > 0 ? 'a' : 'w');
   let at = from;
-  let unheard = 0;
+  let bytesSinceProgress = 0;
   try {
     for await (const chunk of response.body ?? []) {
-      unheard += (chunk as Uint8Array).length;
-      if (unheard >= limits.progressBytes) {
-        unheard = 0;
-        heard();
+      bytesSinceProgress += (chunk as Uint8Array).length;
+      if (bytesSinceProgress >= limits.progressBytes) {
+        bytesSinceProgress = 0;
+        onProgress();
       }
       await handle.appendFile(chunk as Uint8Array);
       at += (chunk as Uint8Array).length;
@@ -166,6 +170,6 @@ async function append({ response, part, from, limits, heard }: Append): Promise<
   return at;
 }
 
-function notFetched({ shown }: Address, reason: string, cause?: unknown): ThawError {
+function notFetched({ shown }: SourceUrl, reason: string, cause?: unknown): ThawError {
   return new ThawError('SourceNotFound', `spec.model.source: ${shown} cannot be downloaded: ${reason}`, { cause });
 }

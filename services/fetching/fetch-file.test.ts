@@ -9,7 +9,7 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { fetchSource } from '@thaw/models/sources/fetch-source.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
-import { breakOff } from './testing/break-off.ts';
+import { dropConnection } from './testing/break-off.ts';
 
 const content = Buffer.from(Array.from({ length: 300_000 }, (_, i) => (i * i) % 251));
 const other = Buffer.from(content).reverse();
@@ -65,7 +65,7 @@ const cutOffWith =
   (etag: string): Answer =>
   (response, headers) => {
     response.end = ((rest: Buffer) => {
-      void breakOff(response, rest.subarray(0, 100_000), cacheDirectory);
+      void dropConnection(response, rest.subarray(0, 100_000), cacheDirectory);
       return response;
     }) as typeof response.end;
     file(content, etag)(response, headers);

@@ -9,11 +9,11 @@ import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { makeFolder, temporarySuffix, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, temporarySuffix, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
 import { type DownloadLimits, download, etagFile } from './download.ts';
-import type { MayFetch } from './fetching.ts';
-import type { Address } from './remote-address.ts';
+import type { WithDownloadListener } from './fetching.ts';
+import type { SourceUrl } from './remote-address.ts';
 
 export interface FetchedFile {
   /** Absolute path. The file name comes from the URL. */
@@ -26,31 +26,31 @@ export interface FetchedFile {
   readonly warning: string | null;
 }
 
-export interface FetchOptions extends MayFetch {
+export interface FetchOptions extends WithDownloadListener {
   readonly cacheDirectory: string;
   readonly limits?: Partial<DownloadLimits>;
 }
 
-const knownSchema = z.object({
+const recordSchema = z.object({
   version: z.literal(1),
   etag: z.string().nullable(),
   sha256: z.string(),
   name: z.string(),
 });
-type Known = z.infer<typeof knownSchema>;
+type DownloadRecord = z.infer<typeof recordSchema>;
 
 /** Fetches a file unless it is cached. Throws SourceNotFound, ModelInvalid (another digest) or StorageFailed. */
-export async function fetchFile(address: Address, options: FetchOptions): Promise<FetchedFile> {
+export async function fetchFile(address: SourceUrl, options: FetchOptions): Promise<FetchedFile> {
   const { cacheDirectory, limits, fetching } = options;
   const folder = sourcesFolder(cacheDirectory);
-  const place = (sha256: string): string => path.join(folder, sha256, address.name);
-  if (address.sha256 !== null && (await hashOf(place(address.sha256))) === address.sha256) {
-    return { file: place(address.sha256), sha256: address.sha256, shown: address.shown, warning: null };
+  const cachePath = (sha256: string): string => path.join(folder, sha256, address.name);
+  if (address.sha256 !== null && (await hashOf(cachePath(address.sha256))) === address.sha256) {
+    return { file: cachePath(address.sha256), sha256: address.sha256, shown: address.shown, warning: null };
   }
   const addressKey = digestOf(address.url.href).slice('sha256:'.length);
   const knownFile = path.join(folder, 'addresses', `${addressKey}.json`);
   const leftover = path.join(folder, 'addresses', addressKey);
-  const known = await readKnown(knownFile, place);
+  const known = await readRecord(knownFile, cachePath);
   const part = `${leftover}.${randomBytes(6).toString('hex')}${temporarySuffix}`;
   try {
     await makeFolder(path.dirname(part));
@@ -58,17 +58,17 @@ export async function fetchFile(address: Address, options: FetchOptions): Promis
     const etag = await download(address, { part, known: known?.etag ?? null, limits, fetching });
     if (etag === 'unchanged' && known) {
       requireDigest(address, known.sha256);
-      return fetched(address, known, place);
+      return fetched(address, known, cachePath);
     }
     const sha256 = (await hashOf(part)) as string;
     requireDigest(address, sha256);
-    await makeFolder(path.dirname(place(sha256)));
-    await rename(part, place(sha256));
-    const now: Known = { version: 1, etag, sha256, name: address.name };
-    await writeFileWhole(knownFile, `${JSON.stringify(now)}\n`, 'recording the download');
-    return fetched(address, now, place);
+    await makeFolder(path.dirname(cachePath(sha256)));
+    await rename(part, cachePath(sha256));
+    const now: DownloadRecord = { version: 1, etag, sha256, name: address.name };
+    await writeFileAtomic(knownFile, `${JSON.stringify(now)}\n`, 'recording the download');
+    return fetched(address, now, cachePath);
   } catch (thrown) {
-    if (!isMisfit(thrown)) await movePart(part, leftover);
+    if (!isDigestMismatch(thrown)) await movePart(part, leftover);
     throw storageFailed(thrown, part, `downloading ${address.shown}`);
   } finally {
     for (const left of [part, etagFile(part)]) await rm(left, { force: true });
@@ -76,7 +76,7 @@ export async function fetchFile(address: Address, options: FetchOptions): Promis
 }
 
 /** The warning for a source without a digest. `by` describes how changes are detected. */
-export function asToday({ shown, server }: Address, { by, sha256 }: { by: string; sha256: string }): string {
+export function unpinnedWarning({ shown, server }: SourceUrl, { by, sha256 }: { by: string; sha256: string }): string {
   const how = server.remark === '' ? by : `${by}; ${server.remark}`;
   return `${shown} is not pinned and may change (${how}); to pin it, append #sha256=${sha256} to the URL`;
 }
@@ -85,10 +85,14 @@ export function sourcesFolder(cacheDirectory: string): string {
   return path.join(cacheDirectory, 'sources');
 }
 
-function fetched(address: Address, { etag, sha256 }: Known, place: (sha256: string) => string): FetchedFile {
+function fetched(
+  address: SourceUrl,
+  { etag, sha256 }: DownloadRecord,
+  cachePath: (sha256: string) => string,
+): FetchedFile {
   const by = etag === null ? 'the server sends no ETag' : `its ETag is ${etag}`;
-  const warning = asToday(address, { by, sha256 });
-  return { file: place(sha256), sha256, shown: address.shown, warning: address.sha256 === null ? warning : null };
+  const warning = unpinnedWarning(address, { by, sha256 });
+  return { file: cachePath(sha256), sha256, shown: address.shown, warning: address.sha256 === null ? warning : null };
 }
 
 /** Moves a partial download and its ETag, if it is there. Of two processes that try, one gets it. */
@@ -101,12 +105,12 @@ async function movePart(from: string, to: string): Promise<void> {
 }
 
 /** The record of an earlier download from this URL, if the cached file is still intact. */
-async function readKnown(file: string, place: (sha256: string) => string): Promise<Known | null> {
+async function readRecord(file: string, cachePath: (sha256: string) => string): Promise<DownloadRecord | null> {
   const note = await readFile(file, 'utf8')
     .then((text) => JSON.parse(text) as unknown)
     .catch(() => null); // without a readable record, the file is downloaded again
-  const { success, data } = knownSchema.safeParse(note);
-  return success && (await hashOf(place(data.sha256))) === data.sha256 ? data : null;
+  const { success, data } = recordSchema.safeParse(note);
+  return success && (await hashOf(cachePath(data.sha256))) === data.sha256 ? data : null;
 }
 
 /** The file's sha256 in hexadecimal; null if there is no such file. */
@@ -117,12 +121,12 @@ export async function hashOf(file: string): Promise<string | null> {
   return hash.digest('hex');
 }
 
-function requireDigest({ shown, sha256: expected }: Address, found: string): void {
+function requireDigest({ shown, sha256: expected }: SourceUrl, found: string): void {
   if (expected === null || found === expected) return;
   throw new ThawError('ModelInvalid', `${shown}: found sha256=${found}; expected sha256=${expected}`);
 }
 
 /** Whether a download had the wrong digest, so that the next run cannot use its bytes. */
-function isMisfit(thrown: unknown): boolean {
+function isDigestMismatch(thrown: unknown): boolean {
   return thrown instanceof ThawError && thrown.code === 'ModelInvalid';
 }

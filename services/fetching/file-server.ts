@@ -6,7 +6,7 @@ export interface FileServer {
   /** A note for the user about how requests are made; may be empty. */
   readonly remark: string;
   /** Sends a GET request. Returns the response, or the reason it was not sent. Errors of `fetch` propagate. */
-  ask(url: URL, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Response | Refusal>;
+  request(url: URL, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Response | Refusal>;
   /** A URL from which the file can be read for `seconds` without credentials. */
   readable(url: URL, seconds: number): Promise<URL>;
   /** Explains an error response. */
@@ -17,25 +17,27 @@ export interface Refusal {
   /** The reason, for messages. Never contains a secret. */
   readonly reason: string;
   /** True if a retry may succeed. */
-  readonly mayPass: boolean;
+  readonly isRetryable: boolean;
   /** Seconds to wait before retrying, if the server specifies them. */
   readonly afterSeconds?: number | undefined;
 }
 
 /** Builds a refusal from a response. The status determines whether to retry, and the headers when. */
 export function refusalOf({ status, headers }: Response, reason: string): Refusal {
-  return isBusy(status) ? { reason, mayPass: true, afterSeconds: busySeconds(headers) } : { reason, mayPass: false };
+  return isBusy(status)
+    ? { reason, isRetryable: true, afterSeconds: busySeconds(headers) }
+    : { reason, isRetryable: false };
 }
 
 /**
  * Encodings that `fetch` decompresses. Others are left over from S3 uploads (aws-chunked) or describe the file itself.
  */
-const unpacked = /\b(x-)?(gzip|deflate|br|zstd|compress)\b/i;
+const decodedByFetch = /\b(x-)?(gzip|deflate|br|zstd|compress)\b/i;
 
 /** A response's transfer compression, or null. Its length and ranges refer to the compressed bytes. */
-export function packingOf({ headers }: Response): string | null {
-  const packing = headers.get('content-encoding') ?? '';
-  return unpacked.test(packing) ? packing : null;
+export function compressionOf({ headers }: Response): string | null {
+  const encoding = headers.get('content-encoding') ?? '';
+  return decodedByFetch.test(encoding) ? encoding : null;
 }
 
 /** Whether the HTTP status indicates a transient failure. */

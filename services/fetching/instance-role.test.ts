@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { limitInstanceRole, mayAskInstance } from './instance-role.ts';
+import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 
 test("a machine is asked for a role where its firmware is Amazon's, or the environment says so", async (context) => {
   const firmware = await temporaryFolder(context);
-  const may = (variables: NodeJS.ProcessEnv) => mayAskInstance(variables, firmware);
+  const may = (variables: NodeJS.ProcessEnv) => mayQueryMetadata(variables, firmware);
   assert.deepEqual([await may({}), await may({ AWS_EC2_METADATA_SERVICE_ENDPOINT: 'http://own' })], [false, true]);
   const variables: NodeJS.ProcessEnv = {};
   await limitInstanceRole(variables, firmware);
@@ -20,6 +20,6 @@ test("Amazon's name as the vendor or on the chassis is enough", async (context) 
   for (const file of ['sys_vendor', 'chassis_asset_tag']) {
     const firmware = await temporaryFolder(context);
     await writeFiles(firmware, { [file]: 'Amazon EC2\n' });
-    assert.equal(await mayAskInstance({}, firmware), true, file);
+    assert.equal(await mayQueryMetadata({}, firmware), true, file);
   }
 });

@@ -11,7 +11,7 @@ const firmwareFolder = '/sys/class/dmi/id';
  * Files whose content shows an EC2 instance. Nitro instances have the first two; those on Xen have only a version such
  * as `4.11.amazon`.
  */
-const signs: readonly (readonly [file: string, sign: RegExp])[] = [
+const ec2Markers: readonly (readonly [file: string, sign: RegExp])[] = [
   ['sys_vendor', /^Amazon EC2/],
   ['board_asset_tag', /^i-[0-9a-f]{8,}$/],
   ['chassis_asset_tag', /^Amazon EC2/],
@@ -19,24 +19,24 @@ const signs: readonly (readonly [file: string, sign: RegExp])[] = [
 ];
 
 /** A closed port. The AWS SDK is pointed here, which overrides any profile. */
-const nobody = 'http://127.0.0.1:1';
+const closedEndpoint = 'http://127.0.0.1:1';
 
 /** Disables the AWS SDK's metadata requests outside EC2, by modifying `variables`, the environment that it reads. */
 export async function limitInstanceRole(variables: NodeJS.ProcessEnv, firmware = firmwareFolder): Promise<void> {
-  if (await mayAskInstance(variables, firmware)) return;
+  if (await mayQueryMetadata(variables, firmware)) return;
   variables.AWS_EC2_METADATA_DISABLED = 'true';
-  variables.AWS_EC2_METADATA_SERVICE_ENDPOINT = nobody;
+  variables.AWS_EC2_METADATA_SERVICE_ENDPOINT = closedEndpoint;
 }
 
-export async function mayAskInstance(variables: NodeJS.ProcessEnv, firmware: string): Promise<boolean> {
+export async function mayQueryMetadata(variables: NodeJS.ProcessEnv, firmware: string): Promise<boolean> {
   const { AWS_EC2_METADATA_DISABLED: disabled = 'false', AWS_EC2_METADATA_SERVICE_ENDPOINT: endpoint } = variables;
   if (disabled !== '' && disabled.toLowerCase() !== 'false') return false;
   if (endpoint) return true;
   const found = await Promise.all(
-    signs.map(async ([file, sign]) => {
+    ec2Markers.map(async ([file, pattern]) => {
       // The kernel ends each of these files with a line break.
-      const said = await readFile(path.join(firmware, file), 'utf8').catch(() => '');
-      return sign.test(said.trim());
+      const content = await readFile(path.join(firmware, file), 'utf8').catch(() => '');
+      return pattern.test(content.trim());
     }),
   );
   return found.includes(true);

@@ -2,7 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readRemote } from './read-remote.ts';
-import { escaped } from './remote-address.ts';
+import { percentEncoded } from './remote-address.ts';
 import type { BucketRoot } from './remote-root.ts';
 
 export interface ListedObject {
@@ -37,24 +37,24 @@ export async function* listObjects(
     const url = new URL(root.bucket.url);
     // Encoded exactly as the signature has it.
     url.search = Object.entries(asked)
-      .map(([name, value]) => `${name}=${escaped(value)}`)
+      .map(([name, value]) => `${name}=${percentEncoded(value)}`)
       .join('&');
     const file = { server: root.bucket.server, url, shown: `${root.shown}/${folder}` };
-    const answer = (await readRemote(file, field, { bytesMax: pageBytesMax })).bytes.toString();
-    if (!answer.includes('<ListBucketResult')) {
+    const xml = (await readRemote(file, field, { bytesMax: pageBytesMax })).bytes.toString();
+    if (!xml.includes('<ListBucketResult')) {
       const found = "the server's response is not an S3 object listing";
       throw new ThawError('SourceNotFound', `${field}: ${file.shown} cannot be listed: ${found}`);
     }
     const below = (key: string): string => decodeURIComponent(key.replaceAll('+', ' ')).slice(above.length);
-    const objects = elements(answer, 'Contents').map((object) => ({
+    const objects = elements(xml, 'Contents').map((object) => ({
       path: below(textOf(object, 'Key')),
       bytes: Number(textOf(object, 'Size')),
       etag: textOf(object, 'ETag'),
     }));
-    const folders = elements(answer, 'CommonPrefixes').map((prefix) => below(textOf(prefix, 'Prefix')));
+    const folders = elements(xml, 'CommonPrefixes').map((prefix) => below(textOf(prefix, 'Prefix')));
     // S3 consoles make an empty object for each folder.
     yield { objects: objects.filter(({ path }) => path !== '' && !path.endsWith('/')), folders };
-    next = textOf(answer, 'IsTruncated') === 'true' ? textOf(answer, 'NextContinuationToken') : null;
+    next = textOf(xml, 'IsTruncated') === 'true' ? textOf(xml, 'NextContinuationToken') : null;
   }
 }
 

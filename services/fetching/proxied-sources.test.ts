@@ -7,7 +7,7 @@ import { createServer as createSecureServer } from 'node:https';
 import { afterEach, it } from 'node:test';
 import { makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
+import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { fetchSource } from '@thaw/models/sources/fetch-source.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort, loopbackProxy } from '../../test/support/loopback-proxy.ts';
@@ -17,7 +17,7 @@ process.env.AWS_EC2_METADATA_DISABLED = 'true';
 const content = 'the weights';
 const answer: RequestListener = (_request, response) => void response.writeHead(200, { etag: '"a"' }).end(content);
 const limits = { triesMax: 1 };
-const heed = (env: NodeJS.ProcessEnv): void => heedNetwork(networkEnvironment(env));
+const heed = (env: NodeJS.ProcessEnv): void => configureNetwork(networkEnvironment(env));
 
 afterEach(() => heed({}));
 

@@ -1,9 +1,9 @@
 // Reads a file from a web server or bucket into memory, with retries. Stall time, size and attempts are limited.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { MayFetch } from './fetching.ts';
-import { type FileServer, packingOf } from './file-server.ts';
-import { GivenUp, ServerBusy, tried } from './try-again.ts';
+import type { WithDownloadListener } from './fetching.ts';
+import { compressionOf, type FileServer } from './file-server.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from './try-again.ts';
 
 export interface RemoteFile {
   readonly server: FileServer;
@@ -12,7 +12,7 @@ export interface RemoteFile {
   readonly shown: string;
 }
 
-export interface ReadOptions extends MayFetch {
+export interface ReadOptions extends WithDownloadListener {
   readonly bytesMax: number;
   /** The byte range to read, clipped to the end of the file. Default: the whole file. */
   readonly part?: FilePart | undefined;
@@ -44,29 +44,29 @@ export async function readRemote(
 ): Promise<ReadBytes> {
   const patience = { triesMax, pauseMilliseconds, shown: file.shown, fetching };
   try {
-    return await tried(() => readOnce(file, what, options), patience);
+    return await retryRequest(() => readOnce(file, what, options), patience);
   } catch (thrown) {
-    throw thrown instanceof GivenUp ? notRead(file, what, thrown.message) : thrown;
+    throw thrown instanceof RetriesExhausted ? notRead(file, what, thrown.message) : thrown;
   }
 }
 
 async function readOnce(file: RemoteFile, what: string, { bytesMax, part }: ReadOptions): Promise<ReadBytes> {
-  const silence = new AbortController();
+  const stall = new AbortController();
   const reason = new Error(`no data received for ${silenceMilliseconds} ms`);
-  const timer = setTimeout(() => silence.abort(reason), silenceMilliseconds);
+  const timer = setTimeout(() => stall.abort(reason), silenceMilliseconds);
   try {
     const headers = { 'accept-encoding': 'identity', ...(part && { range: rangeOf(part) }) };
-    const response = await file.server.ask(file.url, headers, silence.signal);
+    const response = await file.server.request(file.url, headers, stall.signal);
     if (!(response instanceof Response)) throw notRead(file, what, response.reason);
     if (!response.ok) {
       const refusal = await file.server.refusal(response);
-      throw refusal.mayPass ? new ServerBusy(refusal) : notRead(file, what, refusal.reason);
+      throw refusal.isRetryable ? new ServerBusy(refusal) : notRead(file, what, refusal.reason);
     }
     const fileBytes = part && lengthInRange(response.headers.get('content-range'), part);
     if (fileBytes === null) throw notRead(file, what, 'the server does not support range requests');
     // Objects may be stored compressed and are then sent compressed, whatever was asked for.
-    const said = packingOf(response) === null ? response.headers.get('content-length') : null;
-    const length = Number(said ?? Number.NaN);
+    const contentLength = compressionOf(response) === null ? response.headers.get('content-length') : null;
+    const length = Number(contentLength ?? Number.NaN);
     const chunks: Uint8Array[] = [];
     let read = 0;
     for await (const chunk of response.body ?? []) {
@@ -80,7 +80,7 @@ async function readOnce(file: RemoteFile, what: string, { bytesMax, part }: Read
     return { bytes: Buffer.concat(chunks), etag, ...(fileBytes !== undefined && { fileBytes }) };
   } finally {
     clearTimeout(timer);
-    silence.abort(); // an unconsumed response body would keep its connection open
+    stall.abort(); // an unconsumed response body would keep its connection open
   }
 }
 

@@ -56,7 +56,7 @@ for (const [from, location, reason] of [
     );
     assert.ok(!(found instanceof URL), String(found));
     assert.match(found.reason, reason);
-    assert.equal(found.mayPass, false);
+    assert.equal(found.isRetryable, false);
   });
 }
 

@@ -20,11 +20,11 @@ export async function redirectTarget(from: URL, location: string, addressesOf = 
   if (from.protocol === 'https:' && to.protocol === 'http:') return refused('http', 'https');
   if (to.username !== '' || to.password !== '')
     return refused('a URL with a user or password', 'a URL without credentials');
-  if (to.host === from.host || !(await isInside(to, addressesOf)) || (await isInside(from, addressesOf))) return to;
+  if (to.host === from.host || !(await isPrivate(to, addressesOf)) || (await isPrivate(from, addressesOf))) return to;
   return refused(`${to.host}, which is a private address`, 'a public address');
 }
 
-const inside = new BlockList();
+const privateRanges = new BlockList();
 for (const [network, bits] of [
   ['0.0.0.0', 8],
   ['10.0.0.0', 8],
@@ -34,23 +34,23 @@ for (const [network, bits] of [
   ['172.16.0.0', 12],
   ['192.168.0.0', 16],
 ] as const) {
-  inside.addSubnet(network, bits, 'ipv4');
+  privateRanges.addSubnet(network, bits, 'ipv4');
 }
 for (const [network, bits] of [
   ['::', 127],
   ['fc00::', 7],
   ['fe80::', 10],
 ] as const) {
-  inside.addSubnet(network, bits, 'ipv6');
+  privateRanges.addSubnet(network, bits, 'ipv6');
 }
 
 /** Whether a host has a private or local address. An unresolvable name does not; the request itself will fail. */
-async function isInside({ hostname }: URL, addressesOf: Lookup): Promise<boolean> {
+async function isPrivate({ hostname }: URL, addressesOf: Lookup): Promise<boolean> {
   const host = hostname.replace(/^\[|\]$/g, '');
   const addresses = isIP(host) !== 0 ? [host] : await addressesOf(host).catch(() => []);
-  return addresses.some((address) => inside.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4'));
+  return addresses.some((address) => privateRanges.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4'));
 }
 
 function refused(found: string, expected: string): Refusal {
-  return { reason: `the server redirects to ${found}; expected ${expected}`, mayPass: false };
+  return { reason: `the server redirects to ${found}; expected ${expected}`, isRetryable: false };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressBeside, isRemote, parseAddress } from './remote-address.ts';
+import { isRemote, parseSourceUrl, siblingUrl } from './remote-address.ts';
 
 for (const [source, message] of [
   ['https://', /found https:\/\/; expected a URL/],
@@ -27,7 +27,7 @@ for (const [source, message] of [
 ] as const) {
   test(`refused, without the secret in it: ${source}`, () => {
     assert.throws(
-      () => parseAddress(source),
+      () => parseSourceUrl(source),
       (thrown: Error) => {
         assert.match(thrown.message, message);
         assert.doesNotMatch(thrown.message, /secret|sec.ret/);
@@ -39,13 +39,13 @@ for (const [source, message] of [
 
 test('a URL yields a file name, an optional digest, and a display form without its query', () => {
   const digest = 'a'.repeat(64);
-  const { url, name, sha256, shown } = parseAddress(`https://host/a%20b/net.h5?key=secret#sha256=${digest}`);
+  const { url, name, sha256, shown } = parseSourceUrl(`https://host/a%20b/net.h5?key=secret#sha256=${digest}`);
   assert.deepEqual([url.href, name, sha256], ['https://host/a%20b/net.h5?key=secret', 'net.h5', digest]);
   assert.equal(shown, 'https://host/a%20b/net.h5');
-  const beside = addressBeside(parseAddress('https://host/a/model.json?key=secret'), 'part 1.bin');
+  const beside = siblingUrl(parseSourceUrl('https://host/a/model.json?key=secret'), 'part 1.bin');
   assert.deepEqual([beside.url.href, beside.sha256], ['https://host/a/part%201.bin?key=secret', null]);
   assert.equal(beside.shown, 'https://host/a/part 1.bin');
-  const bucket = parseAddress('s3://bucket/a (b)/50%/net+1.h5');
+  const bucket = parseSourceUrl('s3://bucket/a (b)/50%/net+1.h5');
   assert.ok(bucket.url.pathname.endsWith('/a%20%28b%29/50%25/net%2B1.h5'), bucket.url.href);
   assert.deepEqual([bucket.name, bucket.shown], ['net+1.h5', 's3://bucket/a (b)/50%/net+1.h5']);
   assert.deepEqual(['http://a', 's3://a', 'file:a', 'hf:a/b'].map(isRemote), [true, true, false, false]);
@@ -53,6 +53,6 @@ test('a URL yields a file name, an optional digest, and a display form without i
 
 test('a model may be any kind of file that Thaw reads, in a folder of any name', () => {
   for (const name of ['a.h5', 'a.hdf5', 'a.KERAS', 'a.onnx', 'a.safetensors', 'model.json']) {
-    assert.equal(parseAddress(`https://host/s3:/${name}`).name, name);
+    assert.equal(parseSourceUrl(`https://host/s3:/${name}`).name, name);
   }
 });

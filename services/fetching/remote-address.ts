@@ -6,7 +6,7 @@ import type { FileServer } from './file-server.ts';
 import { s3Bucket } from './s3-server.ts';
 import { webServer } from './web-server.ts';
 
-export interface Address {
+export interface SourceUrl {
   /** The URL to request, without the fragment. */
   readonly url: URL;
   readonly server: FileServer;
@@ -26,14 +26,17 @@ export function isRemote(source: string): boolean {
 }
 
 /** Parses the URL of a model file. Throws JobInvalid, and for S3 also SettingInvalid. */
-export function parseAddress(source: string, s3: S3Environment = {}): Address {
-  const address = source.startsWith('s3:') ? s3Address(source, s3) : webAddress(source);
+export function parseSourceUrl(source: string, s3: S3Environment = {}): SourceUrl {
+  const address = source.startsWith('s3:') ? parseS3Url(source, s3) : parseWebUrl(source);
   if (isFileName(address.name) && fileKinds.test(address.name)) return address;
-  throw unfit(address.shown, 'one file: .h5, .keras, .onnx, .safetensors, or the model.json of a tfjs layers-model');
+  throw invalidSource(
+    address.shown,
+    'one file: .h5, .keras, .onnx, .safetensors, or the model.json of a tfjs layers-model',
+  );
 }
 
 /** The URL of a sibling file, with the same query, as in tfjs. `name` must pass isFileName(). */
-export function addressBeside(address: Address, name: string): Address {
+export function siblingUrl(address: SourceUrl, name: string): SourceUrl {
   const url = new URL(address.url);
   url.pathname = url.pathname.replace(/[^/]*$/, encodeURIComponent(name));
   return { ...address, url, name, sha256: null, shown: address.shown.replace(/[^/]*$/, name) };
@@ -44,39 +47,43 @@ export function isFileName(name: string): boolean {
   return /^\w[\w.+-]{0,199}$/.test(name);
 }
 
-function webAddress(source: string): Address {
-  if (!URL.canParse(source)) throw unfit(withoutSecrets(source), 'a URL such as https://host/model.h5');
+function parseWebUrl(source: string): SourceUrl {
+  if (!URL.canParse(source)) throw invalidSource(withoutSecrets(source), 'a URL such as https://host/model.h5');
   const url = new URL(source);
   const fragment = url.hash.slice(1);
   url.hash = '';
   const shown = `${url.origin}${url.pathname}`;
   if (url.username !== '' || url.password !== '') {
-    throw unfit(`a user or password in front of ${url.host}`, 'a URL without credentials');
+    throw invalidSource(`a user or password in front of ${url.host}`, 'a URL without credentials');
   }
   const sha256 = digestIn(fragment, shown);
   return { url, server: webServer, name: decoded(lastPart(url.pathname)) ?? '', sha256, shown };
 }
 
 /** Keys are literal, as in AWS tools: they are not percent-decoded. */
-function s3Address(source: string, s3: S3Environment): Address {
+function parseS3Url(source: string, s3: S3Environment): SourceUrl {
   const [, bucketName, key, fragment = ''] = /^s3:\/\/([\w][\w.-]{1,62})\/([^#]+)(?:#(.*))?$/.exec(source) ?? [];
-  if (bucketName === undefined || key === undefined) throw unfit(withoutSecrets(source), 's3://BUCKET/KEY');
+  if (bucketName === undefined || key === undefined) throw invalidSource(withoutSecrets(source), 's3://BUCKET/KEY');
   const parts = key.split('/');
-  if (parts.some((part) => part === '.' || part === '..')) throw unfit(source, 'a key without the parts "." and ".."');
+  if (parts.some((part) => part === '.' || part === '..'))
+    throw invalidSource(source, 'a key without the parts "." and ".."');
   const shown = `s3://${bucketName}/${key}`;
   const sha256 = digestIn(fragment, shown);
   const { url, server } = s3Bucket(bucketName, s3);
-  return { url: new URL(url.href + parts.map(escaped).join('/')), server, name: lastPart(key), sha256, shown };
+  return { url: new URL(url.href + parts.map(percentEncoded).join('/')), server, name: lastPart(key), sha256, shown };
 }
 
 /** Percent-encodes all RFC 3986 reserved characters, so that the signed and the sent URL are identical. */
-export function escaped(part: string): string {
-  return encodeURIComponent(part).replace(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`);
+export function percentEncoded(part: string): string {
+  return encodeURIComponent(part).replace(
+    /[!'()*]/g,
+    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
 }
 
 function digestIn(fragment: string, shown: string): string | null {
   const [, sha256 = null] = /^sha256=([0-9a-f]{64})$/.exec(fragment) ?? [];
-  if (fragment !== '' && sha256 === null) throw unfit(`${shown}#${fragment}`, digestForm);
+  if (fragment !== '' && sha256 === null) throw invalidSource(`${shown}#${fragment}`, digestForm);
   return sha256;
 }
 
@@ -98,6 +105,6 @@ function decoded(part: string): string | null {
   }
 }
 
-function unfit(found: string, expected: string): ThawError {
+function invalidSource(found: string, expected: string): ThawError {
   return new ThawError('JobInvalid', `spec.model.source: found ${found}; expected ${expected}`);
 }

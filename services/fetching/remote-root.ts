@@ -4,7 +4,7 @@
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { RemoteFile } from './read-remote.ts';
-import { escaped, withoutSecrets } from './remote-address.ts';
+import { percentEncoded, withoutSecrets } from './remote-address.ts';
 import { type S3Bucket, s3Bucket } from './s3-server.ts';
 import { webServer } from './web-server.ts';
 
@@ -23,10 +23,10 @@ export interface BucketRoot extends RemoteRoot {
 /** Opens `folder`, which is s3://BUCKET or s3://BUCKET/FOLDER. Throws JobInvalid or SettingInvalid. */
 export function bucketRoot(folder: string, field: string, environment: S3Environment): BucketRoot {
   const [, name, key = ''] = /^s3:\/\/([\w][\w.-]{1,62})(?:\/([^#]*))?$/.exec(folder) ?? [];
-  if (name === undefined) throw unfit(field, folder, 's3://BUCKET/FOLDER or s3://BUCKET/LIST.csv');
+  if (name === undefined) throw invalidSource(field, folder, 's3://BUCKET/FOLDER or s3://BUCKET/LIST.csv');
   const prefix = key.replace(/\/+$/, '');
   if (prefix.split('/').some((part) => part === '.' || part === '..')) {
-    throw unfit(field, folder, 'a key without the parts "." and ".."');
+    throw invalidSource(field, folder, 'a key without the parts "." and ".."');
   }
   const bucket = s3Bucket(name, environment);
   const shown = `s3://${name}${prefix && `/${prefix}`}`;
@@ -35,7 +35,7 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
     ...{ bucket, shown, prefix: above },
     fileAt: (path) => ({
       server: bucket.server,
-      url: new URL(bucket.url.href + (above + path).split('/').map(escaped).join('/')),
+      url: new URL(bucket.url.href + (above + path).split('/').map(percentEncoded).join('/')),
       shown: `${shown}/${path}`,
     }),
   };
@@ -48,7 +48,7 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
 export function webRoot(list: string, field: string): RemoteRoot & { readonly list: RemoteFile } {
   const url = URL.canParse(list) ? new URL(list) : null;
   if (url === null || url.username !== '' || url.password !== '' || url.hash !== '') {
-    throw unfit(field, list, 'https://HOST/LIST.csv');
+    throw invalidSource(field, list, 'https://HOST/LIST.csv');
   }
   const folder = new URL('.', url.origin + url.pathname);
   const shown = folder.href.replace(/\/$/, '');
@@ -57,12 +57,12 @@ export function webRoot(list: string, field: string): RemoteRoot & { readonly li
     list: { server: webServer, url, shown: `${url.origin}${url.pathname}` },
     fileAt: (path) => ({
       server: webServer,
-      url: new URL(path.split('/').map(escaped).join('/'), folder),
+      url: new URL(path.split('/').map(percentEncoded).join('/'), folder),
       shown: `${shown}/${path}`,
     }),
   };
 }
 
-function unfit(field: string, found: string, expected: string): ThawError {
+function invalidSource(field: string, found: string, expected: string): ThawError {
   return new ThawError('JobInvalid', `${field}: found ${withoutSecrets(found)}; expected ${expected}`);
 }

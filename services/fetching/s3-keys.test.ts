@@ -10,7 +10,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
-import { limitInstanceRole, mayAskInstance } from './instance-role.ts';
+import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 import { type FoundKeys, keyFinder } from './s3-keys.ts';
 import { s3Bucket } from './s3-server.ts';
 
@@ -193,7 +193,7 @@ it('asks for the role of an instance only on one, or where an endpoint is set', 
     [off, nitro, false],
     [{ ...off, ...endpoint }, nitro, false],
   ] as const) {
-    assert.equal(await mayAskInstance(variables, folder), may, `${JSON.stringify(variables)} ${folder}`);
+    assert.equal(await mayQueryMetadata(variables, folder), may, `${JSON.stringify(variables)} ${folder}`);
   }
   const variables: NodeJS.ProcessEnv = {};
   await limitInstanceRole(variables, laptop);

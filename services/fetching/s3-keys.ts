@@ -28,32 +28,32 @@ export function keyFinder(variables: NodeJS.ProcessEnv): () => Promise<FoundKeys
   let opening: Promise<Provider> | null = null;
   let none: FoundKeys | null = null;
   let hadKeys = false;
-  const look = async (): Promise<FoundKeys> => {
+  const search = async (): Promise<FoundKeys> => {
     opening ??= openProvider(variables);
     try {
       const provider = await opening;
-      const { accessKeyId, secretAccessKey, sessionToken } = await (hadKeys ? patiently(provider) : provider());
+      const { accessKeyId, secretAccessKey, sessionToken } = await (hadKeys ? renewWithRetries(provider) : provider());
       hadKeys = true;
       return { keys: { accessKeyId, secretAccessKey, sessionToken } };
     } catch (thrown) {
       const profile = variables.AWS_PROFILE ? `AWS_PROFILE=${variables.AWS_PROFILE}: ` : '';
-      const [said = ''] = (thrown as Error).message.split('\n');
-      if (hadKeys) throw new Error(`the credentials for S3 cannot be renewed: ${profile}${said}`);
-      none = { keys: null, reason: `${profile}${said}` };
+      const [reason = ''] = (thrown as Error).message.split('\n');
+      if (hadKeys) throw new Error(`the credentials for S3 cannot be renewed: ${profile}${reason}`);
+      none = { keys: null, reason: `${profile}${reason}` };
       return none;
     }
   };
-  let looking: Promise<FoundKeys> | null = null;
+  let searching: Promise<FoundKeys> | null = null;
   return async () => {
     if (none) return none;
-    looking ??= look().finally(() => {
-      looking = null;
+    searching ??= search().finally(() => {
+      searching = null;
     });
-    return looking;
+    return searching;
   };
 }
 
-async function patiently(provider: Provider): Promise<S3Keys> {
+async function renewWithRetries(provider: Provider): Promise<S3Keys> {
   for (const pause of renewalPauses) {
     try {
       return await provider();

@@ -76,7 +76,7 @@ for (const [what, given, message, mayPass = false] of cases) {
     const response = await fetch(url, { redirect: 'manual' });
     const refusal = await s3Refusal(response, { bucket: 'models', region: 'us-east-1', anonymousBecause: null });
     assert.match(refusal.reason, message);
-    assert.equal(refusal.mayPass, mayPass);
+    assert.equal(refusal.isRetryable, mayPass);
     assert.doesNotMatch(refusal.reason, /AKIA/);
   });
 }
@@ -167,11 +167,11 @@ test('an error is explained or retried by its code, regardless of its status', a
     SignatureDoesNotMatch: 'AWS_SECRET_ACCESS_KEY',
     InvalidToken: 'AWS_SESSION_TOKEN',
   })) {
-    const { reason, mayPass } = await refusalTo(400, code);
+    const { reason, isRetryable: mayPass } = await refusalTo(400, code);
     assert.match(reason, new RegExp(` 400 ${code}: .*${meaning}`));
     assert.equal(mayPass, false);
   }
   for (const code of ['SlowDown', 'InternalError', 'ServiceUnavailable']) {
-    assert.equal((await refusalTo(400, code)).mayPass, true, code);
+    assert.equal((await refusalTo(400, code)).isRetryable, true, code);
   }
 });

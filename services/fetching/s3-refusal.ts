@@ -3,9 +3,9 @@
 
 import { type Refusal, refusalOf } from './file-server.ts';
 
-const answerBytesMax = 64 * 1024;
+const bodyBytesMax = 64 * 1024;
 
-export interface S3Question {
+export interface S3Request {
   readonly bucket: string;
   readonly region: string;
   /** Why there are no credentials; null if there are some. */
@@ -15,35 +15,35 @@ export interface S3Question {
 /** The bucket's actual region, if the response is a region redirect; otherwise null. */
 export async function regionIn(response: Response): Promise<string | null> {
   if (!movedStatus.has(response.status)) return null;
-  const region = regionSaid(response, await beginningOf(response)) ?? '';
+  const region = reportedRegion(response, await readBodyStart(response)) ?? '';
   return /^[a-z0-9-]{1,64}$/.test(region) ? region : null;
 }
 
 /** Statuses of responses that may name another region. */
 const movedStatus = new Set([301, 307, 400]);
 
-function regionSaid({ headers }: Response, answer: string): string | undefined {
-  return headers.get('x-amz-bucket-region') ?? /<Region>([a-z0-9-]{1,64})<\/Region>/.exec(answer)?.[1];
+function reportedRegion({ headers }: Response, body: string): string | undefined {
+  return headers.get('x-amz-bucket-region') ?? /<Region>([a-z0-9-]{1,64})<\/Region>/.exec(body)?.[1];
 }
 
-export async function s3Refusal(response: Response, question: S3Question): Promise<Refusal> {
+export async function s3Refusal(response: Response, request: S3Request): Promise<Refusal> {
   const { status } = response;
-  const answer = await beginningOf(response);
-  const code = /<Code>(\w{1,64})<\/Code>/.exec(answer)?.[1] ?? '';
-  const said = `the server returned ${status} ${code || response.statusText}`.trim();
-  const region = regionSaid(response, answer);
-  const isElsewhere = region !== undefined && region !== question.region;
+  const body = await readBodyStart(response);
+  const code = /<Code>(\w{1,64})<\/Code>/.exec(body)?.[1] ?? '';
+  const statusMessage = `the server returned ${status} ${code || response.statusText}`.trim();
+  const region = reportedRegion(response, body);
+  const isElsewhere = region !== undefined && region !== request.region;
   if (isElsewhere && (movedCodes.has(code) || status === 301 || status === 307)) {
     return final(
-      `the bucket ${question.bucket} is in the region ${region}; expected AWS_REGION=${region}, found ${question.region}`,
+      `the bucket ${request.bucket} is in the region ${region}; expected AWS_REGION=${region}, found ${request.region}`,
     );
   }
   const clock = response.headers.get('date') ?? 'unknown';
-  const meaning = meanings(question, clock)[code];
-  if (meaning !== undefined) return final(`${said}: ${meaning}`);
-  if (status === 403) return final(`${said}: ${denied(question)}`);
-  const refusal = refusalOf(response, said);
-  return busyCodes.has(code) ? { ...refusal, mayPass: true } : refusal;
+  const meaning = meanings(request, clock)[code];
+  if (meaning !== undefined) return final(`${statusMessage}: ${meaning}`);
+  if (status === 403) return final(`${statusMessage}: ${denied(request)}`);
+  const refusal = refusalOf(response, statusMessage);
+  return busyCodes.has(code) ? { ...refusal, isRetryable: true } : refusal;
 }
 
 /** Error codes of S3 for a bucket that is in another region. */
@@ -56,13 +56,13 @@ const movedCodes = new Set([
 
 const busyCodes = new Set(['SlowDown', 'RequestTimeout', 'InternalError', 'ServiceUnavailable']);
 
-function meanings(question: S3Question, serverClock: string): Readonly<Record<string, string>> {
-  const { bucket, region } = question;
+function meanings(request: S3Request, serverClock: string): Readonly<Record<string, string>> {
+  const { bucket, region } = request;
   return {
     NoSuchBucket: `there is no bucket ${bucket} at this endpoint`,
     NoSuchKey: `the bucket ${bucket} has no such key; expected s3://${bucket}/ followed by the full, case-sensitive key`,
-    AccessDenied: denied(question),
-    AllAccessDisabled: denied(question),
+    AccessDenied: denied(request),
+    AllAccessDisabled: denied(request),
     InvalidAccessKeyId: 'AWS_ACCESS_KEY_ID is unknown at this endpoint',
     SignatureDoesNotMatch: `check that AWS_SECRET_ACCESS_KEY belongs to AWS_ACCESS_KEY_ID, and that AWS_REGION (${region}) is the bucket's`,
     ExpiredToken: 'the credentials have expired; renew AWS_SESSION_TOKEN and its keys',
@@ -74,7 +74,7 @@ function meanings(question: S3Question, serverClock: string): Readonly<Record<st
   };
 }
 
-function denied({ bucket, anonymousBecause }: S3Question): string {
+function denied({ bucket, anonymousBecause }: S3Request): string {
   return anonymousBecause !== null
     ? `the bucket ${bucket} is not public, and there are no credentials; configure them as for \`aws s3 cp\`: a profile, a role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (${anonymousBecause})`
     : 'AWS_ACCESS_KEY_ID has no read access, or the object does not exist; ' +
@@ -82,16 +82,16 @@ function denied({ bucket, anonymousBecause }: S3Question): string {
 }
 
 function final(reason: string): Refusal {
-  return { reason, mayPass: false };
+  return { reason, isRetryable: false };
 }
 
-async function beginningOf(response: Response): Promise<string> {
+async function readBodyStart(response: Response): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
     chunks.push(chunk as Uint8Array);
     bytes += (chunk as Uint8Array).length;
-    if (bytes > answerBytesMax) break;
+    if (bytes > bodyBytesMax) break;
   }
   return Buffer.concat(chunks).toString('utf8');
 }

@@ -10,7 +10,7 @@ async function asked(context: TestContext, environment: S3Environment) {
   const echo = createServer(({ headers }, response) => response.end(JSON.stringify(headers)));
   const endpoint = `http://127.0.0.1:${await listeningPort(context, echo)}`;
   const { server, url } = s3Bucket('photos', { ...environment, endpoint });
-  const response = await server.ask(new URL('a.png', url), { range: 'bytes=0-1' }, context.signal);
+  const response = await server.request(new URL('a.png', url), { range: 'bytes=0-1' }, context.signal);
   assert.ok(response instanceof Response);
   return { headers: (await response.json()) as Record<string, string>, remark: server.remark };
 }
@@ -60,7 +60,7 @@ function sendingOnTo(context: TestContext, region: string): string[] {
 test('a bucket of AWS is asked once more in its own region, and from then on there', async (context) => {
   const addresses = sendingOnTo(context, 'eu-west-1');
   const { server, url } = s3Bucket('photos', keys);
-  for (const name of ['a.png', 'b.png']) await server.ask(new URL(name, url), {}, context.signal);
+  for (const name of ['a.png', 'b.png']) await server.request(new URL(name, url), {}, context.signal);
   const home = 'https://photos.s3.eu-west-1.amazonaws.com';
   assert.deepEqual(addresses, [`${url}a.png`, `${home}/a.png`, `${home}/b.png`]);
   const { origin, searchParams } = await server.readable(new URL('a.png', url), 60);
@@ -70,7 +70,7 @@ test('a bucket of AWS is asked once more in its own region, and from then on the
 test('a bucket at another endpoint is never looked for at AWS', async (context) => {
   const addresses = sendingOnTo(context, 'eu-west-1');
   const { server, url } = s3Bucket('photos', { ...keys, endpoint: 'http://minio.invalid' });
-  await server.ask(url, {}, context.signal);
+  await server.request(url, {}, context.signal);
   assert.deepEqual(addresses, ['http://minio.invalid/photos/']);
 });
 
@@ -85,5 +85,7 @@ test('a refusal names the bucket', async () => {
 test('a request that is given up fails with the reason for that', async (context) => {
   const endpoint = `http://127.0.0.1:${await listeningPort(context, createServer())}`;
   const { server, url } = s3Bucket('photos', { endpoint });
-  await assert.rejects(server.ask(url, {}, AbortSignal.abort(new Error('nothing came'))), { message: 'nothing came' });
+  await assert.rejects(server.request(url, {}, AbortSignal.abort(new Error('nothing came'))), {
+    message: 'nothing came',
+  });
 });

@@ -4,7 +4,7 @@
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
-import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import { awsDomain } from './aws-regions.ts';
 import type { FileServer } from './file-server.ts';
@@ -29,14 +29,15 @@ export interface S3Server extends FileServer {
 /** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid. */
 export function s3Bucket(name: string, environment: S3Environment): S3Bucket {
   const { region = defaultRegion, endpoint, variables } = environment;
-  if (!/^[a-z0-9-]+$/.test(region)) throw unset('AWS_REGION', `found "${region}"; expected a region such as eu-west-1`);
+  if (!/^[a-z0-9-]+$/.test(region))
+    throw invalidSetting('AWS_REGION', `found "${region}"; expected a region such as eu-west-1`);
   const keys = keysOf(environment);
-  const find = variables && !keys ? keyFinder(variables) : async () => (keys ? { keys } : unnamed);
+  const find = variables && !keys ? keyFinder(variables) : async () => (keys ? { keys } : noCredentials);
   const url = bucketUrl(name, region, endpoint);
   return { name, url, server: serverOf({ bucket: name, region, find, url, isAws: endpoint === undefined }) };
 }
 
-const unnamed: FoundKeys = { keys: null, reason: 'AWS_ACCESS_KEY_ID is not set' };
+const noCredentials: FoundKeys = { keys: null, reason: 'AWS_ACCESS_KEY_ID is not set' };
 
 /**
  * URL of a bucket: path-style for a custom endpoint, and virtual-hosted-style on AWS, unless the name contains a dot,
@@ -54,7 +55,7 @@ function endpointUrl(endpoint: string): string {
   const isPlain = url !== null && url.username === '' && url.password === '' && url.search === '' && url.hash === '';
   if (url && isPlain && /^https?:$/.test(url.protocol)) return url.href.replace(/\/+$/, '');
   const shown = isPlain ? `"${endpoint}"` : 'a URL that is invalid or has credentials or a query';
-  throw unset('AWS_ENDPOINT_URL', `found ${shown}; expected http(s)://HOST`);
+  throw invalidSetting('AWS_ENDPOINT_URL', `found ${shown}; expected http(s)://HOST`);
 }
 
 /** The credentials in the environment; null if there are none. */
@@ -63,8 +64,8 @@ function keysOf({ accessKeyId, secretAccessKey, sessionToken }: S3Environment): 
   if (accessKeyId === undefined && secretAccessKey === undefined) return null;
   const [missing, there] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'];
   throw accessKeyId === undefined
-    ? unset(missing as string, `not set, but ${there} is; expected both or neither`)
-    : unset(there as string, `not set, but ${missing} is; expected both or neither`);
+    ? invalidSetting(missing as string, `not set, but ${there} is; expected both or neither`)
+    : invalidSetting(there as string, `not set, but ${missing} is; expected both or neither`);
 }
 
 /** Refuses credentials that cannot be sent in a header, before an error of the signing code quotes them. */
@@ -75,7 +76,7 @@ function requireSendable(keys: S3Keys | null): void {
   requireSecret('AWS_SESSION_TOKEN', keys.sessionToken ?? '');
 }
 
-interface Asked {
+interface BucketConnection {
   readonly bucket: string;
   /** Region where the bucket is looked for first. */
   readonly region: string;
@@ -85,17 +86,17 @@ interface Asked {
   readonly isAws: boolean;
 }
 
-function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: Asked): S3Server {
+function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: BucketConnection): S3Server {
   let region = first;
   let anonymousBecause: string | null = null;
-  const askThere: FileServer['ask'] = async (url, headers, signal) => {
+  const requestInRegion: FileServer['request'] = async (url, headers, signal) => {
     const found = await find();
     requireSendable(found.keys);
     anonymousBecause = found.keys ? null : found.reason;
     const there = region === first ? url : inRegion(url);
     const signed = found.keys ? await signature(there, region, found.keys) : {};
     try {
-      return await fetchOutside(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
+      return await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
     } catch (cause) {
       if (signal.aborted || cause instanceof ThawError) throw cause;
       const reason = (cause as Error).cause ?? cause; // `fetch` itself says "fetch failed"
@@ -104,26 +105,26 @@ function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: Asked):
   };
   const inRegion = (url: URL): URL =>
     new URL(bucketUrl(bucket, region, undefined).href + url.href.slice(firstUrl.href.length));
-  const addressFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
+  const urlFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
     const { keys } = await find();
     requireSendable(keys);
     const there = region === first ? url : inRegion(url);
-    return keys ? signedAddress(there, { method, region, keys, seconds }) : there;
+    return keys ? presignedUrl(there, { method, region, keys, seconds }) : there;
   };
   return {
     ifSame: 'if-match',
     get remark() {
       return anonymousBecause === null ? '' : `requested without credentials: ${anonymousBecause}`;
     },
-    async ask(url, headers, signal) {
-      const response = await askThere(url, headers, signal);
+    async request(url, headers, signal) {
+      const response = await requestInRegion(url, headers, signal);
       const home = isAws && response instanceof Response ? await regionIn(response.clone()) : null;
       if (home === null || home === region) return response;
       region = home;
-      return askThere(url, headers, signal);
+      return requestInRegion(url, headers, signal);
     },
-    readable: (url, seconds) => addressFor('GET', url, seconds),
-    writable: (url, seconds) => addressFor('PUT', url, seconds),
+    readable: (url, seconds) => urlFor('GET', url, seconds),
+    writable: (url, seconds) => urlFor('PUT', url, seconds),
     refusal: (response) => s3Refusal(response, { bucket, region, anonymousBecause }),
   };
 }
@@ -137,7 +138,7 @@ interface Signing {
 }
 
 /** A presigned URL for one method. */
-async function signedAddress(url: URL, { method, region, keys, seconds }: Signing): Promise<URL> {
+async function presignedUrl(url: URL, { method, region, keys, seconds }: Signing): Promise<URL> {
   const limited = new URL(url);
   limited.searchParams.set('X-Amz-Expires', String(seconds));
   const { sessionToken, ...pair } = keys;
@@ -169,6 +170,6 @@ async function signature(url: URL, region: string, keys: S3Keys): Promise<Record
   return Object.fromEntries(headers as unknown as Iterable<[string, string]>);
 }
 
-function unset(variable: string, what: string): ThawError {
+function invalidSetting(variable: string, what: string): ThawError {
   return new ThawError('SettingInvalid', `${variable}: ${what}`);
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { isUploading, uploadBegins, uploadIsWhole } from './begun-uploads.ts';
-import { isBusy, packingOf, refusalOf } from './file-server.ts';
+import { isUploading, markUploadComplete, markUploadStarted } from './begun-uploads.ts';
+import { compressionOf, isBusy, refusalOf } from './file-server.ts';
 import { hubAccount } from './hub/hub-account.ts';
 import { openHub } from './hub/hub-server.ts';
 import { bucketRoot, webRoot } from './remote-root.ts';
@@ -31,7 +31,7 @@ test('a Retry-After date is rounded up', (context) => {
 });
 
 test('a response counts as compressed if fetch would decompress it', () => {
-  const packing = (name: string) => packingOf(answer(200, { 'content-encoding': name }));
+  const packing = (name: string) => compressionOf(answer(200, { 'content-encoding': name }));
   assert.deepEqual(['gzip', 'x-gzip', 'aws-chunked,br', 'aws-chunked', 'identity'].map(packing), [
     ...['gzip', 'x-gzip', 'aws-chunked,br', null, null],
   ]);
@@ -40,11 +40,11 @@ test('a response counts as compressed if fetch would decompress it', () => {
 
 test('a source is being uploaded until the upload is whole', async (context) => {
   const cache = await temporaryFolder(context);
-  await uploadBegins(cache, 'photos');
-  await uploadBegins(cache, 'photos');
+  await markUploadStarted(cache, 'photos');
+  await markUploadStarted(cache, 'photos');
   assert.deepEqual([await isUploading(cache, 'photos'), await isUploading(cache, 'photos2')], [true, false]);
-  await uploadIsWhole(cache, 'photos');
-  await uploadIsWhole(cache, 'photos2');
+  await markUploadComplete(cache, 'photos');
+  await markUploadComplete(cache, 'photos2');
   assert.equal(await isUploading(cache, 'photos'), false);
 });
 
@@ -97,7 +97,7 @@ test('a mirror needs a plain URL, and offline mode makes no requests', async () 
     await assert.rejects(openHub(name, { endpoint: odd }), { code: 'SettingInvalid' }, odd);
   }
   const offline = await openHub(name, { isOffline: true });
-  const said = await offline.ask(new URL('https://mirror.example'), {}, AbortSignal.abort());
+  const said = await offline.request(new URL('https://mirror.example'), {}, AbortSignal.abort());
   assert.ok(!(said instanceof Response) && /HF_HUB_OFFLINE/.test(said.reason));
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { refusalOf } from './file-server.ts';
-import { GivenUp, ServerBusy, tried } from './try-again.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from './try-again.ts';
 
 const busy = (headers: Record<string, string>, status = 429): ServerBusy =>
   new ServerBusy(refusalOf(new Response(null, { status, headers }), `the hub says ${status}`));
@@ -15,7 +15,7 @@ async function meeting(errors: readonly Error[], triesMax = 3) {
     if (next) throw next;
     return 'done';
   };
-  const outcome = await tried(work, {
+  const outcome = await retryRequest(work, {
     triesMax,
     pauseMilliseconds: 100,
     shown: 'the model',
@@ -37,7 +37,7 @@ test("waits for the server's delay, and reports the wait", async () => {
 
 test('never waits longer than five minutes', async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '200' }), busy({ 'retry-after': '101' })]);
-  assert.ok(outcome instanceof GivenUp);
+  assert.ok(outcome instanceof RetriesExhausted);
   assert.match(outcome.message, /429; .* 101 s$/);
   assert.deepEqual(pauses, [200_000]);
 });

@@ -1,13 +1,13 @@
 // Retries requests with exponential backoff, or after the delay that the server specifies. Permanent errors (a
-// ThawError, GivenUp or a disk error) are thrown immediately.
+// ThawError, RetriesExhausted or a disk error) are thrown immediately.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
-import type { MayFetch } from './fetching.ts';
+import type { WithDownloadListener } from './fetching.ts';
 import type { Refusal } from './file-server.ts';
 
-export interface Patience extends MayFetch {
+export interface RetryPolicy extends WithDownloadListener {
   readonly triesMax: number;
   /** Pause before the second try; it doubles before each further one. */
   readonly pauseMilliseconds: number;
@@ -33,28 +33,28 @@ export class ServerBusy extends Error {
 }
 
 /** Thrown after the last attempt, with the reason and the number of attempts. */
-export class GivenUp extends Error {}
+export class RetriesExhausted extends Error {}
 
-export async function tried<T>(attempt: () => Promise<T>, patience: Patience): Promise<T> {
-  const { triesMax, pauseMilliseconds, shown, busySecondsMax = busySecondsMaxDefault, pause = delay } = patience;
+export async function retryRequest<T>(attempt: () => Promise<T>, policy: RetryPolicy): Promise<T> {
+  const { triesMax, pauseMilliseconds, shown, busySecondsMax = busySecondsMaxDefault, pause = delay } = policy;
   let waitedSeconds = 0;
   for (let tries = 1; ; ) {
     try {
       return await attempt();
     } catch (thrown) {
-      if (thrown instanceof ThawError || thrown instanceof GivenUp || isOfDisk(thrown)) throw thrown;
+      if (thrown instanceof ThawError || thrown instanceof RetriesExhausted || isDiskError(thrown)) throw thrown;
       const seconds = thrown instanceof ServerBusy ? thrown.afterSeconds : undefined;
       if (seconds !== undefined && seconds > 0) {
         waitedSeconds += seconds;
         if (waitedSeconds > busySecondsMax) {
-          throw new GivenUp(`${reasonOf(thrown)}; try again in ${seconds} s`, { cause: thrown });
+          throw new RetriesExhausted(`${reasonOf(thrown)}; try again in ${seconds} s`, { cause: thrown });
         }
-        patience.fetching?.(`${shown} in ${seconds} s, when the server accepts requests again`);
+        policy.fetching?.(`${shown} in ${seconds} s, when the server accepts requests again`);
         await pause(seconds * 1000);
         continue;
       }
       if (tries >= triesMax) {
-        throw new GivenUp(`${reasonOf(thrown)}${tries > 1 ? ` (${tries} tries)` : ''}`, { cause: thrown });
+        throw new RetriesExhausted(`${reasonOf(thrown)}${tries > 1 ? ` (${tries} tries)` : ''}`, { cause: thrown });
       }
       await pause(pauseMilliseconds * 2 ** (tries - 1));
       tries += 1;
@@ -64,6 +64,6 @@ export async function tried<T>(attempt: () => Promise<T>, patience: Patience): P
 
 const diskErrors = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EIO']);
 
-function isOfDisk(thrown: unknown): boolean {
+function isDiskError(thrown: unknown): boolean {
   return diskErrors.has((thrown as NodeJS.ErrnoException).code ?? '');
 }

@@ -15,7 +15,7 @@ test('credentials follow a redirect within their server, and other headers to an
     return `http://127.0.0.1:${await listeningPort(context, server)}`;
   };
   const first = await serving({ '/a': '/b', '/b': `${await serving({})}/c` });
-  await webServer.ask(new URL('/a', first), { range: 'bytes=1-', authorization: 'token' }, context.signal);
+  await webServer.request(new URL('/a', first), { range: 'bytes=1-', authorization: 'token' }, context.signal);
   assert.deepEqual(seen, ['/a bytes=1- token', '/b bytes=1- token', '/c bytes=1- undefined']);
 });
 
@@ -26,7 +26,7 @@ test('only a redirect with a Location is followed, and a redirect loop is not re
   });
   const address = `http://127.0.0.1:${await listeningPort(context, server)}`;
   const ask = async (place: string) => {
-    const answer = await webServer.ask(new URL(place, address), {}, context.signal);
+    const answer = await webServer.request(new URL(place, address), {}, context.signal);
     return answer instanceof Response ? answer.status : answer;
   };
   for (const status of [301, 302, 303, 307, 308]) assert.equal(await ask(`/${status}/200`), 200);

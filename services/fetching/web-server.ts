@@ -1,7 +1,7 @@
 // Requests files from web servers. Each redirect is validated before it is followed, and credentials are sent only to
 // the original host.
 
-import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
 import { type FileServer, type Refusal, refusalOf } from './file-server.ts';
 import { redirectTarget } from './redirect.ts';
 
@@ -11,13 +11,13 @@ const redirects = new Set([301, 302, 303, 307, 308]);
 export const webServer: FileServer = {
   ifSame: 'if-range',
   remark: '',
-  ask,
+  request,
   readable: async (url) => url,
   refusal: async (response) =>
     refusalOf(response, `the server returned ${response.status} ${response.statusText}`.trim()),
 };
 
-async function ask(
+async function request(
   url: URL,
   headers: Readonly<Record<string, string>>,
   signal: AbortSignal,
@@ -25,7 +25,7 @@ async function ask(
   let at = url;
   const { authorization: _own, ...forOthers } = headers;
   for (let taken = 0; taken <= redirectsMax; taken++) {
-    const response = await fetchOutside(at, {
+    const response = await fetchExternal(at, {
       headers: at.origin === url.origin ? headers : forOthers,
       signal,
       redirect: 'manual',
@@ -37,5 +37,5 @@ async function ask(
     if (!(next instanceof URL)) return next;
     at = next;
   }
-  return { reason: `too many redirects (${redirectsMax})`, mayPass: false };
+  return { reason: `too many redirects (${redirectsMax})`, isRetryable: false };
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { withLearned } from './adapted-network.ts';
+import { withAdapterWeights } from './adapted-network.ts';
 
 const weightsOf = (name: string) => new Map([[name, { shape: [1], data: new Float32Array(1) }]]);
 
 test('a source with trained adapters has both sets of weights, and a digest that depends on both', () => {
   const joined = (ofSource: string, ofAdapters: string) =>
-    withLearned(
+    withAdapterWeights(
       {
         graph: layerChain([1]),
         weights: weightsOf('kernel'),

@@ -8,19 +8,19 @@ import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { type PeftOptions, readPeftAdapters } from './peft/peft-adapters.ts';
 import type { ModelSource } from './sources/model-source.ts';
 
-export interface AdaptedNetwork {
+export interface AdaptedModel {
   readonly graph: Graph;
   /** Weights of previously trained adapters. */
-  readonly learned?: Learned;
+  readonly learned?: AdapterWeights;
 }
 
-interface Learned {
+interface AdapterWeights {
   readonly weights: Weights;
   readonly digest: Digest;
 }
 
 /** Adds the initial adapter weights to a model source and updates its digest. */
-export function withLearned(source: ModelSource, { weights, digest }: Learned): ModelSource {
+export function withAdapterWeights(source: ModelSource, { weights, digest }: AdapterWeights): ModelSource {
   return {
     ...source,
     weights: new Map([...source.weights, ...weights]),
@@ -29,11 +29,11 @@ export function withLearned(source: ModelSource, { weights, digest }: Learned): 
 }
 
 /** Throws JobInvalid, or any error of readPeftAdapters(). */
-export async function adaptedNetwork(
+export async function adaptedModel(
   graph: Graph,
   rules: NonNullable<ResolvedModel['adapters']>,
   options: Omit<PeftOptions, 'graph'>,
-): Promise<AdaptedNetwork> {
+): Promise<AdaptedModel> {
   if ('rank' in rules) return { graph: withAdapters(graph, adaptersFor(graph, rules)) };
   const { adapters, weights, digest } = await readPeftAdapters(rules.source, { ...options, graph });
   return { graph: withAdapters(graph, adapters), learned: { weights, digest } };

@@ -4,7 +4,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 
-export interface FinishedNetwork {
+export interface ExportableModel {
   readonly task: TaskName;
   /** The graph without adapters, which have been merged into the weights. */
   readonly graph: Graph;

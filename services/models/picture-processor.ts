@@ -1,16 +1,16 @@
 // Exports the image preprocessing as an image processor config for transformers and transformers.js.
 
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 
 /** PIL's number of the bicubic filter. */
 const bicubic = 3;
 
 /**
- * Returns the content of preprocessor_config.json, which readPictureProcessor() reads back, or null if no transformers
+ * Returns the content of preprocessor_config.json, which readImageProcessor() reads back, or null if no transformers
  * processor matches. Channels are RGB; a model that needs another order must reorder them itself. `kind` overrides the
  * default processor class, which is for classifiers.
  */
-export function pictureProcessor(settings: PictureSettings, kind?: string): object | null {
+export function imageProcessor(settings: ImageSettings, kind?: string): object | null {
   const { height, width, resize, cropFraction = 1, channelOrder, scale, mean, std } = settings;
   const isCropped = resize === 'crop';
   if (resize === 'pad' || (isCropped && height !== width)) return null;

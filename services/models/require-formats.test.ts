@@ -6,7 +6,7 @@ import { tokenCases } from '../../test/support/token-cases.ts';
 import { startRecording } from './program/recording.ts';
 import { opsForLayers, recordingOps } from './program/recording-ops.ts';
 import { inputValue } from './program/values.ts';
-import { possibleFormats, requireFormats, usualFormats, withReadable } from './require-formats.ts';
+import { defaultFormats, possibleFormats, requireFormats, withReadable } from './require-formats.ts';
 
 const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
 const network = (graph: Graph) => ({ graph, task: 'imageClassification', preprocessing }) as const;
@@ -57,8 +57,8 @@ it('adds a format that Thaw reads where there is none', () => {
 it('defaults to TensorFlow.js unless it does not support a layer or the head', () => {
   const graphOf = (config: object) =>
     chain('x', [['Conv2D', { filters: 6, kernel_size: 1, ...config }]], [2, 2, 3]).graph;
-  assert.deepEqual(usualFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);
-  assert.deepEqual(usualFormats(graphOf({}), [{ attentivePooling: { heads: 2 } }]), ['safetensors']);
+  assert.deepEqual(defaultFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);
+  assert.deepEqual(defaultFormats(graphOf({}), [{ attentivePooling: { heads: 2 } }]), ['safetensors']);
   for (const [config, message] of [
     [{ groups: 3 }, /: h5 .*grouped convolution/],
     [{ activation: 'mish' }, /: h5 .*activation mish/],
@@ -66,7 +66,7 @@ it('defaults to TensorFlow.js unless it does not support a layer or the head', (
     [{ activation: 'hard_swish' }, /activation hard_swish/],
     [{ activation: 'quick_gelu' }, /activation quick_gelu/],
   ] as const) {
-    assert.deepEqual(usualFormats(graphOf(config)), ['safetensors']);
+    assert.deepEqual(defaultFormats(graphOf(config)), ['safetensors']);
     assert.throws(() => requireFormats(network(graphOf(config)), ['h5']), { code: 'NotSupported', message });
     assert.deepEqual(possibleFormats(network(graphOf(config)), ['tfjs', 'onnx', 'keras']), ['onnx']);
   }

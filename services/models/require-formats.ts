@@ -4,25 +4,25 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { HeadChoice } from '@thaw/common/job/schema/head-layer.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
-import { withOneText } from '@thaw/common/model/texts-apart.ts';
+import { withoutPackedAttention } from '@thaw/common/model/texts-apart.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
-import type { FinishedNetwork } from './finished-network.ts';
+import type { ExportableModel } from './finished-network.ts';
 import { ggufProblem } from './gguf/gguf-files.ts';
 import { protobufBytesMax } from './large-fields.ts';
 import { sourceInput } from './onnx/source-names.ts';
 import { modelProgram } from './program/model-program.ts';
-import { isWriter, writerProgram } from './program/writer-program.ts';
+import { causalLmProgram, isCausalLm } from './program/writer-program.ts';
 import { timmProblem, transformersProblem } from './torch/torch-files.ts';
 
 /** Activations that Keras or TensorFlow.js does not have under that name. */
-const ownActivations = new Set<unknown>(['hard_sigmoid6', 'hard_swish', 'mish', 'quick_gelu']);
+const customActivations = new Set<unknown>(['hard_sigmoid6', 'hard_swish', 'mish', 'quick_gelu']);
 /** Formats that store a model as layers. */
 const layerFormats = new Set<Format>(['tfjs', 'h5', 'keras']);
 /** Formats that store a model as a graph of operations in one file. */
 const operationFormats = new Set<Format>(['onnx', 'savedModel']);
 /** Export-only formats, from which Thaw does not load a trained model. */
-const unreadFormats = new Set<Format>([...operationFormats, 'timm', 'transformers', 'gguf']);
+const exportOnlyFormats = new Set<Format>([...operationFormats, 'timm', 'transformers', 'gguf']);
 /** Formats that support only some models, each with a function that returns why a model is unsupported. */
 const problems = [
   ['timm', timmProblem],
@@ -31,42 +31,43 @@ const problems = [
 ] as const;
 
 /** Default export formats for a job that specifies none. `head` lists the layers that the job adds to the backbone. */
-export function usualFormats(graph: Graph, head: readonly HeadChoice[] = []): Format[] {
+export function defaultFormats(graph: Graph, head: readonly HeadChoice[] = []): Format[] {
   if (sourceInput(graph)) return ['onnx', 'safetensors'];
-  const isOwn = graph.layers.some((layer) => ownPartOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
+  const isOwn =
+    graph.layers.some((layer) => unsupportedFeatureOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
   return isOwn ? ['safetensors'] : ['tfjs', 'safetensors'];
 }
 
 /** Adds safetensors if Thaw can read none of the formats, so that prediction and later jobs can load the model. */
 export function withReadable(formats: readonly Format[]): readonly Format[] {
-  return formats.every((format) => unreadFormats.has(format)) ? [...formats, 'safetensors'] : formats;
+  return formats.every((format) => exportOnlyFormats.has(format)) ? [...formats, 'safetensors'] : formats;
 }
 
-type Network = Pick<FinishedNetwork, 'graph' | 'task' | 'preprocessing' | 'tokenizer' | 'transformersConfig'>;
+type ModelDefinition = Pick<ExportableModel, 'graph' | 'task' | 'preprocessing' | 'tokenizer' | 'transformersConfig'>;
 
 /** Throws NotSupported, naming the field, if a requested format cannot represent the model. */
-export function requireFormats({ graph, ...others }: Network, formats: readonly Format[]): void {
-  const network = { ...others, graph: withOneText(graph) };
-  requireLayers(network.graph, formats);
+export function requireFormats({ graph, ...others }: ModelDefinition, formats: readonly Format[]): void {
+  const definition = { ...others, graph: withoutPackedAttention(graph) };
+  requireLayers(definition.graph, formats);
   for (const [name, problemOf] of problems) {
-    const problem = formats.includes(name) ? problemOf(network) : null;
+    const problem = formats.includes(name) ? problemOf(definition) : null;
     if (problem === null) continue;
     const found = `${name} cannot store a model ${problem}`;
     throw new ThawError('NotSupported', `spec.output.formats: ${found}; use safetensors`);
   }
-  for (const format of formats.filter((wanted) => operationFormats.has(wanted))) requireOperations(network, format);
+  for (const format of formats.filter((wanted) => operationFormats.has(wanted))) requireOperations(definition, format);
 }
 
-function requireOperations(network: Network, format: Format): void {
-  const writes = format === 'onnx' && isWriter(network);
-  const bytes = Float32Array.BYTES_PER_ELEMENT * parametersOf(network.graph.layers);
-  if (bytes > protobufBytesMax && !writes) {
+function requireOperations(definition: ModelDefinition, format: Format): void {
+  const generates = format === 'onnx' && isCausalLm(definition);
+  const bytes = Float32Array.BYTES_PER_ELEMENT * parametersOf(definition.graph.layers);
+  if (bytes > protobufBytesMax && !generates) {
     const found = `${format} cannot store a model of ${(bytes / 1e9).toFixed(1)} GB`;
     throw new ThawError('NotSupported', `spec.output.formats: ${found} (the limit is 2 GB); use safetensors`);
   }
   try {
-    const model = { ...network, weights: new Map(), temperature: 1 };
-    if (writes) writerProgram(model);
+    const model = { ...definition, weights: new Map(), temperature: 1 };
+    if (generates) causalLmProgram(model);
     else modelProgram(model, 'prepared');
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;
@@ -76,10 +77,10 @@ function requireOperations(network: Network, format: Format): void {
 }
 
 /** Filters out the formats that cannot represent the model. */
-export function possibleFormats(network: Network, formats: readonly Format[]): Format[] {
+export function possibleFormats(definition: ModelDefinition, formats: readonly Format[]): Format[] {
   return formats.filter((format) => {
     try {
-      requireFormats(network, [format]);
+      requireFormats(definition, [format]);
       return true;
     } catch (thrown) {
       if (thrown instanceof ThawError && thrown.code === 'NotSupported') return false;
@@ -89,12 +90,12 @@ export function possibleFormats(network: Network, formats: readonly Format[]): F
 }
 
 function requireLayers(graph: Graph, formats: readonly Format[]): void {
-  const own = graph.layers.find((layer) => ownPartOf(layer) !== null);
+  const own = graph.layers.find((layer) => unsupportedFeatureOf(layer) !== null);
   const unable = formats.find((wanted) => layerFormats.has(wanted));
   if (own && unable) {
     throw new ThawError(
       'NotSupported',
-      `spec.output.formats: ${unable} cannot store a model whose layer ${own.path} ${ownPartOf(own)}; ` +
+      `spec.output.formats: ${unable} cannot store a model whose layer ${own.path} ${unsupportedFeatureOf(own)}; ` +
         'use safetensors, onnx or savedModel',
     );
   }
@@ -109,10 +110,10 @@ function requireLayers(graph: Graph, formats: readonly Format[]): void {
 }
 
 /** Returns why layer-based formats cannot store a layer, as a phrase that follows its name, or null if they can. */
-function ownPartOf(layer: Layer): string | null {
+function unsupportedFeatureOf(layer: Layer): string | null {
   const { kind, config } = layer;
-  if (kindOf(layer).isOwn) return `has the class ${kind}, which neither Keras nor TensorFlow.js supports`;
-  if (ownActivations.has(config.activation)) return `has the Thaw-specific activation ${config.activation}`;
+  if (kindOf(layer).isCustom) return `has the class ${kind}, which neither Keras nor TensorFlow.js supports`;
+  if (customActivations.has(config.activation)) return `has the Thaw-specific activation ${config.activation}`;
   return kind === 'Conv2D' && (config.groups ?? 1) !== 1
     ? 'is a grouped convolution (TensorFlow.js ignores groups)'
     : null;

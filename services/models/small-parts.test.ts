@@ -12,9 +12,9 @@ import { groupNames } from './keras/keras-group-names.ts';
 import { lastName, snakeCase, splitCounter } from './keras/stored-layer.ts';
 import { fromOriginLayout, originShape, toOriginLayout } from './peft/origin-modules.ts';
 import { readPeftConfig } from './peft/peft-config.ts';
-import { pictureProcessor } from './picture-processor.ts';
-import { productsOf, productsOfStep } from './products.ts';
-import { tinyWriter } from './program/testing/tiny-writer.ts';
+import { imageProcessor } from './picture-processor.ts';
+import { forwardMacs, stepMacs } from './products.ts';
+import { tinyCausalLm } from './program/testing/tiny-writer.ts';
 import { refuseByName } from './sources/refused-files.ts';
 import { thawMetadata } from './sources/thaw-metadata.ts';
 
@@ -25,20 +25,20 @@ test('a layer’s MACs cover the forward pass, input gradients and weight gradie
   const { graph } = chain('x', steps, [10]);
   const suffix = graph.layers.map(({ path }) => path);
   const products = (...trained: readonly number[]) =>
-    productsOfStep(graph, { suffix } as never, new Set(trained.map((i) => `x/layer${i}/kernel`)));
+    stepMacs(graph, { suffix } as never, new Set(trained.map((i) => `x/layer${i}/kernel`)));
   assert.deepEqual([products(), products(2), products(1), products(0)], [300, 400, 500, 600]);
-  const picture = chain('x', [['Conv2D', { filters: 5, kernel_size: 3 }], ['ReLU']], [8, 6, 3]).graph;
+  const image = chain('x', [['Conv2D', { filters: 5, kernel_size: 3 }], ['ReLU']], [8, 6, 3]).graph;
   // 6 x 4 positions, a 3 x 3 kernel, three input channels and five filters.
   assert.deepEqual(
-    picture.layers.map((layer) => productsOf(picture, layer)),
+    image.layers.map((layer) => forwardMacs(image, layer)),
     [0, 6 * 4 * 9 * 3 * 5, 0],
   );
 });
 
 test('attention counts two matmuls over all position pairs, and a tied LM head counts the embedding', () => {
-  const { graph } = tinyWriter(6);
+  const { graph } = tinyCausalLm(6);
   const of = (wanted: string) =>
-    graph.layers.flatMap((layer) => (layer.kind === wanted ? productsOf(graph, layer) : []));
+    graph.layers.flatMap((layer) => (layer.kind === wanted ? forwardMacs(graph, layer) : []));
   assert.deepEqual([of('Attention'), of('TiedDense'), of('Embedding')], [[2 * 6 * 6 * 8], [6 * 10 * 8], [0]]);
 });
 
@@ -142,7 +142,7 @@ test('PEFT adapters take the rank and scaling of the first pattern that matches 
 test('an image processor config is written if transformers can preprocess identically', () => {
   const settings = { height: 8, width: 8, channelOrder: 'bgr', scale: 0.5, mean: [1, 2, 3], std: [4, 5, 6] };
   const made = (given: object) =>
-    pictureProcessor({ ...settings, ...given } as never) as Readonly<Record<string, unknown>> | null;
+    imageProcessor({ ...settings, ...given } as never) as Readonly<Record<string, unknown>> | null;
   const squashed = made({ resize: 'squash', width: 6 });
   assert.deepEqual(
     [squashed?.size, squashed?.image_mean, squashed?.image_std],

@@ -7,7 +7,7 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { dividing } from '../../test/support/fixtures/made-decoders.ts';
+import { preTokenizers } from '../../test/support/fixtures/made-decoders.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
@@ -40,7 +40,7 @@ test('a chat export lists its stop tokens for transformers, and preserves per-di
   const settings = { tokenizer_class: 'GPT2Tokenizer', eos_token: '<|endoftext|>' };
   await writeFiles(folder, {
     'model/.keep': '',
-    'tokenizer.json': JSON.stringify({ ...byteTokenizer(), pre_tokenizer: dividing.smollm }),
+    'tokenizer.json': JSON.stringify({ ...byteTokenizer(), pre_tokenizer: preTokenizers.smollm }),
     'config.json': JSON.stringify(settings),
   });
   const network = {

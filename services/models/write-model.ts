@@ -4,15 +4,15 @@ import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import { answerEnds, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { headInput } from '@thaw/common/model/head.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileBy, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import type { FinishedNetwork } from './finished-network.ts';
+import type { ExportableModel } from './finished-network.ts';
 import { writeGguf } from './gguf/gguf-files.ts';
 import { writeKerasArchive } from './keras/write-archive.ts';
 import { writeKerasH5 } from './keras/write-h5.ts';
@@ -24,7 +24,7 @@ import { savedModelFile } from './saved-model/write-saved-model.ts';
 import { writeForTimm, writeTransformersFolder } from './torch/torch-files.ts';
 import { writeForTransformers } from './transformers/transformers-files.ts';
 
-export interface WrittenAs {
+export interface ExportOptions {
   readonly formats: Iterable<Format>;
   /** When the job ended, in milliseconds since 1970. */
   readonly endedAt: number;
@@ -33,18 +33,18 @@ export interface WrittenAs {
 const doing = 'writing the model';
 
 /** Writes Thaw's own graph file, the tokenizer and the requested formats. */
-export async function writeModel(out: string, network: FinishedNetwork, as: WrittenAs): Promise<void> {
-  const { task, graph, tokenizer } = network;
+export async function writeModel(out: string, model: ExportableModel, as: ExportOptions): Promise<void> {
+  const { task, graph, tokenizer } = model;
   const files = resultFiles(out);
-  await writeJsonWhole(files.graph, graph, doing);
+  await writeJsonAtomic(files.graph, graph, doing);
   if (tokenizer) {
     await copyFile(tokenizer.tokenizer, files.tokenizer);
     await writeTokenizerConfig(tokenizer, files.tokenizerConfig, objectiveOf(task).labels === 'replies');
   }
-  const { chat } = network.preprocessing as Partial<TextSettings>;
+  const { chat } = model.preprocessing as Partial<TextSettings>;
   // Omit the source's sampling settings, which would make other runtimes generate different text than Thaw.
-  if (chat) await writeJsonWhole(files.generationConfig, { eos_token_id: answerEnds(chat) }, doing);
-  await writeFormats(out, network, as);
+  if (chat) await writeJsonAtomic(files.generationConfig, { eos_token_id: stopTokensOf(chat) }, doing);
+  await writeFormats(out, model, as);
 }
 
 /** Writes tokenizer_config.json, with the changes that transformers needs to tokenize exactly like Thaw. */
@@ -53,26 +53,26 @@ async function writeTokenizerConfig(source: TokenizerFiles, file: string, isChat
   const { endToken, dividesNumbers } = await openTokenizer(source);
   const settings = JSON.parse(await readFile(source.config, 'utf8')) as { readonly tokenizer_class?: string };
   // transformers 5 rebuilds tokenizers of this class and drops per-digit splitting, which SmolLM2 uses.
-  const isMadeAnew = dividesNumbers && /^GPT2Tokenizer(Fast)?$/.test(settings.tokenizer_class ?? '');
+  const isRebuilt = dividesNumbers && /^GPT2Tokenizer(Fast)?$/.test(settings.tokenizer_class ?? '');
   const changes = {
     // Not for chat: the template might render eos_token, but the model was trained on conversations without it.
     ...(endToken && !endToken.isNamed && !isChat && { eos_token: endToken.name }),
-    ...(isMadeAnew && {
+    ...(isRebuilt && {
       tokenizer_class: 'PreTrainedTokenizerFast',
       model_input_names: ['input_ids', 'attention_mask'],
     }),
   };
   if (Object.keys(changes).length === 0) return copyFile(source.config, file);
-  await writeJsonWhole(file, { ...settings, ...changes }, doing);
+  await writeJsonAtomic(file, { ...settings, ...changes }, doing);
 }
 
 /** Writes the model in each format. Existing files of other formats remain. */
 export async function writeFormats(
   out: string,
-  network: FinishedNetwork,
-  { formats, endedAt }: WrittenAs,
+  model: ExportableModel,
+  { formats, endedAt }: ExportOptions,
 ): Promise<void> {
-  const { graph, weights, weightsDigest, classes, preprocessing } = network;
+  const { graph, weights, weightsDigest, classes, preprocessing } = model;
   const files = resultFiles(out);
   const metadata = { labels: classes, preprocessing, cut: kerasName(headInput(graph)), weightsDigest };
   const content = { graph, weights, metadata };
@@ -82,40 +82,40 @@ export async function writeFormats(
       case 'tfjs': {
         const { modelJson, weightPieces } = writeLayersModel(graph, weights, metadata);
         const shard = path.join(files.modelFolder, weightsFileName);
-        await writeFileBy(shard, doing, (temporary) => writePieces(temporary, weightPieces));
-        await writeJsonWhole(files.modelJson, modelJson, doing);
+        await writeAtomicWith(shard, doing, (temporary) => writePieces(temporary, weightPieces));
+        await writeJsonAtomic(files.modelJson, modelJson, doing);
         break;
       }
       case 'safetensors': {
-        if (await writeForTransformers(out, network)) break;
+        if (await writeForTransformers(out, model)) break;
         const texts = Object.entries(metadata).map(([key, value]) => [key, JSON.stringify(value)]);
         await writeSafetensorsFile(files.safetensors, weights, Object.fromEntries(texts));
         break;
       }
       case 'h5':
-        await writeFileBy(files.kerasH5, doing, (temporary) => writeKerasH5(temporary, content));
+        await writeAtomicWith(files.kerasH5, doing, (temporary) => writeKerasH5(temporary, content));
         break;
       case 'keras':
-        await writeFileBy(files.kerasArchive, doing, (temporary) =>
+        await writeAtomicWith(files.kerasArchive, doing, (temporary) =>
           writeKerasArchive(temporary, content, new Date(endedAt)),
         );
         break;
       case 'onnx':
-        await writeOnnx(out, network);
+        await writeOnnx(out, model);
         break;
       case 'savedModel': {
-        const pieces = savedModelFile(modelProgram(network, 'bytes'));
-        await writeFileBy(files.savedModel, doing, (temporary) => writePieces(temporary, pieces));
+        const pieces = savedModelFile(modelProgram(model, 'bytes'));
+        await writeAtomicWith(files.savedModel, doing, (temporary) => writePieces(temporary, pieces));
         break;
       }
       case 'timm':
-        await writeForTimm(out, network);
+        await writeForTimm(out, model);
         break;
       case 'transformers':
-        await writeTransformersFolder(out, network);
+        await writeTransformersFolder(out, model);
         break;
       case 'gguf':
-        await writeGguf(out, network);
+        await writeGguf(out, model);
         break;
       default:
         assertNever(format, 'format');

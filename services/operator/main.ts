@@ -8,26 +8,26 @@ import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { kubernetesApi } from './adapters/kubernetes-api.ts';
-import { takeLease } from './adapters/lease.ts';
+import { acquireLease } from './adapters/lease.ts';
 import { readKey } from './adapters/read-key.ts';
 import { readSettings } from './adapters/read-settings.ts';
 import { requestBudget } from './adapters/request-budget.ts';
 import { operatorMetrics } from './metrics.ts';
 import { readEnvironment } from './program/environment.ts';
-import { endWhenAsked } from './program/signals.ts';
+import { handleShutdown } from './program/signals.ts';
 import { type Operator, runOperator } from './runtime/operator.ts';
 
 async function main(): Promise<void> {
-  const { settings: place, namespaces, identity, metrics, logLevel } = readEnvironment(process.env);
+  const { settings: source, namespaces, identity, metrics, logLevel } = readEnvironment(process.env);
   const log = createLogger({ name: 'operator', level: logLevel });
   const config = new KubeConfig();
   config.loadFromDefault();
   const budget = requestBudget(() => systemClock.monotonic());
   const api = kubernetesApi(config, budget);
-  const settings = () => readSettings(api, place);
+  const settings = () => readSettings(api, source);
   // Read the settings and key at startup to fail fast on a bad installation.
   await settings();
-  await readKey(api, place.namespace);
+  await readKey(api, source.namespace);
   let operators: readonly Operator[] = [];
   const registry = createRegistry();
   operatorMetrics(registry, {
@@ -36,14 +36,14 @@ async function main(): Promise<void> {
     requests: () => budget.taken,
   });
   await startMetricsServer({ registry, listen: metrics });
-  const { signal, hold, endWithoutLease } = endWhenAsked(process, log);
-  const lease = await takeLease({ api, namespace: place.namespace, name: 'thaw-operator', identity, log, signal });
+  const { signal, hold, endWithoutLease } = handleShutdown(process, log);
+  const lease = await acquireLease({ api, namespace: source.namespace, name: 'thaw-operator', identity, log, signal });
   hold(lease);
   log.info({ identity, namespaces }, 'this operator is the leader');
   // The key may have been rotated while this operator waited for the lease.
-  const key = await readKey(api, place.namespace);
+  const key = await readKey(api, source.namespace);
   // Each namespace is watched separately, so that missing permissions in one do not block the others.
-  const common = { api, settings, key, ownNamespace: place.namespace, clock: systemClock, log, signal };
+  const common = { api, settings, key, ownNamespace: source.namespace, clock: systemClock, log, signal };
   operators = (namespaces ?? [null]).map((onlyNamespace) => runOperator({ ...common, onlyNamespace }));
   await lease.lost;
   await endWithoutLease();

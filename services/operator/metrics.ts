@@ -3,11 +3,11 @@
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { readCounters, readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
+import { callbackCounters, labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
 import type { Registry } from 'prom-client';
 import { sweepMetrics } from './sweep-metrics.ts';
 
-export interface OperatorFigures {
+export interface MetricSources {
   jobs(): ReadonlyMap<string, FineTuneJob>;
   sweeps(): ReadonlyMap<string, FineTuneSweep>;
   /** Number of requests to the API server since the start. */
@@ -20,10 +20,10 @@ const stoppedStates = ['Queued', 'Suspended', 'Suspending', 'Paused'];
 const absentStates = ['Unreachable', 'Pending', 'Preparing'];
 const ofJob = ['finetunejob', 'finetunejob_namespace'] as const;
 
-export function operatorMetrics(registry: Registry, { jobs: all, sweeps, requests }: OperatorFigures): void {
+export function operatorMetrics(registry: Registry, { jobs: all, sweeps, requests }: MetricSources): void {
   // A recurring job mirrors its active run, which is already counted.
   const jobs = (): FineTuneJob[] => [...all().values()].filter(({ status }) => !status?.repeat?.isUnderWay);
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_jobs',
     help: 'FineTuneJobs by the state that kubectl get shows.',
     labelNames: ['state'],
@@ -33,13 +33,13 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
       return [...counts].map(([state, count]) => [{ state }, count]);
     },
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_job_info',
     help: '1 for each FineTuneJob, with its state and the reason why it failed or is not running.',
     labelNames: [...ofJob, 'state', 'reason'],
     read: () => ofEach((job) => [[{ state: stateOf(job), reason: reasonOf(job) }, 1]]),
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_job_result',
     help: 'Test metrics of a completed job, such as accuracy. Exported for as long as the FineTuneJob exists.',
     labelNames: [...ofJob, 'metric'],
@@ -48,7 +48,7 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
         Object.entries(status?.result?.metrics ?? {}).map(([metric, value]) => [{ metric }, Number(value)]),
       ),
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_coordinator_up',
     help: '1 if the coordinator of a started, unfinished job is responding, otherwise 0.',
     labelNames: ofJob,
@@ -60,7 +60,7 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
         return [[{}, absentStates.includes(stateOf(job)) ? 0 : 1]];
       }),
   });
-  readCounters(registry)('thaw_operator_requests_total', 'Requests to the API server.', requests);
+  callbackCounters(registry)('thaw_operator_requests_total', 'Requests to the API server.', requests);
   sweepMetrics(registry, sweeps);
 
   function ofEach<Labels extends Readonly<Record<string, string>>>(

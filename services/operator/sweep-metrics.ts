@@ -1,20 +1,20 @@
 // Prometheus metrics for sweeps: their progress and their trials' validation metrics.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
+import { labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import type { Registry } from 'prom-client';
 
 const ofSweep = ['finetunesweep', 'finetunesweep_namespace'] as const;
 
 export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<string, FineTuneSweep>): void {
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_sweep_info',
     help: '1 for each FineTuneSweep, with its state and the reason why it failed or no trial is training.',
     labelNames: [...ofSweep, 'state', 'reason'],
     read: () => ofEach(({ status }) => [[{ state: status?.state ?? 'Pending', reason: status?.reason ?? '' }, 1]]),
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_sweep_trials',
     help: 'Started trials of a sweep, by state: running, paused, trained, failed or impossible.',
     labelNames: [...ofSweep, 'state'],
@@ -25,7 +25,7 @@ export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<strin
         }),
       ),
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_operator_trial_result',
     help: "Validation metric at a trial's last comparison, labeled with its hyperparameters.",
     labelNames: [...ofSweep, 'finetunejob', 'settings'],

@@ -2,16 +2,16 @@
 // the live page share them.
 
 import type { ClassifierMetrics } from '@thaw/common/results/figures.ts';
-import { figuresIn, mainFigure } from '@thaw/common/results/metric-text.ts';
+import { mainMetric, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
 import { legend } from './chart/legend.ts';
 import { type Band, type LineChart, lineChart, type Series } from './chart/line-chart.ts';
 import type { Point } from './chart/thin-points.ts';
 import { type Markup, markup } from './markup.ts';
-import type { EpochFigures } from './run-history.ts';
+import type { EpochMetrics } from './run-history.ts';
 
 export interface ChartedRun {
-  readonly epochs: readonly EpochFigures[];
+  readonly epochs: readonly EpochMetrics[];
   /** Stages in the order in which they were trained. */
   readonly stages: readonly ChartedStage[];
   /** Number of the epoch whose weights were exported, counted over the whole job; null while none were. */
@@ -43,18 +43,18 @@ export function epochCharts(run: ChartedRun): EpochCharts {
   const training = seriesOf('training', 1, epochs, []);
   const validation = seriesOf('validation', 2, epochs, bests);
   const loss = [training(({ loss }) => loss), validation((epoch) => epoch.validation?.loss)];
-  const main = mainFigure(epochs.findLast(({ validation }) => validation)?.validation ?? { accuracy: 0 });
-  const figureOf = (figures: object | null): number | undefined =>
-    figuresIn(figures ?? {}).find(({ name }) => name === main?.name)?.value;
-  const trained = epochs.some((epoch) => figureOf(epoch) !== undefined) ? [training(figureOf)] : [];
+  const main = mainMetric(epochs.findLast(({ validation }) => validation)?.validation ?? { accuracy: 0 });
+  const metricOf = (figures: object | null): number | undefined =>
+    namedMetricsIn(figures ?? {}).find(({ name }) => name === main?.name)?.value;
+  const trained = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
   const rate = [seriesOf('learning rate', 3, epochs, [])(({ learningRate }) => learningRate)];
   const figures = [
     figure('Loss', { id: 'chart-loss', series: loss, yText: shortText, ...frame }),
     ...(main
       ? [
-          figure(capitalised(main.title), {
+          figure(capitalized(main.title), {
             id: `chart-${main.name}`,
-            series: [...trained, validation(({ validation }) => figureOf(validation))],
+            series: [...trained, validation(({ validation }) => metricOf(validation))],
             yText: main.shown === 'percent' ? percentTick : shortText,
             ...frame,
           }),
@@ -74,7 +74,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
 }
 
 /** Chart of the accuracy on the previous task, beginning before training. */
-export function oldTaskFigure(run: ChartedRun, before: ClassifierMetrics): Markup {
+export function previousTaskChart(run: ChartedRun, before: ClassifierMetrics): Markup {
   const points = run.epochs.flatMap(({ epoch, retention }) =>
     retention ? [{ x: epoch + 1, y: retention.accuracy }] : [],
   );
@@ -113,13 +113,13 @@ function described({ name, points }: Series, text: (y: number) => string): strin
 export function seriesOf(
   name: string,
   style: Series['style'],
-  epochs: readonly EpochFigures[],
+  epochs: readonly EpochMetrics[],
   highlights: readonly number[],
 ) {
-  return (figureOf: (epoch: EpochFigures) => number | undefined): Series => {
+  return (metricOf: (epoch: EpochMetrics) => number | undefined): Series => {
     const points: Point[] = [];
     for (const one of epochs) {
-      const y = figureOf(one);
+      const y = metricOf(one);
       if (y !== undefined) points.push({ x: one.epoch + 1, y });
     }
     return { name, style, points, highlights };
@@ -127,7 +127,7 @@ export function seriesOf(
 }
 
 /** Leaves mixed-case abbreviations such as mAP and mIoU unchanged. */
-function capitalised(title: string): string {
+function capitalized(title: string): string {
   if (/^.[A-Z]/.test(title)) return title;
   return `${title.charAt(0).toUpperCase()}${title.slice(1)}`;
 }

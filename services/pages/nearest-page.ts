@@ -5,7 +5,7 @@ import { groupedText } from './number-text.ts';
 import { note } from './parts.ts';
 import { thumbnailMarkup } from './report/page/section/thumbnail.ts';
 import type { Thumbnail } from './report/page/thumbnails.ts';
-import { wholePage } from './whole-page.ts';
+import { standalonePage } from './whole-page.ts';
 
 export interface ShownSample {
   /** Null for a literal text query. */
@@ -49,7 +49,7 @@ export function nearestPage({ name, model, noun, count, queries, asked }: Neares
   const body = markup`<header><p class="kind">Thaw</p><h1>Nearest ${noun}s</h1>
 <p class="lead">Searched ${set} in <code>${name}</code>, embedded with <code>${model}</code>. Scores are cosine similarities; 1 is the closest possible match.</p>${left}</header>
 <main class="nearest">${queries.map((query, i) => queryMarkup(query, { noun, number: i + 1 }))}</main>`;
-  return wholePage({ title: `Nearest ${noun}s in ${name}`, body, style });
+  return standalonePage({ title: `Nearest ${noun}s in ${name}`, body, style });
 }
 
 function queryMarkup({ query, nearest }: ShownQuery, { noun, number }: { noun: string; number: number }): Markup {

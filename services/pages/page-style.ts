@@ -1,9 +1,9 @@
 // Page CSS: one column on phones, two or three on desktops, with light, dark and print themes.
 
-import { chartColours, chartStyle } from './chart/chart-style.ts';
+import { chartColors, chartStyle } from './chart/chart-style.ts';
 
-const light = `--page:#fff;--text:#161b22;--muted:#57606a;--rule:#d5dbe5;--card:#f7f9fc;--accent:#1d5fd1;--good:#15803d;--bad:#b42318;${chartColours.light}`;
-const dark = `--page:#0f1318;--text:#e6eaf0;--muted:#9aa5b1;--rule:#2d3540;--card:#171c23;--accent:#6ea8fe;--good:#4ade80;--bad:#ff8f80;${chartColours.dark}`;
+const light = `--page:#fff;--text:#161b22;--muted:#57606a;--rule:#d5dbe5;--card:#f7f9fc;--accent:#1d5fd1;--good:#15803d;--bad:#b42318;${chartColors.light}`;
+const dark = `--page:#0f1318;--text:#e6eaf0;--muted:#9aa5b1;--rule:#2d3540;--card:#171c23;--accent:#6ea8fe;--good:#4ade80;--bad:#ff8f80;${chartColors.dark}`;
 
 export const pageStyle = `
 :root{color-scheme:light dark;${light}}

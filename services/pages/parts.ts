@@ -52,7 +52,7 @@ export function tableMarkup<Row>({ caption, columns, rows, isSortable = false }:
 }
 
 /** Renders a collapsible table, as an exact and accessible alternative to a chart. */
-export function numbers(title: string, table: Markup): Markup {
+export function collapsible(title: string, table: Markup): Markup {
   return markup`<details><summary>${title}</summary>${table}</details>`;
 }
 

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { epochsKeptMax } from '@thaw/coordinator/core/stages/kept-epochs.ts';
+import { epochRecordsPerStageMax } from '@thaw/coordinator/core/stages/kept-epochs.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { someRun } from '@thaw/coordinator/testing/some-page-data.ts';
 import { loggedEpochs, runHistory } from './run-history.ts';
 
-const epochs = epochsKeptMax + 12;
+const epochs = epochRecordsPerStageMax + 12;
 const { report, log } = someRun([aStage({ steps: 4 * epochs }), aStage({ name: 'block' })]);
 const last = { epoch: epochs + 1, stage: 1 };
 
 it('has every epoch of a run whose report keeps only some', () => {
-  assert.equal(report.stages[0]?.history.length, epochsKeptMax);
+  assert.equal(report.stages[0]?.history.length, epochRecordsPerStageMax);
   const history = runHistory(report.stages, loggedEpochs(log));
   assert.deepEqual(
     history.epochs.map(({ epoch }) => epoch),
@@ -26,7 +26,7 @@ it('has every epoch of a run whose report keeps only some', () => {
 
 it('goes by the report where there is no log, and counts what is gone', () => {
   const { epochs: known, epochsMissing } = runHistory(report.stages, new Map());
-  assert.deepEqual([known.length, epochsMissing], [epochsKeptMax + 2, 12]);
+  assert.deepEqual([known.length, epochsMissing], [epochRecordsPerStageMax + 2, 12]);
   assert.deepEqual([known.at(-1)?.epoch, known.at(-1)?.stage], [last.epoch, last.stage]);
 });
 

@@ -6,12 +6,12 @@ import type { LogEntry } from '@thaw/common/results/job-event.ts';
 
 export interface RunHistory {
   /** The epochs in order; `epoch` counts from 0 over the whole job. */
-  readonly epochs: readonly EpochFigures[];
+  readonly epochs: readonly EpochMetrics[];
   /** Number of trained epochs without recorded metrics. */
   readonly epochsMissing: number;
 }
 
-export interface EpochFigures {
+export interface EpochMetrics {
   readonly epoch: number;
   readonly stage: number;
   readonly loss: number;
@@ -36,7 +36,7 @@ export interface StageEpochs {
 }
 
 /** Epoch metrics by job-wide epoch number. */
-export type LoggedEpochs = Map<number, EpochFigures>;
+export type LoggedEpochs = Map<number, EpochMetrics>;
 
 /** Reads the epochs from the text of events.jsonl, leaving out an incomplete last line; none when the text is empty. */
 export function loggedEpochs(log: string): LoggedEpochs {
@@ -55,7 +55,7 @@ export function noteEpoch(epochs: LoggedEpochs, event: LogEntry): void {
   if (known) epochs.set(event.epoch, { ...known, validation, retention });
 }
 
-export function runHistory(stages: readonly StageEpochs[], logged: ReadonlyMap<number, EpochFigures>): RunHistory {
+export function runHistory(stages: readonly StageEpochs[], logged: ReadonlyMap<number, EpochMetrics>): RunHistory {
   const epochs = new Map(logged);
   for (const [stage, { history }] of stages.entries()) {
     for (const record of history) epochs.set(record.epoch, recorded(record, stage));
@@ -67,7 +67,7 @@ export function runHistory(stages: readonly StageEpochs[], logged: ReadonlyMap<n
 
 type Trained = Extract<LogEntry, { readonly kind: 'epochTrained' }>;
 
-function trained(event: Trained): EpochFigures {
+function trained(event: Trained): EpochMetrics {
   const { epoch, stage, loss, accuracy, learningRate, seconds, secondsByPart, reducedBytes } = event;
   const parts = secondsByPart ?? null;
   return {
@@ -84,7 +84,7 @@ function trained(event: Trained): EpochFigures {
   };
 }
 
-function recorded(record: EpochRecord, stage: number): EpochFigures {
+function recorded(record: EpochRecord, stage: number): EpochMetrics {
   const { epoch, loss, accuracy, learningRate, trainSeconds, seconds, reducedBytes, validation, retention } = record;
   return {
     epoch,

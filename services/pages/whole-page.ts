@@ -5,7 +5,7 @@ import { contentPolicy } from './content-policy.ts';
 import { type Insert, markup, trusted } from './markup.ts';
 import { pageStyle } from './page-style.ts';
 
-export interface WholePage {
+export interface StandalonePage {
   readonly title: string;
   readonly body: Insert;
   /** Page-specific CSS, appended to the shared CSS. */
@@ -16,7 +16,7 @@ export interface WholePage {
   readonly more?: readonly string[];
 }
 
-export function wholePage({ title, body, style: own = '', script = '', more = [] }: WholePage): string {
+export function standalonePage({ title, body, style: own = '', script = '', more = [] }: StandalonePage): string {
   const style = pageStyle + own;
   const page = markup`<!doctype html>
 <html lang="en">

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { tinyOutput } from '../../test/support/fixtures/tiny-graph.ts';
-import { buildNetwork } from './build-network.ts';
+import { buildTrainableModel } from './build-network.ts';
 
 test("a source's own head goes on learning only on the features that it was made for", async () => {
   const dense = (name: string) => [name, 'Dense', { units: 1 }] as const;
@@ -15,7 +15,7 @@ test("a source's own head goes on learning only on the features that it was made
   const resolved = resolvedTinyJob({ spec: { output: { formats: ['safetensors'] } } });
   const biasWith = async (cut: string, ...head: object[]) => {
     const job = { ...resolved, model: { ...resolved.model, head: [...head, tinyOutput] } };
-    const { weights } = await buildNetwork({ job, pretrained: { source, cut } } as never, {
+    const { weights } = await buildTrainableModel({ job, pretrained: { source, cut } } as never, {
       classes,
       baseDirectory: '',
     });

@@ -11,24 +11,24 @@ import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
-import { type AdaptedNetwork, adaptedNetwork, withLearned } from '@thaw/models/adapted-network.ts';
+import { type AdaptedModel, adaptedModel, withAdapterWeights } from '@thaw/models/adapted-network.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
-import { firstWeights, withOwnHead } from '@thaw/models/sources/own-head.ts';
-import { adaptersPlace, headPlace, placed } from './job-places.ts';
+import { startingWeights, withPretrainedHead } from '@thaw/models/sources/own-head.ts';
+import { locateAdaptersField, locateHeadField, withJobLocation } from './job-places.ts';
 import type { Pretrained } from './open-pretrained.ts';
 
-export interface TrainedNetwork {
+export interface TrainableModel {
   readonly graph: Graph;
   /** The source model, including its own head and earlier adapters if the job continues training them. */
   readonly source: ModelSource;
   /** The trained adapter weights of an earlier run. */
-  readonly learned?: AdaptedNetwork['learned'];
+  readonly learned?: AdaptedModel['learned'];
   /** Values of all weights: the source's, and seeded ones of a new head and new adapters. */
   readonly weights: Weights;
 }
 
-interface Given {
+interface BuildInputs {
   readonly parsed: ParsedJob;
   readonly job: ResolvedJob;
   readonly pretrained: Pretrained;
@@ -41,46 +41,64 @@ interface BuildOptions {
 }
 
 /** Builds the model. Throws HeadMismatch, JobInvalid or an adapter loading error, with the location in the job file. */
-export async function buildNetwork(given: Given, { classes, baseDirectory }: BuildOptions): Promise<TrainedNetwork> {
+export async function buildTrainableModel(
+  given: BuildInputs,
+  { classes, baseDirectory }: BuildOptions,
+): Promise<TrainableModel> {
   const { parsed, job, pretrained } = given;
   const { source, cut } = pretrained;
   const { head, adapters } = job.model;
   const whole = await withHead(given);
   const adapted =
-    adapters && (await placed(parsed, () => adaptedNetwork(whole, adapters, { source, baseDirectory }), adaptersPlace));
+    adapters &&
+    (await withJobLocation(
+      parsed,
+      () => adaptedModel(whole, adapters, { source, baseDirectory }),
+      locateAdaptersField,
+    ));
   const graph = adapted?.graph ?? whole;
   const learned = adapted?.learned;
-  const withHeadWeights = withOwnHead(source, {
+  const withHeadWeights = withPretrainedHead(source, {
     labels: objectiveOf(job.task).labels,
     classes,
     hasOwnLayers: head.length > 1 || cut !== source.defaultCut,
   });
-  const begun = learned ? withLearned(withHeadWeights, learned) : withHeadWeights;
+  const initial = learned ? withAdapterWeights(withHeadWeights, learned) : withHeadWeights;
   const { seed } = job.train;
-  const drawn = new Map([...initialHeadWeights(graph, seed), ...initialAdapterWeights(graph, seed)]);
-  return { graph, source: begun, ...(learned && { learned }), weights: firstWeights(graph, begun, drawn) };
+  const randomWeights = new Map([...initialHeadWeights(graph, seed), ...initialAdapterWeights(graph, seed)]);
+  return {
+    graph,
+    source: initial,
+    ...(learned && { learned }),
+    weights: startingWeights(graph, initial, randomWeights),
+  };
 }
 
 /** The backbone with the job's head and dropout. */
-async function withHead({ parsed, job, pretrained: { source, cut } }: Given): Promise<Graph> {
+async function withHead({ parsed, job, pretrained: { source, cut } }: BuildInputs): Promise<Graph> {
   const modality = modalityOf(job.task);
-  const { grid, answers } = objectiveOf(job.task);
+  const { grid, predictions: answers } = objectiveOf(job.task);
   const { head, preprocessing, dropout = {} } = job.model;
   const inputShape = modality.inputShape(preprocessing);
-  const headed = await placed(parsed, () => replaceHead(source.graph, { cut, head, inputShape }), headPlace);
-  if (!grid && !answers.areTexts) await placed(parsed, () => requireOneAnswer(headed, modality), headPlace);
+  const headed = await withJobLocation(
+    parsed,
+    () => replaceHead(source.graph, { cut, head, inputShape }),
+    locateHeadField,
+  );
+  if (!grid && !answers.isGenerative)
+    await withJobLocation(parsed, () => requirePooledOutput(headed, modality), locateHeadField);
   const graph = withDropout(withTargets(headed, job.task), dropout);
   const { tokenizer, transformersConfig } = source;
-  const network = { graph, task: job.task, preprocessing, tokenizer, transformersConfig };
-  await placed(parsed, () => requireFormats(network, job.output.formats));
+  const model = { graph, task: job.task, preprocessing, tokenizer, transformersConfig };
+  await withJobLocation(parsed, () => requireFormats(model, job.output.formats));
   return graph;
 }
 
 /** Rejects a model with an output per token, such as a language model. */
-function requireOneAnswer(network: Graph, { noun }: Modality): void {
-  const [places, ...others] = outputShapeOf(network);
+function requirePooledOutput(model: Graph, { noun }: Modality): void {
+  const [positions, ...others] = outputShapeOf(model);
   if (others.length === 0) return;
-  const found = `found a model with an output at each of ${places} positions`;
+  const found = `found a model with an output at each of ${positions} positions`;
   const expected = `expected one output per ${noun}, as from BERT, DistilBERT or RoBERTa`;
   throw new ThawError('HeadMismatch', `${found}; ${expected}`);
 }

@@ -4,7 +4,7 @@
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { stepFigures } from '@thaw/common/evaluation/step-figures.ts';
+import { stepMetrics } from '@thaw/common/evaluation/step-figures.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
@@ -28,7 +28,7 @@ export function checkStatistics(measured: MeasuredStage): string[] {
   const { stage, statistics, tensors } = measured;
   const numbers = Math.max(statistics.moved.length, statistics.adapted.length);
   if (numbers === 0) return [];
-  if (!fitsAnnouncement({ tensors, statistics: stepFigures.length + numbers })) {
+  if (!fitsAnnouncement({ tensors, statistics: stepMetrics.length + numbers })) {
     throw refused(
       `found ${stage.batchNorm} for ${numbers / 2} channels, too many to exchange in one message; expected fewer`,
     );

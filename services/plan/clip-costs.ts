@@ -2,30 +2,30 @@
 
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
-import { productsOf } from '@thaw/models/products.ts';
+import { forwardMacs } from '@thaw/models/products.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { isPaceUsual, perSecond } from './usual-times.ts';
+import { hasTypicalSpeed, typicalMacsPerSecond } from './usual-times.ts';
 
 export interface ClipCost extends Pick<ClipSettings, 'frames' | 'height' | 'width'> {
   /** Duration of one forward pass. */
   readonly seconds: number;
 }
 
-type Network = Pick<PreparedJob, 'job' | 'graph' | 'weights'>;
+type JobModel = Pick<PreparedJob, 'job' | 'graph' | 'weights'>;
 
 /**
  * The cost of the job's clips, of twice the frames, and of twice the height and width. Empty for other modalities or if
  * the speed is unknown. `pace`: the measured speed relative to a typical trainer.
  */
-export function clipCosts({ job, graph, weights }: Network, pace?: number): readonly ClipCost[] {
+export function clipCosts({ job, graph, weights }: JobModel, pace?: number): readonly ClipCost[] {
   const { frames, height, width } = job.model.preprocessing as Partial<ClipSettings>;
-  if (!frames || !height || !width || !(pace || isPaceUsual(job))) return [];
+  if (!frames || !height || !width || !(pace || hasTypicalSpeed(job))) return [];
   const secondsAt = (growth: number): number => {
-    const products = graph.layers.reduce(
-      (sum, layer) => sum + grown(layer, growth) * productsOf(graph, layer, weights),
+    const macs = graph.layers.reduce(
+      (sum, layer) => sum + costFactor(layer, growth) * forwardMacs(graph, layer, weights),
       0,
     );
-    return products / perSecond(job) / (pace ?? 1);
+    return macs / typicalMacsPerSecond(job) / (pace ?? 1);
   };
   return [
     { frames, height, width, seconds: secondsAt(1) },
@@ -35,7 +35,7 @@ export function clipCosts({ job, graph, weights }: Network, pace?: number): read
 }
 
 /** The factor by which a layer's MACs grow with `growth` times as many positions. Attention is quadratic. */
-function grown({ kind, outputShape }: Layer, growth: number): number {
+function costFactor({ kind, outputShape }: Layer, growth: number): number {
   if (kind === 'Attention') return growth ** 2;
   return outputShape.length > 1 ? growth : 1;
 }

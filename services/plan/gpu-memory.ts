@@ -7,7 +7,7 @@ import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { largestLive, withAskedPlaces } from './trainer-needs.ts';
+import { largestLive, withLossPositions } from './trainer-needs.ts';
 
 const floatBytes = 4;
 
@@ -17,7 +17,7 @@ const activationTensors: Readonly<Record<string, number>> = { linear: 0, relu: 1
 /** The larger of a forward pass through the frozen layers, an evaluation batch and a training micro-batch. */
 export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): number {
   const { stage, partition, trainable } = planned;
-  const graph = withAskedPlaces(prepared);
+  const graph = withLossPositions(prepared);
   const layersOf = (paths: readonly string[]) => graph.layers.filter(({ path }) => paths.includes(path));
   const inference = (paths: readonly string[]) =>
     weightBytes(prepared, layersOf(paths)) + floatBytes * blockSizeOf(graph) * largestLive(graph, paths);

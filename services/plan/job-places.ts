@@ -7,30 +7,32 @@ import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
 import { headNames } from '@thaw/common/model/head.ts';
 
 /** Finds the path of the job's field that an error is about; null if it is not known. */
-export type PlaceOf = (error: ThawError, parsed: ParsedJob) => FieldPath | null;
+export type FieldLocator = (error: ThawError, parsed: ParsedJob) => FieldPath | null;
 
 const namedPath = /^(spec(?:\.[A-Za-z0-9]+)*): /;
 
 /** Finds the field that the message itself names, as in `spec.model.cut: …`. */
-const byMessage: PlaceOf = ({ message }) => namedPath.exec(message)?.[1]?.split('.') ?? null;
+const byMessage: FieldLocator = ({ message }) => namedPath.exec(message)?.[1]?.split('.') ?? null;
 
 /** Finds the field of an error in a model file: the one that the message names, or else the model's source. */
-export const modelPlace: PlaceOf = (error, parsed) => byMessage(error, parsed) ?? ['spec', 'model', 'source'];
-export const dataPlace: PlaceOf = (error, parsed) => byMessage(error, parsed) ?? ['spec', 'data', 'source'];
+export const locateModelField: FieldLocator = (error, parsed) =>
+  byMessage(error, parsed) ?? ['spec', 'model', 'source'];
+export const locateDataField: FieldLocator = (error, parsed) => byMessage(error, parsed) ?? ['spec', 'data', 'source'];
 
-export const retentionPlace: PlaceOf = (error, parsed) => byMessage(error, parsed) ?? ['spec', 'retention', 'source'];
+export const locateRetentionField: FieldLocator = (error, parsed) =>
+  byMessage(error, parsed) ?? ['spec', 'retention', 'source'];
 
 /** Runs `work`, and prefixes any error with its location in the job file. */
-export async function placed<T>(
+export async function withJobLocation<T>(
   parsed: ParsedJob,
   work: () => T | Promise<T>,
-  placeOf: PlaceOf = byMessage,
+  locateField: FieldLocator = byMessage,
 ): Promise<T> {
   try {
     return await work();
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.message.startsWith(`${parsed.fileName}:`)) throw thrown;
-    const path = placeOf(thrown, parsed);
+    const path = locateField(thrown, parsed);
     if (!path) throw thrown;
     const message = `${parsed.where(path)}: ${thrown.message.replace(namedPath, '')}`;
     throw new ThawError(thrown.code, message, { data: thrown.data, cause: thrown });
@@ -38,7 +40,7 @@ export async function placed<T>(
 }
 
 /** Finds the head layer whose name the message starts with, as in `head/dense_1 (Dense): …`. */
-export const headPlace: PlaceOf = (error, parsed) => {
+export const locateHeadField: FieldLocator = (error, parsed) => {
   if (error.code === 'JobInvalid') return byMessage(error, parsed);
   const { head = [] } = parsed.job.spec.model;
   const index = headNames(head.map((layer) => Object.keys(layer)[0] as HeadLayer['kind'])).findIndex((name) =>
@@ -49,7 +51,7 @@ export const headPlace: PlaceOf = (error, parsed) => {
 };
 
 /** Finds the pattern that matches no layer, or the rank. */
-export const adaptersPlace: PlaceOf = ({ data }, { job }) => {
+export const locateAdaptersField: FieldLocator = ({ data }, { job }) => {
   const path = ['spec', 'model', 'adapters'];
   const { rank, layers, source } = job.spec.model.adapters ?? {};
   if (source !== undefined) return [...path, 'source'];
@@ -62,7 +64,7 @@ export const adaptersPlace: PlaceOf = ({ data }, { job }) => {
  * Finds the field of a stage that does not fit, or the pattern that selects nothing. With a preset the file has no
  * stages, so the preset is named.
  */
-export function stagePlace(index: number): PlaceOf {
+export function locateStageField(index: number): FieldLocator {
   return ({ data }, { job }) => {
     const stages = job.spec.train.schedule?.stages;
     if (!stages) return ['spec', 'train', 'schedule', 'preset'];

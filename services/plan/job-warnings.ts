@@ -3,23 +3,23 @@
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
 import { selectionProblem } from '@thaw/common/model/stages/select.ts';
 import { flipWarnings } from '@thaw/datasets/formats/annotations/keypoints/flip-warnings.ts';
 import { mixWarnings } from './mixing.ts';
 
-interface Warned {
+interface WarningContext {
   readonly graph: Graph;
   readonly trainSamples: number;
 }
 
-export function jobWarnings(parsed: ParsedJob, job: ResolvedJob, { graph, trainSamples }: Warned): string[] {
+export function jobWarnings(parsed: ParsedJob, job: ResolvedJob, { graph, trainSamples }: WarningContext): string[] {
   return [
     ...engineWarnings(parsed, job),
     ...stepWarnings(job, trainSamples),
     ...mixWarnings(job),
     ...flipWarnings(
-      networkOutput(graph).skeleton,
+      modelOutput(graph).skeleton,
       job.data.augment.some(({ kind }) => kind === 'flip'),
     ),
     ...otherJobsWarnings(job, graph),
@@ -39,8 +39,8 @@ const wasmSlowness = '1.3 to 11 times';
 
 function engineWarnings(parsed: ParsedJob, { trainers }: ResolvedJob): string[] {
   if (trainers.engine !== 'wasm') return [];
-  const isOwnWish = parsed.job.spec.trainers.engine === 'wasm';
-  const why = isOwnWish ? '' : ', because TensorFlow is not available on this machine';
+  const isExplicit = parsed.job.spec.trainers.engine === 'wasm';
+  const why = isExplicit ? '' : ', because TensorFlow is not available on this machine';
   return [
     `engine wasm${why}: expect ${wasmSlowness} TensorFlow's CPU time, and weights that are not bitwise ` +
       "identical to TensorFlow's",

@@ -8,7 +8,7 @@ import { boundaryGrids } from '@thaw/common/model/grid.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
 /** Throws JobInvalid if CutMix applies at a cache boundary that has no height and width, or is not yet known. */
-export function requireCuts({ train }: ResolvedJob, graph: Graph, stages: readonly PreparedStage[]): void {
+export function requireCutmixGrid({ train }: ResolvedJob, graph: Graph, stages: readonly PreparedStage[]): void {
   if (train.cutmix?.at !== 'boundary') return;
   const ranked = stages.find(({ plan }) => plan.ranked !== undefined);
   if (ranked) {

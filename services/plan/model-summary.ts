@@ -3,12 +3,12 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Modality, ModelFacts } from '@thaw/common/modalities/modality.ts';
-import { longestRow } from '@thaw/common/modalities/texts/text-settings.ts';
+import { sequenceLengthMax } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { blocksOf, cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
-import { textPlaces } from '@thaw/common/model/text-places.ts';
+import { contextLengthOf } from '@thaw/common/model/text-places.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { modalities } from '@thaw/common/tasks.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
@@ -82,7 +82,7 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
     preprocessing: preprocessing ?? null,
     ...(!preprocessing && { likelyPreprocessing: likely }),
     preparation: preprocessing
-      ? `${modality.describe(preprocessing)}${moreTokens(graph)}`
+      ? `${modality.describe(preprocessing)}${maxLengthText(graph)}`
       : `the source specifies no preprocessing, so the job must set it. ${likely}`,
     parameters: parametersOf(graph.layers),
     parametersToCut: parametersOf(trunk.layers),
@@ -100,10 +100,10 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
 }
 
 /** Describes the maximum sequence length, for text models with a position limit. */
-function moreTokens(graph: Graph): string {
+function maxLengthText(graph: Graph): string {
   if (inputShapeOf(graph).length > 1) return '';
-  const most = textPlaces(graph);
-  return Number.isFinite(most) ? `, or up to ${Math.min(most, longestRow)} with model.input.tokens` : '';
+  const most = contextLengthOf(graph);
+  return Number.isFinite(most) ? `, or up to ${Math.min(most, sequenceLengthMax)} with model.input.tokens` : '';
 }
 
 function modalityFor(model: ModelFacts): { readonly modality: Modality; readonly likely: string } {

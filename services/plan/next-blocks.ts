@@ -20,7 +20,9 @@ export function nextBlocks({ job, graph, stages }: Planned): readonly string[] |
   // A backbone that processes long videos in windows stays frozen.
   if (!opensFiles || windows || trainers.cache?.alsoFor || graph.adapters) return null;
   if (!stages.every(({ partition }) => prefixComputes(partition))) return null;
-  const thawed = job.stages.flatMap(({ select }) => select.map((one) => Number(/^last\((\d+)\)$/.exec(one)?.[1] ?? 0)));
-  const next = ['head/**', `last(${Math.max(...thawed) + 1})`];
+  const unfrozen = job.stages.flatMap(({ select }) =>
+    select.map((one) => Number(/^last\((\d+)\)$/.exec(one)?.[1] ?? 0)),
+  );
+  const next = ['head/**', `last(${Math.max(...unfrozen) + 1})`];
   return selectionProblem(graph, next) === null ? next : null;
 }

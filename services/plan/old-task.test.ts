@@ -7,7 +7,7 @@ import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
-import { openOldTask } from './old-task.ts';
+import { openPreviousTask } from './old-task.ts';
 
 const graph = tinyGraph();
 const weights = tinyWeights(graph);
@@ -18,7 +18,7 @@ async function opened(context: TestContext, list: string, changes: Partial<Model
   await writeFiles(folder, { 'old.csv': list, 'a.png': 'a', 'b.png': 'bb' });
   const job = resolvedTinyJob({ spec: { retention: { source: 'file:old.csv' } } });
   const source = { graph, weights, labels: ['cat', 'dog', 'emu'], ...changes } as ModelSource;
-  return openOldTask(job, source, { baseDirectory: folder, cacheDirectory: folder, keepsDigests: false });
+  return openPreviousTask(job, source, { baseDirectory: folder, cacheDirectory: folder, keepsDigests: false });
 }
 
 const list = 'path,label\nb.png,cat\na.png,emu\n';

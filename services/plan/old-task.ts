@@ -8,19 +8,19 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { RetentionPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import { oldTaskClasses, oldTaskGraph } from '@thaw/common/model/old-task.ts';
+import { previousTaskClasses, previousTaskGraph } from '@thaw/common/model/old-task.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
-import { digestFiles, type FactColumn } from '@thaw/datasets/digests/digest-files.ts';
-import type { IndexedDataSet } from '@thaw/datasets/index-data-set.ts';
-import { listPlace } from '@thaw/datasets/list-samples.ts';
+import { digestFiles, type FileDigestColumn } from '@thaw/datasets/digests/digest-files.ts';
+import type { IndexedDataset } from '@thaw/datasets/index-data-set.ts';
+import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { type IndexOptions, locate } from '@thaw/datasets/locate-source.ts';
-import { type ListedSample, stretchesOf } from '@thaw/datasets/sample-list.ts';
+import { type ListedSample, timeRangesOf } from '@thaw/datasets/sample-list.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 
-export interface OldTask {
+export interface PreviousTask {
   readonly graph: Graph;
   /** All weights of the model, including the backbone's. */
   readonly weights: Weights;
@@ -35,23 +35,23 @@ const field = 'spec.retention.source';
 const namedMax = 5;
 
 /** Opens the previous task; null for a job without retention. Throws SourceNotFound, DataInvalid or NotSupported. */
-export async function openOldTask(
+export async function openPreviousTask(
   { task, model, data, retention }: ResolvedJob,
   source: ModelSource,
   options: IndexOptions,
-): Promise<OldTask | null> {
+): Promise<PreviousTask | null> {
   if (!retention) return null;
   if (source.isInflated) {
     const found = 'found an image model, whose classifier does not accept clips';
     throw new ThawError('NotSupported', `spec.retention: ${found}; expected a video model`);
   }
   const modality = modalityOf(task);
-  const graph = oldTaskGraph(source.graph, modality.inputShape(model.preprocessing));
+  const graph = previousTaskGraph(source.graph, modality.inputShape(model.preprocessing));
   const weights = weightsOf(graph, source.weights);
-  const names = classNames(source, oldTaskClasses(graph));
+  const names = classNames(source, previousTaskClasses(graph));
   const location = await locate(retention.source, field, options);
-  const { samples, warnings } = await listPlace(location, field, { encoding: data.encoding, of: modality });
-  requireUndivided(samples, location);
+  const { samples, warnings } = await listSamplesAt(location, field, { encoding: data.encoding, of: modality });
+  requireNoSplitColumn(samples, location);
   const listed = samples.toSorted((a, b) => compareNames(a.id, b.id));
   requireKnown(new Set(listed.map(({ label }) => label)), names);
   const files = await digestFiles(
@@ -64,13 +64,16 @@ export async function openOldTask(
 }
 
 /** Adds the previous task's samples as an extra split, and updates the digest. */
-export function withOldTask(data: IndexedDataSet, { columns, warnings: ofOldTask }: OldTask): IndexedDataSet {
+export function withPreviousTask(
+  data: IndexedDataset,
+  { columns, warnings: previousTaskWarnings }: PreviousTask,
+): IndexedDataset {
   const { ids, labels, contents, stretches } = columns;
   const known = [data.manifest.digest, 'retention', ids, labels, contents];
   const text = JSON.stringify(stretches ? [...known, stretches] : known);
   const digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
   const manifest = { ...data.manifest, digest, sets: { ...data.manifest.sets, retention: columns } };
-  return { ...data, manifest, warnings: [...data.warnings, ...ofOldTask] };
+  return { ...data, manifest, warnings: [...data.warnings, ...previousTaskWarnings] };
 }
 
 /** The classifier's class names. Models trained by Thaw store them; other models' classes are named by index. */
@@ -92,7 +95,7 @@ function weightsOf(graph: Graph, source: Weights): Weights {
 }
 
 /** Rejects a split column, which would be ignored. */
-function requireUndivided(samples: readonly ListedSample[], location: string): void {
+function requireNoSplitColumn(samples: readonly ListedSample[], location: string): void {
   if (samples.every(({ set }) => set === undefined)) return;
   throw new ThawError(
     'DataInvalid',
@@ -100,7 +103,7 @@ function requireUndivided(samples: readonly ListedSample[], location: string): v
   );
 }
 
-function columnsOf(listed: readonly ListedSample[], files: FactColumn, names: readonly string[]): SampleColumns {
+function columnsOf(listed: readonly ListedSample[], files: FileDigestColumn, names: readonly string[]): SampleColumns {
   const labelOf = indexByName(names);
   return {
     ids: listed.map(({ id }) => id),
@@ -108,7 +111,7 @@ function columnsOf(listed: readonly ListedSample[], files: FactColumn, names: re
     labels: listed.map(({ label }) => labelOf(label)),
     byteLengths: Array.from(files, ({ bytes }) => bytes),
     contents: Array.from(files, ({ sha256 }) => sha256.slice(0, contentDigits)),
-    ...stretchesOf(listed),
+    ...timeRangesOf(listed),
   };
 }
 

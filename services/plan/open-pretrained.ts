@@ -1,20 +1,20 @@
 // Loads a job's pretrained model and adapts its input to the job's samples.
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import { saidOfSamples } from '@thaw/common/job/cross-checks.ts';
+import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import type { SettledSamples } from '@thaw/common/modalities/modality.ts';
+import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { timeLine, withTimeLine } from '@thaw/common/model/windows.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { forSamples } from '@thaw/models/sources/for-samples.ts';
+import { inflateForClips } from '@thaw/models/sources/for-samples.ts';
 import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { withGrid } from '@thaw/models/sources/with-grid.ts';
-import { modelPlace, placed } from './job-places.ts';
+import { locateModelField, withJobLocation } from './job-places.ts';
 
 export interface Pretrained {
   /** The source model, adapted to the job's input shape. */
@@ -24,7 +24,7 @@ export interface Pretrained {
   /** The backbone, up to the cut. */
   readonly trunk: Graph;
   /** The preprocessing and augmentation settings for this model. */
-  readonly samples: SettledSamples;
+  readonly samples: ResolvedSamples;
 }
 
 export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
@@ -42,7 +42,7 @@ export async function openPretrained(
   const modality = modalityOf(spec.task);
   const { grid, labels } = objectiveOf(spec.task);
   const { source: name, input = {}, weights } = spec.model;
-  const wishes = {
+  const openOptions = {
     ...options,
     commit: begunWith?.source === name ? begunWith.commit : undefined,
     arePairs: arePairs || (labels === 'answers' && !isReadBy(3, dataRules)),
@@ -52,10 +52,10 @@ export async function openPretrained(
     weights,
     seed: spec.train.seed,
   };
-  const opened = await placed(parsed, () => openModelSource(name, wishes), modelPlace);
+  const opened = await withJobLocation(parsed, () => openModelSource(name, openOptions), locateModelField);
   const isGrid = grid && !modality.windows;
-  const ended = isGrid ? await placed(parsed, () => withGrid(opened, grid), modelPlace) : opened;
-  const samples = modality.settle(saidOfSamples(spec), {
+  const ended = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
+  const samples = modality.resolve(sampleSettingsOf(spec), {
     source: name,
     graph: ended.graph,
     name: ended.modelName,
@@ -63,10 +63,16 @@ export async function openPretrained(
   });
   const wanted = spec.model.cut ?? ended.defaultCut;
   const sampleShape = modality.inputShape(samples.settings);
-  const whole = await placed(parsed, () => forSamples(ended, { cut: wanted, sampleShape }), modelPlace);
+  const whole = await withJobLocation(
+    parsed,
+    () => inflateForClips(ended, { cut: wanted, sampleShape }),
+    locateModelField,
+  );
   const windows = modality.windows?.(samples.settings).count;
   const source =
-    windows === undefined ? whole : await placed(parsed, () => inWindows(whole, { cut: wanted, windows }), modelPlace);
+    windows === undefined
+      ? whole
+      : await withJobLocation(parsed, () => inWindows(whole, { cut: wanted, windows }), locateModelField);
   const cut = windows === undefined ? wanted : source.defaultCut;
   const trunk = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
   return { source, cut, trunk, samples };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { madeFamilies, writeMadeNetwork } from '../../test/support/fixtures/made-family.ts';
-import { pictureSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
+import { syntheticFamilies, writeSyntheticModel } from '../../test/support/fixtures/made-family.ts';
+import { imageSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyClasses, writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
@@ -56,7 +56,7 @@ test('a detector without an input size derives it from its training images', asy
   await writeTinyModel(path.join(folder, 'model'));
   await writeShapes(folder, 10);
   const { job } = await prepare(folder, { ...shapeChanges('objectDetection'), model: { head: undefined } });
-  const { width, height } = pictureSettingsOf(job);
+  const { width, height } = imageSettingsOf(job);
   assert.deepEqual([width, height], [448, 336]);
 });
 
@@ -75,7 +75,7 @@ test("the plan has each stage's entry and exit rules, the data digest and multi-
   assert.deepEqual([plan.dataDigest, plan.calibrate], [manifest.digest, undefined]);
 
   const planWith = (changes: object) =>
-    planJob({ ...prepared, network: { graph, source: prepared }, warnings: [], ...changes } as never);
+    planJob({ ...prepared, model: { graph, source: prepared }, warnings: [], ...changes } as never);
   const digests = ['a', 'b'].map((looksDigest) => planWith({ manifest: { ...manifest, looksDigest } }).dataDigest);
   assert.equal(new Set([plan.dataDigest, ...digests]).size, 3, 'files identified by their stamps may have changed');
   assert.equal(planWith({ job: { ...job, task: 'imageTagging' } }).calibrate, 'thresholds');
@@ -88,7 +88,7 @@ test("the plan has each stage's entry and exit rules, the data digest and multi-
 test('a job on a PyTorch model keeps its module names, for exporting adapters', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
-  await writeMadeNetwork(path.join(folder, 'net'), madeFamilies.ConvNeXt);
+  await writeSyntheticModel(path.join(folder, 'net'), syntheticFamilies.ConvNeXt);
   const { torchModules } = await prepare(folder, { model: { source: 'file:net', input: undefined, head: undefined } });
   assert.deepEqual(torchModules?.get('predictions'), { name: 'classifier' });
 });

@@ -8,40 +8,40 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { jobFacts } from '@thaw/common/job/result-facts.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
+import { jobSettingsDigest } from '@thaw/common/job/result-facts.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
 import { unscaled } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { windowCounts } from '@thaw/datasets/cutting/cut-videos.ts';
-import type { TrainedNetwork } from './build-network.ts';
-import type { OldTask } from './old-task.ts';
+import type { TrainableModel } from './build-network.ts';
+import type { PreviousTask } from './old-task.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { usualTimes } from './usual-times.ts';
+import { estimateTimes } from './usual-times.ts';
 
 interface Planned {
   readonly job: ResolvedJob;
   readonly digest: Digest;
-  readonly network: TrainedNetwork;
+  readonly model: TrainableModel;
   readonly stages: readonly PreparedStage[];
   readonly manifest: DataManifest;
   readonly missing: readonly string[];
-  readonly oldTask: OldTask | null;
+  readonly previousTask: PreviousTask | null;
   readonly prompts: JobPlan['prompts'] | undefined;
   readonly warnings: readonly string[];
 }
 
 export function planJob(planned: Planned): PreparedJob['plan'] {
-  const { job, digest, network, stages, manifest, missing, oldTask, prompts, warnings } = planned;
-  const { graph, source } = network;
+  const { job, digest, model, stages, manifest, missing, previousTask, prompts, warnings } = planned;
+  const { graph, source } = model;
   const modality = modalityOf(job.task);
   const samples = sampleCounts(manifest);
   const windowing = modality.windows?.(job.model.preprocessing);
   const counts = { samples, ...(windowing && { windows: windowCounts(manifest, windowing) }) };
-  const { outputs, scale } = networkOutput(graph);
+  const { outputs, scale } = modelOutput(graph);
   return {
     name: job.name,
     jobDigest: digest,
-    facts: jobFacts(job, modality.rules),
+    facts: jobSettingsDigest(job, modality.rules),
     dataDigest: manifest.looksDigest ? digestOfJson([manifest.digest, manifest.looksDigest]) : manifest.digest,
     shards: job.data.shards,
     task: job.task,
@@ -53,10 +53,10 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     trainersMax: job.trainers.max,
     stages: stages.map(({ plan }) => plan),
     ...counts,
-    ...usualTimes({ job, graph, weights: source.weights, stages, ...counts }),
+    ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),
     ...(manifest.classes.length > 0 && { classSizes: classSizes(classCounts(manifest)) }),
-    parts: partCounts(samples, { blockSize: blockSizeOf(graph), oldTask }),
-    ...(oldTask && { retention: oldTask.plan }),
+    parts: partCounts(samples, { blockSize: blockSizeOf(graph), previousTask }),
+    ...(previousTask && { retention: previousTask.plan }),
     ...(prompts && { prompts }),
     maxBadSamples: job.data.maxBadSamples,
     ...(missing.length > 0 && { missingSamples: missing.length }),
@@ -80,12 +80,12 @@ export const handOverParts = 8;
 
 function partCounts(
   { validation, test }: JobPlan['samples'],
-  { blockSize, oldTask }: { readonly blockSize: number; readonly oldTask: OldTask | null },
+  { blockSize, previousTask }: { readonly blockSize: number; readonly previousTask: PreviousTask | null },
 ): JobPlan['parts'] {
   return {
     validation: evaluationPartCount(validation, blockSize),
     test: evaluationPartCount(test, blockSize),
-    ...(oldTask && { retention: evaluationPartCount(oldTask.columns.ids.length, blockSize) }),
+    ...(previousTask && { retention: evaluationPartCount(previousTask.columns.ids.length, blockSize) }),
   };
 }
 

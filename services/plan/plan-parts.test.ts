@@ -8,14 +8,22 @@ import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
-import { adaptersPlace, dataPlace, headPlace, modelPlace, placed, retentionPlace, stagePlace } from './job-places.ts';
+import {
+  locateAdaptersField,
+  locateDataField,
+  locateHeadField,
+  locateModelField,
+  locateRetentionField,
+  locateStageField,
+  withJobLocation,
+} from './job-places.ts';
 import { jobWarnings } from './job-warnings.ts';
-import { mixesInput, mixWarnings, requireCuts } from './mixing.ts';
+import { mixesInput, mixWarnings, requireCutmixGrid } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
-import { withOldTask } from './old-task.ts';
-import { sharedPlace } from './shared-place.ts';
-import { testViewRows } from './test-view-rows.ts';
-import { isPaceUsual, paceOf, perSecond, usualForwardSeconds } from './usual-times.ts';
+import { withPreviousTask } from './old-task.ts';
+import { sharedCacheLocation } from './shared-place.ts';
+import { totalTestViews } from './test-view-rows.ts';
+import { estimateForwardSeconds, hasTypicalSpeed, relativeSpeedOf, typicalMacsPerSecond } from './usual-times.ts';
 
 function aJob(spec: object): ParsedJob {
   const whole = { model: {}, train: {}, trainers: {}, ...spec };
@@ -27,32 +35,39 @@ const fault = (message: string, data: object = {}) => new ThawError('HeadMismatc
 
 test("an error found after parsing gets its field's location", async () => {
   const parsed = aJob({});
-  const thrown = (error: Error, ...place: [] | [typeof modelPlace]) =>
-    placed(parsed, () => Promise.reject(error), ...place).catch(({ message }: Error) => message);
+  const thrown = (error: Error, ...place: [] | [typeof locateModelField]) =>
+    withJobLocation(parsed, () => Promise.reject(error), ...place).catch(({ message }: Error) => message);
   assert.equal(await thrown(fault('spec.model.cut: found x')), 'job.yaml:1:1: model.cut: found x');
   assert.equal(await thrown(fault('found x')), 'found x');
-  assert.equal(await thrown(fault('found x'), modelPlace), 'job.yaml:1:1: model.source: found x');
-  assert.equal(await thrown(fault('found x'), dataPlace), 'job.yaml:1:1: data.source: found x');
-  assert.equal(await thrown(fault('found x'), retentionPlace), 'job.yaml:1:1: retention.source: found x');
-  for (const place of [modelPlace, dataPlace, retentionPlace]) {
+  assert.equal(await thrown(fault('found x'), locateModelField), 'job.yaml:1:1: model.source: found x');
+  assert.equal(await thrown(fault('found x'), locateDataField), 'job.yaml:1:1: data.source: found x');
+  assert.equal(await thrown(fault('found x'), locateRetentionField), 'job.yaml:1:1: retention.source: found x');
+  for (const place of [locateModelField, locateDataField, locateRetentionField]) {
     assert.equal(await thrown(fault('spec.train.seed: found x'), place), 'job.yaml:1:1: train.seed: found x');
   }
-  assert.equal(await thrown(fault('job.yaml:3:4: found x'), modelPlace), 'job.yaml:3:4: found x');
-  assert.equal(await thrown(fault('found job.yaml: x'), modelPlace), 'job.yaml:1:1: model.source: found job.yaml: x');
-  assert.equal(await thrown(new Error('found x'), modelPlace), 'found x');
-  assert.equal(await placed(parsed, () => 5), 5);
+  assert.equal(await thrown(fault('job.yaml:3:4: found x'), locateModelField), 'job.yaml:3:4: found x');
+  assert.equal(
+    await thrown(fault('found job.yaml: x'), locateModelField),
+    'job.yaml:1:1: model.source: found job.yaml: x',
+  );
+  assert.equal(await thrown(new Error('found x'), locateModelField), 'found x');
+  assert.equal(await withJobLocation(parsed, () => 5), 5);
 });
 
 test("a head's layer, a pattern and a stage are named by their numbers in the job", () => {
   const head = [{ dense: {} }, { dropout: {} }, { dense: {} }];
-  const place = (message: string) => headPlace(fault(message), aJob({ model: { head } }))?.slice(2);
+  const place = (message: string) => locateHeadField(fault(message), aJob({ model: { head } }))?.slice(2);
   assert.deepEqual(place('head/dense_1 (Dense): x'), ['head', 2]);
   assert.deepEqual(place('head/dropout (Dropout): x'), ['head', 1]);
   assert.deepEqual([place('head/output (Dense): x'), place('x')], [['head'], ['input']]);
   assert.deepEqual([place('head/dense (Dense): x'), place('x before head/dense (Dense)')], [['head', 0], ['input']]);
-  assert.deepEqual(headPlace(new ThawError('JobInvalid', 'spec.model.cut: x'), aJob({})), ['spec', 'model', 'cut']);
+  assert.deepEqual(locateHeadField(new ThawError('JobInvalid', 'spec.model.cut: x'), aJob({})), [
+    'spec',
+    'model',
+    'cut',
+  ]);
   const adapters = (given: object, data: object) =>
-    adaptersPlace(fault('x', data), aJob({ model: { adapters: given } }))?.slice(3);
+    locateAdaptersField(fault('x', data), aJob({ model: { adapters: given } }))?.slice(3);
   assert.deepEqual(adapters({ layers: ['a', 'b'] }, { pattern: 'b' }), ['layers', 1]);
   assert.deepEqual(
     ['a', 'z'].map((pattern) => adapters({ layers: ['a'] }, { pattern })),
@@ -62,7 +77,7 @@ test("a head's layer, a pattern and a stage are named by their numbers in the jo
   assert.deepEqual(adapters({ source: 'file:a', layers: ['a'] }, { pattern: 'a' }), ['source']);
   const stages = [{}, { trainable: ['x', 'y'] }];
   const stage = (data: object, schedule: object = { stages }) =>
-    stagePlace(1)(fault('x', data), aJob({ train: { schedule } }))?.slice(3);
+    locateStageField(1)(fault('x', data), aJob({ train: { schedule } }))?.slice(3);
   assert.deepEqual(stage({ pattern: 'y' }), ['stages', 1, 'trainable', 1]);
   assert.deepEqual(stage({ pattern: 'z' }), ['stages', 1, 'trainable']);
   assert.deepEqual([stage({ field: 'batchNorm' }), stage({}, {})], [['stages', 1, 'batchNorm'], ['preset']]);
@@ -117,19 +132,19 @@ test('estimated times are MACs divided by the speed of all threads', () => {
   // At most 24 x 24 positions, 3 x 3 x 16 inputs and 16 filters.
   const layer = graph.layers.find(({ path: name }) => name.endsWith('block3_conv'));
   const [height = 0, width = 0] = layer?.outputShape ?? [];
-  const seconds = usualForwardSeconds({ job, graph, weights: tinyWeights(graph) }, [layer?.path ?? '']);
-  assert.ok(Math.abs(seconds * perSecond(job) - height * width * 9 * 16 * 16) < 1e-3);
-  assert.equal(perSecond(job), 50e9);
+  const seconds = estimateForwardSeconds({ job, graph, weights: tinyWeights(graph) }, [layer?.path ?? '']);
+  assert.ok(Math.abs(seconds * typicalMacsPerSecond(job) - height * width * 9 * 16 * 16) < 1e-3);
+  assert.equal(typicalMacsPerSecond(job), 50e9);
   const usual = [
     { gpus: 0, engine: 'tensorflow' },
     { gpus: 1, engine: 'tensorflow' },
     { gpus: 0, engine: 'wasm' },
   ];
   assert.deepEqual(
-    usual.map((trainers) => isPaceUsual({ trainers } as never)),
+    usual.map((trainers) => hasTypicalSpeed({ trainers } as never)),
     [true, false, false],
   );
-  assert.equal(paceOf({ stages: [] } as never, { stages: [] }), undefined);
+  assert.equal(relativeSpeedOf({ stages: [] } as never, { stages: [] }), undefined);
 });
 
 const resolved = (given: object = {}) => ({
@@ -175,7 +190,8 @@ test('mixing pixels costs the cache, mixing features does not', () => {
 });
 
 test('the shared cache folder is relative to the job file', async () => {
-  const place = (shared?: string) => sharedPlace({ trainers: { cache: { shared } } } as never, { baseDir: '/jobs' });
+  const place = (shared?: string) =>
+    sharedCacheLocation({ trainers: { cache: { shared } } } as never, { baseDir: '/jobs' });
   assert.deepEqual(
     [await place(), await place('file:team'), await place('file:/mnt')],
     [{}, { sharedFolder: path.resolve('/jobs/team') }, { sharedFolder: path.resolve('/mnt') }],
@@ -190,7 +206,8 @@ test('a shared cache bucket is checked with one flat listing', async (context) =
   });
   const endpoint = `http://127.0.0.1:${await listeningPort(context, server)}`;
   const s3 = { endpoint, region: 'any', accessKeyId: 'made', secretAccessKey: 'up' };
-  const place = (shared: string) => sharedPlace({ trainers: { cache: { shared } } } as never, { baseDir: '/jobs', s3 });
+  const place = (shared: string) =>
+    sharedCacheLocation({ trainers: { cache: { shared } } } as never, { baseDir: '/jobs', s3 });
   const { sharedFolder, sharedBucket } = await place('s3://videos/team/');
   assert.deepEqual([sharedFolder, sharedBucket?.prefix], ['s3://videos/team', 'team/']);
   assert.match(asked.join(), /^[^,]*prefix=team%2F&delimiter=%2F$/);
@@ -200,7 +217,7 @@ test('a shared cache bucket is checked with one flat listing', async (context) =
 test('CutMix is rejected at a boundary that is chosen at run time', () => {
   const job = resolved({ train: { cutmix: { at: 'boundary' } } }) as never;
   const stages = [{ stage: { name: 'ranked-1' }, plan: { ranked: 1 } }] as never;
-  assert.throws(() => requireCuts(job, tinyGraph(), stages), /stage "ranked-1" .*run time/);
+  assert.throws(() => requireCutmixGrid(job, tinyGraph(), stages), /stage "ranked-1" .*run time/);
 });
 
 test('a keypoint job warns if it flips images without swapping keypoints', () => {
@@ -221,7 +238,7 @@ test("the previous task's samples change the data digest, but not the other spli
   const data = { manifest: { digest: 'sha256:a', sets: { train: 1 } }, warnings: ['x'] };
   const columns = { ids: ['a'], labels: [1], contents: ['c'] };
   const joined = (given: object) =>
-    withOldTask(data as never, { columns: { ...columns, ...given }, warnings: ['y'] } as never);
+    withPreviousTask(data as never, { columns: { ...columns, ...given }, warnings: ['y'] } as never);
   const one = joined({});
   assert.deepEqual(
     [one.warnings, Object.keys(one.manifest.sets)],
@@ -261,7 +278,7 @@ test('alsoFor warns about layers that the model lacks', () => {
 test('the validation set is seen in test views too where a temperature or thresholds are fitted on it', () => {
   const rows = (task: string, calibrate: string) => {
     const job = { task, data: { testViews: { clips: 2, crops: 3 } }, output: { calibrate } };
-    return testViewRows(job as never, { train: 100, validation: 10, test: 1 });
+    return totalTestViews(job as never, { train: 100, validation: 10, test: 1 });
   };
   const found = [
     rows('videoClassification', 'none'),
@@ -269,5 +286,5 @@ test('the validation set is seen in test views too where a temperature or thresh
     rows('videoTagging', 'none'),
   ];
   assert.deepEqual(found, [6, 66, 66]);
-  assert.equal(testViewRows({ data: {} } as never, { train: 100, validation: 10, test: 1 }), 0);
+  assert.equal(totalTestViews({ data: {} } as never, { train: 100, validation: 10, test: 1 }), 0);
 });

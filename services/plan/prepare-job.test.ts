@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { pictureSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyClasses, writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
@@ -168,7 +168,7 @@ test('a builtin with random weights is prepared, with a warning in its plan', as
   const { plan, job, graph, origin } = await prepare(model(builtin));
   assert.match(plan.warnings?.join() ?? '', /^builtin:mobilenetV2 starts from random weights/);
   assert.match(origin, /not pretrained/);
-  assert.deepEqual([job.model.weights, job.model.cut, pictureSettingsOf(job).scale], [null, 'out_relu', 1 / 127.5]);
+  assert.deepEqual([job.model.weights, job.model.cut, imageSettingsOf(job).scale], [null, 'out_relu', 1 / 127.5]);
   assert.deepEqual(graph.layers.find(({ path }) => path === 'backbone/out_relu')?.outputShape, [1, 1, 1280]);
   assert.equal((await prepare()).plan.warnings, undefined);
 });

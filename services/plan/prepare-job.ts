@@ -3,9 +3,9 @@
 // errors are detected here and reported with their location in the file.
 
 import { microBatchMaxOf } from '@thaw/common/data/block-size.ts';
-import { learnedParts } from '@thaw/common/data/learned-parts.ts';
+import { lossMaskStats } from '@thaw/common/data/learned-parts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-library.ts';
@@ -15,29 +15,29 @@ import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { usualAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
+import { defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { Cutting } from '@thaw/datasets/cutting/cut-progress.ts';
-import { type CutData, cutSamples } from '@thaw/datasets/cutting/cut-samples.ts';
+import type { ChunkingCallback } from '@thaw/datasets/cutting/cut-progress.ts';
+import { type ChunkedData, chunkSamples } from '@thaw/datasets/cutting/cut-samples.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
-import { endMarkFor } from '@thaw/datasets/end-mark.ts';
-import { type IndexedDataSet, indexDataSet } from '@thaw/datasets/index-data-set.ts';
+import { eosTokenFor } from '@thaw/datasets/end-mark.ts';
+import { type IndexedDataset, indexDataset } from '@thaw/datasets/index-data-set.ts';
 import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
-import { sampleWarnings, unlessSound } from '@thaw/datasets/sample-warnings.ts';
-import { withLearned } from '@thaw/models/adapted-network.ts';
-import { usualFormats } from '@thaw/models/require-formats.ts';
-import { buildNetwork, type TrainedNetwork } from './build-network.ts';
-import { dataPlace, placed, retentionPlace } from './job-places.ts';
+import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
+import { withAdapterWeights } from '@thaw/models/adapted-network.ts';
+import { defaultFormats } from '@thaw/models/require-formats.ts';
+import { buildTrainableModel, type TrainableModel } from './build-network.ts';
+import { locateDataField, locateRetentionField, withJobLocation } from './job-places.ts';
 import { jobWarnings } from './job-warnings.ts';
-import { type OldTask, openOldTask, withOldTask } from './old-task.ts';
+import { openPreviousTask, type PreviousTask, withPreviousTask } from './old-task.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { sharedPlace } from './shared-place.ts';
+import { sharedCacheLocation } from './shared-place.ts';
 
 export interface PrepareOptions {
   readonly jobText: string;
@@ -60,7 +60,7 @@ export interface PrepareOptions {
   readonly fetching?: IndexOptions['fetching'];
   readonly dataRules?: IndexOptions['dataRules'];
   /** Progress callback for tokenizing or windowing the samples, if that takes long. */
-  readonly cutting?: Cutting;
+  readonly cutting?: ChunkingCallback;
   readonly overrides?: Overrides;
   /** Whether `engine: auto` may select TensorFlow. Default: whether this checkout or container image has it. */
   readonly hasTensorflow?: boolean;
@@ -69,46 +69,57 @@ export interface PrepareOptions {
 /** Prepares the job. Throws a ThawError that names the field, its value and the expected value. */
 export async function prepareJob(options: PrepareOptions): Promise<PreparedJob> {
   const parsed = parseJobFile(options.jobText, options.fileName, options.set);
-  return placed(parsed, () => prepareParsed(parsed, options));
+  return withJobLocation(parsed, () => prepareParsed(parsed, options));
 }
 
 async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promise<PreparedJob> {
   const { baseDir, cacheDirectory, keepsDigests, dataRules, s3, fetching, overrides = {} } = options;
   const { hub, begunWith, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
-  const places = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, s3 };
+  const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, s3 };
   const index = (endMark?: string) =>
-    placed(parsed, () => indexDataSet({ ...dataSpecOf(parsed.job.spec), endMark }, places), dataPlace);
+    withJobLocation(
+      parsed,
+      () => indexDataset({ ...dataSpecOf(parsed.job.spec), endMark }, sourceOptions),
+      locateDataField,
+    );
   // Some tasks need the dataset before the model. For dense prediction, image sizes determine the input size. For
   // labeled texts, the data shows whether samples are sentence pairs, which need token type IDs in some models.
   const { grid, labels } = objectiveOf(parsed.job.spec.task);
-  const isFirst = grid || (modalityOf(parsed.job.spec.task).standsInLists && labels !== 'none');
+  const isFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && labels !== 'none');
   const first = isFirst ? await index() : null;
   const spec = first ? withGridInput(parsed.job.spec, first.manifest) : parsed.job.spec;
-  const pretrained = await openPretrained({ parsed, spec }, { ...places, hub, begunWith, arePairs: first?.arePairs });
-  const data = first ?? (await index(await endMarkFor(spec.task, pretrained.source.tokenizer)));
+  const pretrained = await openPretrained(
+    { parsed, spec },
+    { ...sourceOptions, hub, begunWith, arePairs: first?.arePairs },
+  );
+  const data = first ?? (await index(await eosTokenFor(spec.task, pretrained.source.tokenizer)));
   requireOneSplit(spec, data);
-  const cut = await placed(
+  const cut = await withJobLocation(
     parsed,
     () =>
-      cutSamples(
+      chunkSamples(
         { data, samples: pretrained.samples },
         { modality: modalityOf(spec.task), spec, source: pretrained.source, cacheDirectory, dataRules, cutting },
       ),
-    dataPlace,
+    locateDataField,
   );
   const job = resolveJob(parsed, { ...factsOf(spec, pretrained, cut), hasTensorflow }, overrides);
-  const network = await buildNetwork(
+  const model = await buildTrainableModel(
     { parsed, job, pretrained },
     { classes: cut.data.manifest.classes, baseDirectory: baseDir },
   );
-  const asItWas = network.learned ? withLearned(pretrained.source, network.learned) : pretrained.source;
-  const oldTask = await placed(parsed, () => openOldTask(job, asItWas, places), retentionPlace);
-  const prepared = await assemble(parsed, { job, network, cut, oldTask }, options);
-  return { ...prepared, ...(await placed(parsed, () => sharedPlace(job, options))) };
+  const original = model.learned ? withAdapterWeights(pretrained.source, model.learned) : pretrained.source;
+  const previousTask = await withJobLocation(
+    parsed,
+    () => openPreviousTask(job, original, sourceOptions),
+    locateRetentionField,
+  );
+  const prepared = await assemble(parsed, { job, model, cut, previousTask }, options);
+  return { ...prepared, ...(await withJobLocation(parsed, () => sharedCacheLocation(job, options))) };
 }
 
 /** Rejects split fractions if a column assigns the splits, because the fractions would be ignored. */
-function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDataSet): void {
+function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDataset): void {
   if (dividedBy !== 'column' || split.train === undefined) return;
   throw new ThawError(
     'JobInvalid',
@@ -120,7 +131,7 @@ function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDat
 function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
   const modality = modalityOf(spec.task);
   if (!modality.gridInput) return spec;
-  const sizes = Array.from(sets.train.regions ?? [], unpackRegions);
+  const sizes = Array.from(sets.train.regions ?? [], unpackAnnotations);
   const input = { ...modality.gridInput(spec.model.input ?? {}, sizes) };
   return { ...spec, model: { ...spec.model, input } };
 }
@@ -129,7 +140,7 @@ function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
 function factsOf(
   { model }: JobSpec,
   { source, trunk }: Pretrained,
-  { data: { manifest, format }, samples }: CutData,
+  { data: { manifest, format }, samples }: ChunkedData,
 ): Omit<JobFacts, 'hasTensorflow'> {
   return {
     labels: { names: manifest.classes, values: manifest.sets.train.labels, skeleton: manifest.skeleton },
@@ -138,8 +149,8 @@ function factsOf(
     usualFeatures: source.usualFeatures,
     usualHead: source.usualHead,
     usualRate: source.usualRate,
-    formats: usualFormats(trunk, model.head),
-    adaptedLayers: usualAdaptedLayers(trunk),
+    formats: defaultFormats(trunk, model.head),
+    adaptedLayers: defaultAdaptedLayers(trunk),
     dropout: source.dropout,
     blocks: rankableBlocks(trunk).length,
     microBatchMax: microBatchMaxOf(trunk),
@@ -150,24 +161,24 @@ function factsOf(
 
 interface Parts {
   readonly job: ResolvedJob;
-  readonly network: TrainedNetwork;
-  readonly cut: CutData;
-  readonly oldTask: OldTask | null;
+  readonly model: TrainableModel;
+  readonly cut: ChunkedData;
+  readonly previousTask: PreviousTask | null;
 }
 
 async function assemble(
   parsed: ParsedJob,
-  { job, network, cut, oldTask }: Parts,
+  { job, model, cut, previousTask }: Parts,
   { cacheDirectory, keepsDigests }: PrepareOptions,
 ): Promise<PreparedJob> {
-  const { graph, source, learned } = network;
-  const data = oldTask ? withOldTask(cut.data, oldTask) : cut.data;
+  const { graph, source, learned } = model;
+  const data = previousTask ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest, root, remote, missing, labelForm } = data;
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
   const stages = await prepareStages(parsed, { job, graph, manifest });
   const { preprocessing } = job.model;
   const modality = modalityOf(job.task);
-  const looking: Pick<typeof modality, 'warnings'> = {
+  const inspector: Pick<typeof modality, 'warnings'> = {
     warnings: (set, samples) => modality.warnings(set, samples, preprocessing),
   };
   const seen = { cacheDirectory, keepsDigests, data: manifest.digest, settings: { task: job.task, preprocessing } };
@@ -175,7 +186,7 @@ async function assemble(
     ...(source.warnings ?? []),
     ...cut.samples.warnings,
     ...data.warnings,
-    ...(await unlessSound(seen, () => sampleWarnings(looking, { sets: manifest.sets, root, remote }))),
+    ...(await inspectUnlessPassed(seen, () => sampleWarnings(inspector, { sets: manifest.sets, root, remote }))),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...stages.flatMap((stage) => stage.warnings),
   ];
@@ -187,17 +198,19 @@ async function assemble(
     origin: source.origin,
     ...(pretrained && { pretrained }),
     graph,
-    ...(oldTask && { oldGraph: graph.adapters ? withAdapters(oldTask.graph, graph.adapters) : oldTask.graph }),
-    weights: new Map([...network.weights, ...(oldTask?.weights ?? [])]),
+    ...(previousTask && {
+      oldGraph: graph.adapters ? withAdapters(previousTask.graph, graph.adapters) : previousTask.graph,
+    }),
+    weights: new Map([...model.weights, ...(previousTask?.weights ?? [])]),
     manifest,
     dataRoot: root,
     missing,
-    ...askedIn(job, manifest),
+    ...lossPositionsIn(job, manifest),
     ...(cut.questions && { questions: cut.questions }),
     labelForm,
     ...(remote && { remote }),
     stages,
-    plan: planJob({ job, digest, network, stages, manifest, missing, oldTask, prompts: cut.prompts, warnings }),
+    plan: planJob({ job, digest, model, stages, manifest, missing, previousTask, prompts: cut.prompts, warnings }),
     ...(tokenizer && { tokenizer }),
     ...(transformersConfig && { transformersConfig }),
     ...(torchModules && !source.isInflated && { torchModules }),
@@ -205,7 +218,7 @@ async function assemble(
   };
 }
 
-function askedIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'askedMax'> {
-  const learned = learnedParts(task, manifest);
+function lossPositionsIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'askedMax'> {
+  const learned = lossMaskStats(task, manifest);
   return learned ? { askedMax: learned.askedMax } : {};
 }

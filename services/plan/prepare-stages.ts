@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import { epochFacts, stageFacts } from '@thaw/common/job/result-facts.ts';
+import { epochSettingsDigest, stageSettingsDigest } from '@thaw/common/job/result-facts.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
@@ -15,23 +15,28 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { timeLine, windowsOfSample } from '@thaw/common/model/windows.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
-import { placed, stagePlace } from './job-places.ts';
-import { requireCuts } from './mixing.ts';
+import { locateStageField, withJobLocation } from './job-places.ts';
+import { requireCutmixGrid } from './mixing.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
-interface Staged {
+interface StageInputs {
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly manifest: DataManifest;
 }
 
 /** Prepares the stages in order. Throws JobInvalid with the location of the first invalid one. */
-export async function prepareStages(parsed: ParsedJob, { job, graph, manifest }: Staged): Promise<PreparedStage[]> {
+export async function prepareStages(
+  parsed: ParsedJob,
+  { job, graph, manifest }: StageInputs,
+): Promise<PreparedStage[]> {
   const stages: PreparedStage[] = [];
   for (const index of job.stages.keys()) {
-    stages.push(await placed(parsed, () => prepareStage(graph, job, { index, manifest }), stagePlace(index)));
+    stages.push(
+      await withJobLocation(parsed, () => prepareStage(graph, job, { index, manifest }), locateStageField(index)),
+    );
   }
-  requireCuts(job, graph, stages);
+  requireCutmixGrid(job, graph, stages);
   return stages;
 }
 
@@ -81,10 +86,10 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
   const isLast = index === stages.length - 1;
   // The last stage selects its best epoch by output.metric; earlier stages use their early stopping metric.
   const metric = isLast ? output.metric : (advanceOn?.metric ?? output.metric);
-  const sameEpochs = epochFacts(stage, metric);
+  const sameEpochs = epochSettingsDigest(stage, metric);
   return {
     name,
-    facts: stageFacts(stage, metric),
+    facts: stageSettingsDigest(stage, metric),
     ...(sameEpochs !== null && { epochFacts: sameEpochs }),
     stepsPerEpoch: perEpoch,
     steps: stageStepsMax(stage, perEpoch),

@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../test/support/fixtures/tempora
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
 import { prepareJob } from './prepare-job.ts';
-import { usualForwardSeconds } from './usual-times.ts';
+import { estimateForwardSeconds } from './usual-times.ts';
 
 let folder = '';
 const endings: (() => Promise<void>)[] = [];
@@ -44,8 +44,8 @@ test('the head for long videos works on per-timestep features, and each window p
   // Parts that are learned from overlap by half.
   assert.deepEqual(plan.samples, { train: 3, validation: 1, test: 2 });
   assert.deepEqual(plan.windows, { train: 4, validation: 2, test: 3, ofSample: 2, seconds: 2 });
-  const ofWindow = usualForwardSeconds(prepared, stages[0]?.partition.prefix ?? []);
-  const ofAll = usualForwardSeconds(
+  const ofWindow = estimateForwardSeconds(prepared, stages[0]?.partition.prefix ?? []);
+  const ofAll = estimateForwardSeconds(
     prepared,
     graph.layers.map((layer) => layer.path),
   );

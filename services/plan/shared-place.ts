@@ -10,7 +10,7 @@ import type { PreparedJob } from './prepared-job.ts';
 const field = 'spec.trainers.cache.shared';
 
 /** The folder or the bucket that the job names. Throws JobInvalid, SourceNotFound or SettingInvalid. */
-export async function sharedPlace(
+export async function sharedCacheLocation(
   { trainers }: ResolvedJob,
   { baseDir, s3 = {} }: { readonly baseDir: string; readonly s3?: S3Environment | undefined },
 ): Promise<Pick<PreparedJob, 'sharedFolder' | 'sharedBucket'>> {

@@ -9,7 +9,7 @@ import { objectiveOf } from '@thaw/common/tasks.ts';
  * Total views over all samples; 0 without test views. Includes the validation set if a temperature or thresholds are
  * fitted on it.
  */
-export function testViewRows({ task, data, output }: ResolvedJob, samples: JobPlan['samples']): number {
+export function totalTestViews({ task, data, output }: ResolvedJob, samples: JobPlan['samples']): number {
   if (!data.testViews) return 0;
   const isFitted = output.calibrate !== 'none' || objectiveOf(task).evaluation.thresholds !== undefined;
   return viewCount(data.testViews) * (samples.test + (isFitted ? samples.validation : 0));

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
@@ -13,13 +13,13 @@ import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts'
 import { chatChanges, textChanges, writeTinyChat, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { cachedSamples, largestLive, outputsOf, placesIn, stageBytes, trainerNeeds } from './trainer-needs.ts';
+import { cachedSamples, largestLive, outputsOf, stageBytes, trainerNeeds, trainerSlotsIn } from './trainer-needs.ts';
 
 test('a machine fits as many trainers as its CPU cores and memory allow, and at least one', () => {
   const needs = { memoryBytes: 3e9 };
-  assert.equal(placesIn(16e9, needs, 4), 4);
-  assert.equal(placesIn(8e9, needs, 4), 2);
-  assert.equal(placesIn(2e9, needs, 4), 1);
+  assert.equal(trainerSlotsIn(16e9, needs, 4), 4);
+  assert.equal(trainerSlotsIn(8e9, needs, 4), 2);
+  assert.equal(trainerSlotsIn(2e9, needs, 4), 1);
 });
 
 test('a large frozen matrix of texts is in memory once, in its file', async (context) => {
@@ -83,7 +83,7 @@ test('a chat model takes memory for the probabilities of a vocabulary where answ
   const [stage] = prepared.stages;
   assert.ok(stage && prepared.askedMax);
   const bytes = (askedMax: number): number => stageBytes({ ...prepared, askedMax }, stage).memoryBytes;
-  const { outputs } = networkOutput(prepared.graph);
+  const { outputs } = modelOutput(prepared.graph);
   // Logits and probabilities of a block that is evaluated, as floats.
   assert.equal(bytes(1000) - bytes(900), 100 * outputs * 2 * 4 * blockSizeOf(prepared.graph));
 });

@@ -4,12 +4,12 @@
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
-import { differentViews } from '@thaw/common/job/alike-views.ts';
+import { distinctViews } from '@thaw/common/job/alike-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { scoresMax } from '@thaw/common/layers/attention.ts';
 import type { Graph, Layer, WeightSpec } from '@thaw/common/model/graph.ts';
 import { outputLayer } from '@thaw/common/model/network-output.ts';
-import { inputServesAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
@@ -19,7 +19,7 @@ import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { testViewRows } from './test-view-rows.ts';
+import { totalTestViews } from './test-view-rows.ts';
 
 const floatBytes = 4;
 /** Memory of a trainer before its weights, as measured: Node, TensorFlow's library, and its working memory. */
@@ -53,24 +53,31 @@ export interface TrainerNeeds {
 }
 
 /** Memory for the coordinator, the broker and the near-duplicate search. */
-const besideBytes = 1e9;
+const overheadBytes = 1e9;
 
 /** Number of trainers that fit in a machine's memory, up to the number that its CPU cores allow. */
-export function placesIn(memoryBytes: number, needs: Pick<TrainerNeeds, 'memoryBytes'>, processors: number): number {
-  return Math.max(1, Math.min(processors, Math.floor((memoryBytes - besideBytes) / needs.memoryBytes)));
+export function trainerSlotsIn(
+  memoryBytes: number,
+  needs: Pick<TrainerNeeds, 'memoryBytes'>,
+  processors: number,
+): number {
+  return Math.max(1, Math.min(processors, Math.floor((memoryBytes - overheadBytes) / needs.memoryBytes)));
 }
 
 export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
   const { job, graph } = prepared;
   const stages = prepared.stages.map((stage) => stageBytes(prepared, stage));
   const weights = floatBytes * parametersOf(graph.layers);
-  const kept = Math.min(job.trainers.cache?.diskBytes ?? diskBytesMax, sampleBytes(prepared) + rowBytes(prepared));
+  const cachedBytes = Math.min(
+    job.trainers.cache?.diskBytes ?? diskBytesMax,
+    sampleBytes(prepared) + cacheBytes(prepared),
+  );
   return {
     processors: job.trainers.threads,
     memoryBytes: Math.max(...stages.map(({ memoryBytes }) => memoryBytes)),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
     // Downloaded weights, and states waiting for upload to the coordinator.
-    scratchBytes: temporaryBytes + 4 * weights + kept,
+    scratchBytes: temporaryBytes + 4 * weights + cachedBytes,
   };
 }
 
@@ -83,7 +90,7 @@ export function stageBytes(
   { stage, partition, plan }: PreparedStage,
 ): { readonly memoryBytes: number; readonly featureBytes: number } {
   const { job } = prepared;
-  const graph = withAskedPlaces(prepared);
+  const graph = withLossPositions(prepared);
   // Ranking the blocks takes the gradients of all of them.
   const measured = selectTrainable(graph, withEveryBlock(stage, graph).select).tensors;
   const gradientBytes = measured.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
@@ -96,7 +103,7 @@ export function stageBytes(
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
   const step = 2 * stage.microBatch * floatBytes * outputsOf(graph, partition.suffix) + engineVectors * gradientBytes;
-  const level = cachedSamples(prepared, viewsMet(prepared, plan)) * sampleBytesAt(graph, partition);
+  const level = cachedSamples(prepared, viewsUsed(prepared, plan)) * sampleBytesAt(graph, partition);
   const featureBytes = Math.min(level, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   return {
     memoryBytes:
@@ -111,11 +118,11 @@ export function stageBytes(
 }
 
 /** The graph with logits only at the positions that have a loss. Vocabulary logits are the largest activation. */
-export function withAskedPlaces({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
+export function withLossPositions({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
   if (askedMax === undefined) return graph;
-  const answering = new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
+  const logitLayers = new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
   const layers = graph.layers.map((layer) =>
-    answering.has(layer.path) ? { ...layer, outputShape: [askedMax, ...layer.outputShape.slice(1)] } : layer,
+    logitLayers.has(layer.path) ? { ...layer, outputShape: [askedMax, ...layer.outputShape.slice(1)] } : layer,
   );
   return { ...graph, layers };
 }
@@ -138,8 +145,8 @@ function weightBytes({ graph, weights, stages }: PreparedJob, trained: readonly 
 }
 
 /** Number of distinct augmented views per training sample that a stage uses. */
-export function viewsMet({ job }: Pick<PreparedJob, 'job'>, plan: PreparedStage['plan']): number {
-  return Math.min(differentViews(job), epochsOf(plan));
+export function viewsUsed({ job }: Pick<PreparedJob, 'job'>, plan: PreparedStage['plan']): number {
+  return Math.min(distinctViews(job), epochsOf(plan));
 }
 
 /** Bytes of the files of all samples, as they are fetched. */
@@ -150,13 +157,13 @@ function sampleBytes({ manifest: { sets } }: PreparedJob): number {
 }
 
 /** Size of all cache levels that the stages read: features as floats, and images as bytes. */
-function rowBytes(prepared: PreparedJob): number {
+function cacheBytes(prepared: PreparedJob): number {
   const { job, graph, stages } = prepared;
   const levels = new Map<string, number>();
   for (const { partition, plan } of stages) {
     if (!prefixComputes(partition)) continue;
-    const tested = plan === stages.at(-1)?.plan ? testViewRows(job, prepared.plan.samples) : 0;
-    const rows = tested + cachedSamples(prepared, viewsMet(prepared, plan));
+    const tested = plan === stages.at(-1)?.plan ? totalTestViews(job, prepared.plan.samples) : 0;
+    const rows = tested + cachedSamples(prepared, viewsUsed(prepared, plan));
     levels.set(partition.boundary.join(), rows * sampleBytesAt(graph, partition));
   }
   const cuts = stageCuts(
@@ -164,8 +171,8 @@ function rowBytes(prepared: PreparedJob): number {
     job.stages.map((stage) => withEveryBlock(stage, graph)),
   );
   const input = graph.layers.find(({ path }) => path === graph.input);
-  if (input && inputServesAgain(cuts, 0)) {
-    levels.set('', cachedSamples(prepared, differentViews(job)) * floatsOf(input));
+  if (input && needsInputAgain(cuts, 0)) {
+    levels.set('', cachedSamples(prepared, distinctViews(job)) * floatsOf(input));
   }
   return [...levels.values()].reduce((sum, bytes) => sum + bytes, 0);
 }
@@ -198,7 +205,7 @@ export function largestLive({ layers }: Graph, paths: readonly string[]): number
     if (!wanted.has(layer.path)) continue;
     const before = [...live.values()].reduce((sum, count) => sum + count, 0);
     const own = floats.get(layer.path) ?? 0;
-    largest = Math.max(largest, before + Math.max(own, heldWithin(layer, floats, scoresMax)));
+    largest = Math.max(largest, before + Math.max(own, temporaryFloats(layer, floats, scoresMax)));
     live.set(layer.path, own);
     for (const input of layer.inputs) if (lastReader.get(input) === index) live.delete(input);
   }
@@ -209,12 +216,12 @@ export function largestLive({ layers }: Graph, paths: readonly string[]): number
  * A layer's temporary floats. Attention holds a score and a probability per head and pair of positions. `scoresAtOnce`:
  * the chunk size for a clip's scores in inference.
  */
-function heldWithin(
+function temporaryFloats(
   layer: Layer,
   floats: ReadonlyMap<string, number>,
   scoresAtOnce = Number.POSITIVE_INFINITY,
 ): number {
-  if (layer.kind !== 'Attention') return framesHeld(layer, floats);
+  if (layer.kind !== 'Attention') return conv3dTemporaryFloats(layer, floats);
   const scores = Number(layer.config.heads) * (layer.outputShape[0] as number) ** 2;
   return 2 * (layer.config.grid === undefined ? scores : Math.min(scores, scoresAtOnce));
 }
@@ -223,7 +230,7 @@ function heldWithin(
  * Temporary floats of a 3D convolution, computed frame by frame: one input copy per temporal kernel offset, one padded
  * copy, and their sum.
  */
-function framesHeld({ kind, config, inputs }: Layer, floats: ReadonlyMap<string, number>): number {
+function conv3dTemporaryFloats({ kind, config, inputs }: Layer, floats: ReadonlyMap<string, number>): number {
   const [window] = Array.isArray(config.kernel_size) ? (config.kernel_size as readonly number[]) : [1];
   if (kind !== 'Conv3D' || window === undefined || window === 1) return 0;
   return (window + 2) * inputs.reduce((sum, input) => sum + (floats.get(input) ?? 0), 0);
@@ -235,5 +242,5 @@ export function outputsOf({ layers }: Graph, paths: readonly string[]): number {
   const floats = new Map(layers.map((layer) => [layer.path, floatsOf(layer)]));
   return layers
     .filter(({ path }) => wanted.has(path))
-    .reduce((sum, layer) => sum + floatsOf(layer) + heldWithin(layer, floats), 0);
+    .reduce((sum, layer) => sum + floatsOf(layer) + temporaryFloats(layer, floats), 0);
 }

@@ -7,15 +7,15 @@ import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { prepareJob } from './prepare-job.ts';
-import { paceOf, usualForwardSeconds, usualShardSeconds, usualTimes } from './usual-times.ts';
-import { betterDeal, waysToTrain } from './ways-to-train.ts';
+import { estimateForwardSeconds, estimateShardSeconds, estimateTimes, relativeSpeedOf } from './usual-times.ts';
+import { recommendedMethod, trainingMethods } from './ways-to-train.ts';
 
 test('the last blocks, adapters and all layers are compared where a job trains more than the head', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const waysOf = async (spec: Fields, pace?: number) => {
     const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(os.tmpdir(), 'none') };
-    return waysToTrain(await prepareJob({ jobText: aTinyJob({ spec }), ...options }), pace);
+    return trainingMethods(await prepareJob({ jobText: aTinyJob({ spec }), ...options }), pace);
   };
   const ways = await waysOf({ trainers: { replicas: 2 } });
   assert.deepEqual(
@@ -33,8 +33,8 @@ test('the last blocks, adapters and all layers are compared where a job trains m
   assert.equal(slower?.brokerBytesPerStep, 0);
   assert.equal(slower?.epochSeconds, 2 * (usual?.epochSeconds ?? 0));
   for (const trainers of [{ gpus: 1 }, { engine: 'wasm', threads: 1 }]) {
-    assert.equal(betterDeal(await waysOf({ trainers })), null, 'their pace is not known');
-    assert.notEqual(betterDeal(await waysOf({ trainers }, 3)), null, 'their pace was measured');
+    assert.equal(recommendedMethod(await waysOf({ trainers })), null, 'their pace is not known');
+    assert.notEqual(recommendedMethod(await waysOf({ trainers }, 3)), null, 'their pace was measured');
   }
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
   assert.deepEqual(await waysOf({ train: { schedule } }), []);
@@ -47,7 +47,7 @@ test('trainers share the steps and the first pass through the frozen layers', as
   /** Seconds that a machine of twice the pace saves, which are half of what is computed: the exchange takes as long. */
   const saved = async (replicas: number): Promise<number> => {
     const prepared = await prepareJob({ jobText: aTinyJob({ spec: { trainers: { replicas } } }), ...options });
-    const [[usual], [faster]] = [waysToTrain(prepared, 1), waysToTrain(prepared, 2)];
+    const [[usual], [faster]] = [trainingMethods(prepared, 1), trainingMethods(prepared, 2)];
     return (usual?.epochSeconds ?? 0) - (faster?.epochSeconds ?? 0);
   };
   const ratio = (await saved(1)) / (await saved(4));
@@ -62,15 +62,15 @@ test('the overhead of a head-only step does not make a machine look slow', async
   const prepared = await prepareJob({ jobText: aTinyJob({ spec: { train: { schedule } } }), ...options });
   const [stage] = prepared.stages;
   assert.ok(stage);
-  const frozenSeconds = usualForwardSeconds(prepared, stage.partition.prefix);
-  const shardSeconds = usualShardSeconds(prepared, stage);
+  const frozenSeconds = estimateForwardSeconds(prepared, stage.partition.prefix);
+  const shardSeconds = estimateShardSeconds(prepared, stage);
   const pace = (slower: number, more = 0) =>
-    paceOf(prepared, {
+    relativeSpeedOf(prepared, {
       stages: [{ frozenSeconds: slower * frozenSeconds, shardSeconds: slower * shardSeconds + more }],
     });
   assert.equal(pace(4), 0.25);
   assert.ok((pace(1, frozenSeconds) ?? 0) > 0.5);
-  assert.equal(paceOf(prepared, { stages: [] }), undefined);
+  assert.equal(relativeSpeedOf(prepared, { stages: [] }), undefined);
 });
 
 test('of equally fast methods, the one with less memory is recommended', () => {
@@ -78,15 +78,15 @@ test('of equally fast methods, the one with less memory is recommended', () => {
     return { name, epochSeconds, memoryBytes, trainableParameters: 1, brokerBytesPerStep: 1 };
   };
   const ways = [way('a', 10, 5), way('b', 10.5, 4), way('c', 20, 1)];
-  assert.equal(betterDeal(ways)?.name, 'b');
+  assert.equal(recommendedMethod(ways)?.name, 'b');
 });
 
 test('of the methods within 10% of the fastest, the one with the least memory is recommended', () => {
   const way = (epochSeconds: number, memoryBytes: number) => {
     return { name: '', trainableParameters: 0, brokerBytesPerStep: 0, epochSeconds, memoryBytes };
   };
-  assert.deepEqual(betterDeal([way(100, 9), way(109, 5), way(105, 7), way(111, 1)]), way(109, 5));
-  assert.deepEqual(betterDeal([way(100, 5), way(105, 5)]), way(100, 5));
+  assert.deepEqual(recommendedMethod([way(100, 9), way(109, 5), way(105, 7), way(111, 1)]), way(109, 5));
+  assert.deepEqual(recommendedMethod([way(100, 5), way(105, 5)]), way(100, 5));
 });
 
 test("only the methods that the model supports are offered, with the job's adapters", async (context) => {
@@ -96,10 +96,10 @@ test("only the methods that the model supports are offered, with the job's adapt
   const jobText = aTinyJob({ spec: { model: { adapters: { rank: 2 } }, train: { schedule: { stages } } } });
   const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: folder });
   const trained = prepared.stages[0]?.trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  assert.equal(waysToTrain(prepared).find(({ name }) => name === 'adapters')?.trainableParameters, trained);
+  assert.equal(trainingMethods(prepared).find(({ name }) => name === 'adapters')?.trainableParameters, trained);
   const narrow = layerChain([24, 24, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: [1, 1] }]);
   assert.deepEqual(
-    waysToTrain({ ...prepared, graph: narrow }).map(({ name }) => name),
+    trainingMethods({ ...prepared, graph: narrow }).map(({ name }) => name),
     ['the last block', 'all layers'],
   );
 });
@@ -119,13 +119,13 @@ test('the usual times count test views, and the frozen layers in each step where
     stages: [head = assert.fail('no stage')],
   } = prepared;
   const samples = { train: 100, validation: 10, test: 7 };
-  const times = (changes: object) => usualTimes({ ...prepared, samples, job: { ...job, ...changes } }).usualTimes;
-  const frozen = usualForwardSeconds(prepared, head.partition.prefix);
-  const whole = usualForwardSeconds(
+  const times = (changes: object) => estimateTimes({ ...prepared, samples, job: { ...job, ...changes } }).usualTimes;
+  const frozen = estimateForwardSeconds(prepared, head.partition.prefix);
+  const whole = estimateForwardSeconds(
     prepared,
     graph.layers.map((layer) => layer.path),
   );
-  const shard = usualShardSeconds(prepared, head);
+  const shard = estimateShardSeconds(prepared, head);
   const { testSeconds, probeSeconds, stages } = times({}) ?? assert.fail('no times');
   assert.deepEqual([testSeconds, probeSeconds], [7 * whole, 3 * 32 * frozen]);
   assert.deepEqual(stages[0], { passSeconds: 110 * frozen, shardSeconds: shard });

@@ -4,7 +4,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import { adaptersFor, usualAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
+import { adaptersFor, defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
@@ -13,10 +13,10 @@ import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.t
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { exchangeSeconds, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { cachedSamples, stageBytes, viewsMet } from './trainer-needs.ts';
-import { isPaceUsual, usualForwardSeconds, usualShardSeconds } from './usual-times.ts';
+import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
+import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './usual-times.ts';
 
-export interface WayToTrain {
+export interface TrainingMethod {
   readonly name: string;
   readonly trainableParameters: number;
   /** Total network traffic of all trainers per step. */
@@ -27,17 +27,17 @@ export interface WayToTrain {
   readonly epochSeconds: number | null;
 }
 
-const usualRules = { rank: 8, alpha: 16 };
+const defaultLoraSettings = { rank: 8, alpha: 16 };
 const lastBlocks = 2;
 
 /**
  * Alternatives for the last stage that trains backbone layers; empty if there is no such stage. `measuredPace`: the
  * machine's speed relative to a typical one.
  */
-export function waysToTrain(prepared: PreparedJob, measuredPace?: number): WayToTrain[] {
+export function trainingMethods(prepared: PreparedJob, measuredPace?: number): TrainingMethod[] {
   const planned = prepared.stages.findLast(({ layers }) => layers.some((path) => path.startsWith('backbone/')));
   if (!planned) return [];
-  const pace = measuredPace ?? (isPaceUsual(prepared.job) ? 1 : null);
+  const pace = measuredPace ?? (hasTypicalSpeed(prepared.job) ? 1 : null);
   const plain = withoutAdapters(prepared.graph);
   const head = plain.layers.some((layer) => layer.path.startsWith('head/') && layer.weights.length > 0);
   const others = head ? ['head/**'] : [];
@@ -45,17 +45,17 @@ export function waysToTrain(prepared: PreparedJob, measuredPace?: number): WayTo
   const adapted = prepared.graph.adapters
     ? prepared.graph
     : unlessRefused(() =>
-        withAdapters(plain, adaptersFor(plain, { ...usualRules, layers: usualAdaptedLayers(plain) })),
+        withAdapters(plain, adaptersFor(plain, { ...defaultLoraSettings, layers: defaultAdaptedLayers(plain) })),
       );
-  const ways: readonly [name: string, graph: Graph | null, pattern: string][] = [
+  const methods: readonly [name: string, graph: Graph | null, pattern: string][] = [
     [blocks === 1 ? 'the last block' : `the last ${blocks} blocks`, plain, `last(${blocks})`],
     ['adapters', adapted, allAdapters],
     ['all layers', plain, 'backbone/**'],
   ];
-  return ways.flatMap(([name, graph, pattern]) =>
+  return methods.flatMap(([name, graph, pattern]) =>
     graph
       ? (unlessRefused(() =>
-          wayToTrain({ ...prepared, graph }, { planned, name, select: [...others, pattern], pace }),
+          estimateMethod({ ...prepared, graph }, { planned, name, select: [...others, pattern], pace }),
         ) ?? [])
       : [],
   );
@@ -73,7 +73,7 @@ function unlessRefused<T>(make: () => T): T | null {
   }
 }
 
-interface Way {
+interface MethodOptions {
   readonly planned: PreparedStage;
   readonly name: string;
   readonly select: readonly string[];
@@ -85,7 +85,7 @@ export function sentBytes({ train }: Pick<ResolvedJob, 'train'>): number {
   return train.gradientPrecision === 'int16' ? 2 : 4;
 }
 
-function wayToTrain(prepared: PreparedJob, { planned, name, select, pace }: Way): WayToTrain {
+function estimateMethod(prepared: PreparedJob, { planned, name, select, pace }: MethodOptions): TrainingMethod {
   const { graph, job } = prepared;
   const stage: ResolvedStage = { ...planned.stage, select, batchNorm: 'frozen' };
   const { tensors } = selectTrainable(graph, select);
@@ -101,7 +101,7 @@ function wayToTrain(prepared: PreparedJob, { planned, name, select, pace }: Way)
   };
 }
 
-interface Timed extends Pick<Way, 'planned'> {
+interface Timed extends Pick<MethodOptions, 'planned'> {
   readonly pace: number;
   readonly partition: Partition;
   readonly tensors: readonly { readonly name: string; readonly shape: readonly number[] }[];
@@ -110,18 +110,18 @@ interface Timed extends Pick<Way, 'planned'> {
 function epochSeconds(prepared: PreparedJob, { planned: { plan, stage }, partition, tensors, pace }: Timed): number {
   const { job } = prepared;
   const { replicas } = job.trainers;
-  const shard = usualShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
+  const shard = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
   const gradientBytes = 4 * tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const step = Math.ceil(job.data.shards / replicas) * shard + exchangeSeconds(replicas, gradientBytes);
-  const pass = usualForwardSeconds(prepared, partition.prefix) / pace;
-  const firstPass = (cachedSamples(prepared, viewsMet(prepared, plan)) * pass) / replicas;
+  const pass = estimateForwardSeconds(prepared, partition.prefix) / pace;
+  const firstPass = (cachedSamples(prepared, viewsUsed(prepared, plan)) * pass) / replicas;
   return plan.stepsPerEpoch * step + firstPass / epochsOf(plan);
 }
 
 /** The method with the least memory among those within 10% of the fastest; null if no times are known. */
-export function betterDeal(ways: readonly WayToTrain[]): WayToTrain | null {
-  const soonest = Math.min(...ways.map(({ epochSeconds }) => epochSeconds ?? Number.POSITIVE_INFINITY));
-  if (!Number.isFinite(soonest)) return null;
-  const near = ways.filter(({ epochSeconds }) => (epochSeconds ?? Number.POSITIVE_INFINITY) <= 1.1 * soonest);
+export function recommendedMethod(methods: readonly TrainingMethod[]): TrainingMethod | null {
+  const fastest = Math.min(...methods.map(({ epochSeconds }) => epochSeconds ?? Number.POSITIVE_INFINITY));
+  if (!Number.isFinite(fastest)) return null;
+  const near = methods.filter(({ epochSeconds }) => (epochSeconds ?? Number.POSITIVE_INFINITY) <= 1.1 * fastest);
   return near.reduce((best, one) => (one.memoryBytes < best.memoryBytes ? one : best));
 }

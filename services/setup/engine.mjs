@@ -25,7 +25,7 @@ function mapsOfProcess() {
  * Explains why this machine must use the wasm engine, or returns null if it supports TensorFlow.
  * @param {NodeJS.ProcessEnv} env
  */
-export function withoutEngine(env) {
+export function engineUnavailableReason(env) {
   if (env.THAW_WITHOUT_TENSORFLOW === '1') return 'THAW_WITHOUT_TENSORFLOW is 1';
   if (hasMusl()) return 'TensorFlow needs glibc, but this system uses musl (like Alpine); Debian images have glibc';
   const { package: name, version, wheels } = chosenTensorflow(env);
@@ -35,7 +35,7 @@ export function withoutEngine(env) {
 }
 
 /** Whether the libraries exist and have their pinned sizes. @param {NodeJS.ProcessEnv} env */
-export function engineIsThere(env) {
+export function isEngineInstalled(env) {
   const directory = engineDirectory(env);
   const libraries = Object.entries(chosenTensorflow(env).wheels[platformName()]?.libraryBytes ?? {});
   const areWhole = libraries.every(([name, bytes]) => sizeOf(path.join(directory, 'tensorflow', name)) === bytes);

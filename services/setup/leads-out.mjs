@@ -6,6 +6,6 @@ import path from 'node:path';
  * A name that only begins with two dots, such as `..a.png`, stays inside.
  * @param {string} relative as `path.relative` or `path.normalize` returns it
  */
-export function leadsOut(relative) {
+export function escapesFolder(relative) {
   return relative === '..' || relative.startsWith(`..${path.sep}`) || path.isAbsolute(relative);
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { leadsOut } from './leads-out.mjs';
+import { escapesFolder } from './leads-out.mjs';
 
 test('parent and absolute paths escape, but a name that starts with two dots does not', () => {
   const outside = ['..', '../', '../a', '../..data', '/', '/a'];
   const inside = ['', '.', 'a', '.a', '..data', '..data/a', '...', 'a/..b', 'a..'];
-  assert.deepEqual([...outside, ...inside].filter(leadsOut), outside);
+  assert.deepEqual([...outside, ...inside].filter(escapesFolder), outside);
 });

@@ -2,7 +2,7 @@
 // atomically, so an interrupted setup resumes with the missing ones.
 
 import { existsSync } from 'node:fs';
-import { engineIsThere, fetchEngine, withoutEngine } from './engine.mjs';
+import { engineUnavailableReason, fetchEngine, isEngineInstalled } from './engine.mjs';
 import { fetchFfmpeg } from './ffmpeg.mjs';
 import { cacheDirectory, cachedFfmpeg, chosenTensorflow, natsServerPath, natsServerVersion } from './locations.mjs';
 import { withLock } from './lock.mjs';
@@ -17,7 +17,7 @@ import { fetchNatsServer } from './nats-server.mjs';
  */
 const parts = {
   tensorflow: {
-    isThere: (env) => withoutEngine(env) !== null || engineIsThere(env),
+    isThere: (env) => engineUnavailableReason(env) !== null || isEngineInstalled(env),
     what: (env) => `TensorFlow (${chosenTensorflow(env).fetched})`,
     fetch: fetchEngine,
   },

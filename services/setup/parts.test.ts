@@ -6,7 +6,7 @@ import { readdir, readFile, stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { engineIsThere, hasMusl, withoutEngine } from './engine.mjs';
+import { engineUnavailableReason, hasMusl, isEngineInstalled } from './engine.mjs';
 import { cachedFfmpeg, cachedNatsServer, engineDirectory, fetchedLibrary, platformName } from './locations.mjs';
 import { fetchMissing, type PartName } from './parts.mjs';
 import { ffmpeg, natsServer, tensorflow } from './pins.mjs';
@@ -73,15 +73,15 @@ test('TensorFlow is there once both libraries have their sizes, and fetched unti
   ]);
   assert.equal(fetchedLibrary(env), path.join(engine, 'tensorflow', 'libtensorflow_cc.so.2'));
   for (const [name, bytes] of sizes) {
-    assert.equal(engineIsThere(env), false);
+    assert.equal(isEngineInstalled(env), false);
     await truncate(path.join(engine, 'tensorflow', name), bytes);
   }
-  assert.deepEqual([engineIsThere(env), await fetch('tensorflow')], [true, []]);
+  assert.deepEqual([isEngineInstalled(env), await fetch('tensorflow')], [true, []]);
 });
 
 test('a machine that goes without TensorFlow reports why, and fetches none', async (context) => {
   const env = { THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' };
-  assert.equal(withoutEngine(env), 'THAW_WITHOUT_TENSORFLOW is 1');
+  assert.equal(engineUnavailableReason(env), 'THAW_WITHOUT_TENSORFLOW is 1');
   await fetchMissing(['tensorflow'], env, (what) => assert.fail(what));
   assert.deepEqual(await readdir(env.THAW_CACHE), []);
 });

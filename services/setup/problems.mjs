@@ -5,7 +5,7 @@ import { SetupError } from './run.mjs';
 import { storageProblem } from './storage-problem.mjs';
 
 /** Runs `work`. Prints a user-fixable error and sets the exit status to 1. @param {() => Promise<void>} work */
-export async function sayProblems(work) {
+export async function reportProblems(work) {
   try {
     checkNode(process.versions.node);
     await work();

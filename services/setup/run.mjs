@@ -116,7 +116,7 @@ const silentMilliseconds = 3000;
  * Runs a setup step that is usually fast, and announces it only if it is slow.
  * @param {string} what @param {() => Promise<void>} work
  */
-export async function saidIfSlow(what, work) {
+export async function announceIfSlow(what, work) {
   const timer = setTimeout(() => process.stderr.write(`thaw set-up: ${what} …\n`), silentMilliseconds);
   try {
     await work();

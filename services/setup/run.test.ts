@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { checkNode } from './node-version.mjs';
-import { run, SetupError, saidIfSlow, timed } from './run.mjs';
+import { announceIfSlow, run, SetupError, timed } from './run.mjs';
 import { toolVersion } from './tools.mjs';
 
 const shell = (script: string, options = {}) => run('/bin/sh', ['-c', script], options);
@@ -64,8 +64,8 @@ test('a part of setup reports what it is, and then how long it took', async (con
 test('a part that is quick as a rule reports what it is only after three seconds', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const said = complaintsOf(context);
-  await saidIfSlow('quick', async () => context.mock.timers.tick(2999));
-  await saidIfSlow('slow', async () => context.mock.timers.tick(3000));
+  await announceIfSlow('quick', async () => context.mock.timers.tick(2999));
+  await announceIfSlow('slow', async () => context.mock.timers.tick(3000));
   assert.deepEqual(
     said.filter((text) => text.startsWith('thaw')),
     ['thaw set-up: slow …\n'],

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { packagesStamp, repositoryRoot } from './locations.mjs';
 import { withLock } from './lock.mjs';
 import { compilePrograms, programsAreCompiled } from './programs.mjs';
-import { run, saidIfSlow, timed } from './run.mjs';
+import { announceIfSlow, run, timed } from './run.mjs';
 
 /**
  * Identifies the required contents of node_modules; a change triggers a reinstall. It does not depend on the Node.js
@@ -33,7 +33,7 @@ export async function setUpCheckout() {
   if (packagesAreInstalled() && programsAreCompiled()) return;
   await withLock(lockDirectory, async () => {
     if (!packagesAreInstalled()) await timed('npm packages', installPackages);
-    if (!programsAreCompiled()) await saidIfSlow('compiling the programs (one-time step)', compilePrograms);
+    if (!programsAreCompiled()) await announceIfSlow('compiling the programs (one-time step)', compilePrograms);
   });
 }
 

@@ -5,7 +5,7 @@ import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { cacheDirectory } from './cache-folder.mjs';
-import { leadsOut } from './leads-out.mjs';
+import { escapesFolder } from './leads-out.mjs';
 
 /** What each error code means, and what to do about it. */
 const meanings = {
@@ -109,7 +109,7 @@ function settingOf(file, syscall, env) {
 
 /** @param {string} file @param {string} folder */
 function isWithin(file, folder) {
-  return !leadsOut(path.relative(folder, file));
+  return !escapesFolder(path.relative(folder, file));
 }
 
 /** The first full one of the folders that Thaw writes into; null if none is full. @param {NodeJS.ProcessEnv} env */

@@ -8,14 +8,14 @@ import v8 from 'node:v8';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { programFlags } from '@thaw/common/system/program-list.ts';
-import { yieldProcessor } from '@thaw/common/system/yield-processor.ts';
+import { lowerCpuPriority } from '@thaw/common/system/yield-processor.ts';
 import { awaitLauncher } from './await-launcher.ts';
 import { commsThread } from './comms/comms-link.ts';
 import { commsOptions } from './program/comms-options.ts';
-import { endAfter } from './program/ending.ts';
+import { shutDownAfter } from './program/ending.ts';
 import { readEnvironment } from './program/environment.ts';
 import { exitStatus } from './program/exit-status.ts';
-import { leaveEarly, leaveWhenAsked } from './program/signals.ts';
+import { exitOnEarlySigterm, leaveOnSignal } from './program/signals.ts';
 import { runTrainer } from './train/trainer.ts';
 
 async function main(): Promise<void> {
@@ -25,14 +25,16 @@ async function main(): Promise<void> {
   const incarnation = randomBytes(8).toString('hex');
   const log = createLogger({ name: environment.name, file: environment.logFile, level: environment.logLevel });
   const options = await commsOptions(environment, incarnation);
-  const started = leaveEarly(process, environment);
+  const started = exitOnEarlySigterm(process, environment);
   const link = await startComms(options);
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);
-  const wasAsked = leaveWhenAsked(process, link, environment);
+  const wasAsked = leaveOnSignal(process, link, environment);
   started();
   const training = runTrainer(link, { ...environment, incarnation, log });
   const { isReplaced } = environment;
-  process.exit(await endAfter(process, training, { link, log, isReplaced, wasAsked, yieldProcessor }));
+  process.exit(
+    await shutDownAfter(process, training, { link, log, isReplaced, wasAsked, yieldProcessor: lowerCpuPriority }),
+  );
 }
 
 main().catch((thrown: unknown) => {

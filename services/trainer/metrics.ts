@@ -1,6 +1,6 @@
 // Every metric that a trainer serves.
 
-import { readCounters, readGauges, readLabelledCounter } from '@thaw/common/metrics/read-figures.ts';
+import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/read-figures.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from './comms/progress-board.ts';
@@ -39,7 +39,7 @@ export function trainerMetrics(
   const exchange = exchangeMetrics(registers);
   const blobs = blobMetrics(registers);
   const samples = sampleMetrics(registers);
-  const snapshots = snapshotMetrics(registers);
+  const checkpoints = checkpointMetrics(registers);
   return {
     observe(observation) {
       switch (observation.kind) {
@@ -62,9 +62,9 @@ export function trainerMetrics(
           features.bad.inc({ set: observation.set });
           return;
         case 'snapshot':
-          snapshots.seconds.inc(observation.pauseSeconds);
-          snapshots.taken.inc();
-          snapshots.bytes.set(observation.bytes);
+          checkpoints.seconds.inc(observation.pauseSeconds);
+          checkpoints.taken.inc();
+          checkpoints.bytes.set(observation.bytes);
           return;
         case 'gpuOpened':
           gpu = openGpu();
@@ -158,7 +158,7 @@ function featureMetrics(registers: Registry[]) {
   };
 }
 
-function snapshotMetrics(registers: Registry[]) {
+function checkpointMetrics(registers: Registry[]) {
   return {
     taken: new Counter({
       name: 'thaw_trainer_snapshots_total',
@@ -244,7 +244,7 @@ function engineMetrics(registers: Registry[]) {
 
 /** Gauges that query the GPU when metrics are scraped. They are absent if there is no value. */
 function gpuMetrics(registry: Registry, gpu: () => GpuMonitor | null): void {
-  const gauge = readGauges(registry);
+  const gauge = callbackGauges(registry);
   gauge(
     'thaw_trainer_gpu_memory_used_bytes',
     "Memory in use on this trainer's GPU, by all processes and the driver.",
@@ -264,7 +264,7 @@ function gpuMetrics(registry: Registry, gpu: () => GpuMonitor | null): void {
 
 /** Gauges that are read off the progress board when metrics are scraped. */
 function boardMetrics(registry: Registry, board: ProgressBoard): void {
-  const gauge = readGauges(registry);
+  const gauge = callbackGauges(registry);
   /** A gauge for a per-step metric; it is absent before the first step. */
   const ofSteps = (name: string, help: string, field: BoardField) =>
     gauge(name, help, () => (board.get('stepSeconds') > 0 ? board.get(field) : null));
@@ -287,7 +287,7 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
     'Samples per second over all trainers in the last step.',
     'samplesPerSecond',
   );
-  const counter = readCounters(registry);
+  const counter = callbackCounters(registry);
   counter(
     'thaw_trainer_samples_prepared_total',
     'Samples whose features were prepared ahead of training: computed by the frozen layers or found in the cache.',
@@ -300,7 +300,7 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
   );
   // Another thread writes the board concurrently, so a phase's total may briefly appear to decrease.
   const reached = new Map<string, number>();
-  readLabelledCounter(registry, {
+  labeledCallbackCounter(registry, {
     name: 'thaw_trainer_phase_seconds_total',
     help: 'Seconds in each phase, summing to the uptime. The exchange phase includes waiting for slower trainers.',
     labelNames: ['phase'],

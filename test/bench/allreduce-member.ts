@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { dequantise } from '@thaw/trainer/collective/core/gradient-sum.ts';
+import { dequantize } from '@thaw/trainer/collective/core/gradient-sum.ts';
 import { startCollectiveThread } from '../support/collective-thread.ts';
 
 export interface MemberOptions {
@@ -86,7 +86,7 @@ async function rounds(firstStep: number, count: number): Promise<Answer> {
       acknowledgedPlan: 0,
       shards: [{ shard: self, gradient, count: 1, weight: 1, loss: 1 }],
     });
-    dequantise(layout, result.exponents, result.sums, floats);
+    dequantize(layout, result.exponents, result.sums, floats);
     milliseconds.push(performance.now() - start);
   }
   return { milliseconds, digest: '' };

@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
-import { type InflatedNetwork, inflate } from '@thaw/common/model/inflate.ts';
+import { type InflatedModel, inflate } from '@thaw/common/model/inflate.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
@@ -51,8 +51,8 @@ async function forwardPasses(
   const results: ClipsResult[] = [];
   try {
     for (const [network, build] of Object.entries(builders).filter(([name]) => networks.includes(name))) {
-      const pictures = build({ height: 112, width: 112 });
-      const inflated = inflate(pictures, initialWeights(pictures.layers, 1), 16);
+      const images = build({ height: 112, width: 112 });
+      const inflated = inflate(images, initialWeights(images.layers, 1), 16);
       const file = path.join(folder, `${network}.keras`);
       await writeKerasArchive(file, { ...inflated, metadata: {} }, new Date(0));
       const [frozen, thawed, keras]: number[][] = [[], [], []];
@@ -88,7 +88,7 @@ function lineOf({ network, seconds: { frozen, thawed, keras }, ratio }: ClipsRes
 }
 
 /** CPU time per clip in each round. */
-function secondsOf({ graph, weights }: InflatedNetwork, { isFrozen }: { readonly isFrozen: boolean }): number[] {
+function secondsOf({ graph, weights }: InflatedModel, { isFrozen }: { readonly isFrozen: boolean }): number[] {
   const compileGraph = compileGraphs(tensorflowBackend());
   const held = new Map([...weights].map(([name, { data, shape: of }]) => [name, tf.tensor(data, [...of])]));
   const value = (name: string): tf.Tensor => held.get(name) as tf.Tensor;

@@ -3,14 +3,14 @@
 // last two blocks and through the whole model. Decoding and gradient exchange are not measured.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
 import { digitsJob } from '../support/digits-job.ts';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { type Spread, spreadOf } from './spread.ts';
 
@@ -35,7 +35,7 @@ export async function benchEngines({ passes = 3 }: BenchmarkOptions, print: Prin
   for (let pass = 0; pass < passes; pass++) {
     for (const kind of engines) {
       const engine = await createEngine({ kind, threads: 1, gpus: 0 });
-      const model = engine.loadModel(prepared.graph, prepared.weights, pictureInput(pictureSettingsOf(prepared.job)));
+      const model = engine.loadModel(prepared.graph, prepared.weights, imageInput(imageSettingsOf(prepared.job)));
       for (const [work, run] of worksOf(prepared, model)) {
         const times = measured.get(work) ?? { tensorflow: [], wasm: [] };
         measured.set(work, times);
@@ -58,7 +58,7 @@ export async function benchEngines({ passes = 3 }: BenchmarkOptions, print: Prin
 
 /** Each workload opens its program lazily and closes it when the next one is requested. */
 function* worksOf({ graph, job }: PreparedJob, model: EngineModel): Generator<[work: string, run: () => void]> {
-  const { height, width } = pictureSettingsOf(job);
+  const { height, width } = imageSettingsOf(job);
   const pixels = Uint8Array.from({ length: blockSize * height * width * 3 }, (_, i) => (i * 31) % 256);
   const open = (select: readonly string[]) => {
     const trainable = selectTrainable(graph, select).tensors.map(({ name }) => name);

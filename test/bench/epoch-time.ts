@@ -9,7 +9,7 @@ import { pythonWith } from '../support/python.ts';
 import { weightsFile, writeBenchJob } from './bench-job.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
-import { writePictures } from './pictures.ts';
+import { writeImages } from './pictures.ts';
 import { timedRun } from './thaw-run.ts';
 
 export interface EpochTimeResult {
@@ -54,7 +54,7 @@ async function measure(
   { images = 256, epochs = 4, size }: BenchmarkOptions & { readonly size: number },
   python: Python,
 ): Promise<EpochTimeResult> {
-  const { classes } = await writePictures(folder, images);
+  const { classes } = await writeImages(folder, images);
   const stages = [{ name: 'head', blocks: [], epochs, learningRate: 1e-3 }];
   await writeBenchJob(folder, { network: 'vgg16', size, stages, shards, microBatch });
   const peer = await runPeer<{ seconds: number[]; accuracy: number; version: string }>(

@@ -27,7 +27,7 @@ export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, pr
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-large-set-'));
   try {
     print(`writing ${images} pictures to ${folder}`);
-    writePictures(path.join(folder, 'set'), images);
+    writeImages(path.join(folder, 'set'), images);
     await writeFile(path.join(folder, 'job.yaml'), jobOver('file:set'));
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
     const measure = async (what: string, args: readonly string[], until?: string): Promise<LargeSetResult> => {
@@ -50,15 +50,15 @@ export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, pr
 }
 
 /** Writes distinct bitmaps. */
-function writePictures(root: string, images: number): void {
+function writeImages(root: string, images: number): void {
   const row = new Array<number>(3 * side).fill(0);
-  const picture = bitmapFile({ bits: 24, width: side, rows: new Array<number[]>(side).fill(row) });
-  const pixels = picture.length - side * row.length;
+  const image = bitmapFile({ bits: 24, width: side, rows: new Array<number[]>(side).fill(row) });
+  const pixels = image.length - side * row.length;
   for (let label = 0; label < classes; label++) mkdirSync(path.join(root, `class ${label}`), { recursive: true });
   for (let i = 0; i < images; i++) {
-    picture.fill((i % classes) * 2, pixels);
-    picture.writeUInt32LE(i, pixels);
-    writeFileSync(path.join(root, `class ${i % classes}`, `${i}.bmp`), picture);
+    image.fill((i % classes) * 2, pixels);
+    image.writeUInt32LE(i, pixels);
+    writeFileSync(path.join(root, `class ${i % classes}`, `${i}.bmp`), image);
   }
 }
 

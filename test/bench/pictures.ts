@@ -7,12 +7,12 @@ import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
 import sharp from 'sharp';
 
-export interface Pictures {
+export interface Images {
   readonly folder: string;
   readonly classes: readonly string[];
 }
 
-const pictureSets = ['train', 'validation', 'test'] as const;
+const imageSets = ['train', 'validation', 'test'] as const;
 
 /** Typical for photo datasets. */
 const side = { width: 500, height: 375 };
@@ -21,12 +21,12 @@ const quality = 90;
 const heldOutPart = 1 / 4;
 
 /** `images` is the size of the training set. */
-export async function writePictures(folder: string, images: number): Promise<Pictures> {
+export async function writeImages(folder: string, images: number): Promise<Images> {
   const source = await exampleEmoji(cacheDirectory(process.env));
   const classes = (await readdir(source)).sort();
   const wanted = { train: images, validation: heldOut(images), test: heldOut(images) };
   let at = 0;
-  for (const set of pictureSets) {
+  for (const set of imageSets) {
     for (const name of classes) await mkdir(path.join(folder, set, name), { recursive: true });
     for (let i = 0; i < wanted[set]; i++, at++) {
       const name = classes[at % classes.length] as string;

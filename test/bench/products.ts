@@ -13,7 +13,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { contextOfJob } from '@thaw/trainer/inference/measure-times.ts';
 import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
 import { microBatchOf } from '@thaw/trainer/train/stage/micro-batch.ts';
-import { openNetwork } from '@thaw/trainer/train/stage/open-network.ts';
+import { loadJobModel } from '@thaw/trainer/train/stage/open-network.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { spreadOf } from './spread.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
@@ -58,7 +58,7 @@ async function worksOf(folder: string, { batch }: StartCase, products: string) {
   const places = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: cacheDirectory(process.env) };
   const prepared = await prepareJob({ jobText, set: [`trainers.products=${products}`], ...places });
   const context = contextOfJob({ ...prepared, manifest: writeManifest(prepared.manifest) });
-  const { model, loadBlock } = await openNetwork(context, { onBad: () => undefined });
+  const { model, loadBlock } = await loadJobModel(context, { onBad: () => undefined });
   const refs = Array.from(
     { length: blockSizeOf(context.graph) },
     (_, index) => ({ set: 'train', index, view: 0 }) as const,

@@ -14,7 +14,7 @@ import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { cpuSeconds } from './cpu-seconds.ts';
 import { askOften, type LoadResult } from './load.ts';
-import { writePictures } from './pictures.ts';
+import { writeImages } from './pictures.ts';
 
 const sources = { resnet18: 'hf:timm/resnet18.a1_in1k', mobilenetV2: 'hf:timm/mobilenetv2_100.ra_in1k' } as const;
 /** Number of concurrent requests. */
@@ -55,8 +55,8 @@ export async function benchServing(options: BenchmarkOptions, print: Print): Pro
   const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-bench-serving-'));
   const results: ServingResult[] = [];
   try {
-    await writePictures(path.join(folder, 'pictures'), 64);
-    const bodies = await picturesIn(path.join(folder, 'pictures', 'test'));
+    await writeImages(path.join(folder, 'pictures'), 64);
+    const bodies = await imagesIn(path.join(folder, 'pictures', 'test'));
     for (const network of networks) {
       const out = await trained(folder, network);
       const servers = await startServers(python, folder, out);
@@ -79,7 +79,7 @@ export async function benchServing(options: BenchmarkOptions, print: Print): Pro
   }
 }
 
-async function picturesIn(folder: string): Promise<readonly Uint8Array[]> {
+async function imagesIn(folder: string): Promise<readonly Uint8Array[]> {
   const files = await readdir(folder, { recursive: true });
   return Promise.all(files.filter((name) => name.endsWith('.jpg')).map((name) => readFile(path.join(folder, name))));
 }

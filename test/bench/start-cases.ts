@@ -4,7 +4,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
-import { writePictures } from './pictures.ts';
+import { writeImages } from './pictures.ts';
 
 export interface StartCase {
   readonly network: string;
@@ -55,7 +55,7 @@ async function dataOf(folder: string, { kind, size, batch, model }: StartCase): 
     const isDigits = size < 100;
     const source = isDigits ? 'example:mnist-digits' : `file:${path.join(folder, 'pictures')}`;
     const data = { task: 'imageClassification', input: { size }, source };
-    const root = isDigits ? await exampleRoot(data, model) : (await writePictures(source.slice(5), 2 * batch)).folder;
+    const root = isDigits ? await exampleRoot(data, model) : (await writeImages(source.slice(5), 2 * batch)).folder;
     const names = (await readdir(root, { recursive: true })).filter((name) => /\.(png|jpg)$/.test(name));
     return { ...data, samples: names.sort().map((name) => path.join(root, name)) };
   }

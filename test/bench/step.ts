@@ -15,7 +15,7 @@ import { torchPython } from '../support/torch.ts';
 import { type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
-import { writePictures } from './pictures.ts';
+import { writeImages } from './pictures.ts';
 import { type Spread, spreadOf } from './spread.ts';
 import type { StepMemberOptions, StepTimes } from './step-member.ts';
 
@@ -72,7 +72,7 @@ async function measure(
   { steps, python }: { readonly steps: number; readonly python: Python },
 ): Promise<StepResult> {
   const { network, size, blocks } = one;
-  const { classes } = await writePictures(folder, processes * microBatch);
+  const { classes } = await writeImages(folder, processes * microBatch);
   const stages = [{ name: 'blocks', blocks, epochs: 1, learningRate: 1e-4 }];
   await writeBenchJob(folder, { network, size, stages, shards: processes, microBatch });
   const thaw: StepTimes = { prefix: [], rest: [] };

@@ -12,7 +12,7 @@ import { torchPython } from '../support/torch.ts';
 import { type BenchStage, type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
-import { writePictures } from './pictures.ts';
+import { writeImages } from './pictures.ts';
 import { timedRun } from './thaw-run.ts';
 
 export interface TimeToResult {
@@ -92,7 +92,7 @@ async function measure(
   { network, size, stages }: Case,
   { images, workers, python }: Measuring,
 ): Promise<TimeToResult> {
-  const { classes } = await writePictures(folder, images);
+  const { classes } = await writeImages(folder, images);
   await writeBenchJob(folder, { network, size, stages, shards, microBatch });
   const options = {
     ...{ network, size, stages, processes, workers, port: await freePorts() },

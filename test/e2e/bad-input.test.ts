@@ -214,7 +214,7 @@ async function refusal(folder: string, cacheDirectory: string, args: readonly st
     },
   );
   process.chdir(tmpdir());
-  return { isRefused: !isUnderstood || world.status() !== 0, stdout: world.written(), stderr: world.complaints() };
+  return { isRefused: !isUnderstood || world.status() !== 0, stdout: world.stdoutText(), stderr: world.stderrText() };
 }
 
 /** Everything in the folder, without what the test itself leaves there. */

@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
-import { writeClipNetwork } from '../support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../support/fixtures/clip-networks.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
@@ -72,7 +72,7 @@ it('tells early stretches from late ones, to the same bits with one trainer and 
 });
 
 it('tells them apart with a network made for videos, first its head, then its last block too', async () => {
-  await writeClipNetwork(path.join(folder, 'vjepa'), 'V-JEPA 2');
+  await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {
       task: 'videoClassification',
@@ -92,7 +92,7 @@ it('tells them apart with a network made for videos, first its head, then its la
 });
 
 it('stores a coarse grid in 16 bits that every head reads, with the same bits from the rows of a finer job', async () => {
-  await writeClipNetwork(path.join(folder, 'vjepa'), 'V-JEPA 2');
+  await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {
       task: 'videoClassification',

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { Comparison } from '@thaw/cli/comparing/comparison-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
-import { writeClipNetwork } from '../support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../support/fixtures/clip-networks.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
@@ -66,7 +66,7 @@ it('compares a network for pictures with one for clips, with videos whole and a 
   const place = await aPlace(context);
   const { cwd } = place;
   await writeTinyModel(path.join(cwd, 'model'));
-  await writeClipNetwork(path.join(cwd, 'vjepa'), 'V-JEPA 2');
+  await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');
   const rows = ['path,start,end,label,split'];
   for (let i = 0; i < 12; i++) {
     const video = await smallVideo(cwd, { name: `${i}.mp4`, filter: `drawbox=x=${3 * i}:w=9:color=red:t=fill` });

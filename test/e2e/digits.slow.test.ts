@@ -12,7 +12,7 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -61,7 +61,7 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
   });
 
   it('leaves every frozen tensor as it was, bit for bit', async () => {
-    const source = await openModelSource(exampleNetwork, {
+    const source = await openModelSource(exampleModelSource, {
       baseDirectory: folder,
       cacheDirectory: cacheDirectory(env),
     });

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { adapting, thawing, writeFamilyJob } from '../support/fixtures/made-family.ts';
+import { adapterStages, unfreezingStages, writeFamilyJob } from '../support/fixtures/made-family.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { trainedBy } from '../support/same-bits.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
@@ -14,7 +14,7 @@ import { runThaw } from '../support/thaw-process.ts';
 describe('families by name', { skip: await skipWithoutTensorflow() }, () => {
   it('a Swin thaws to the same bits by one and three trainers, and goes back to transformers', async (context) => {
     const folder = await temporaryFolder(context);
-    await writeFamilyJob(folder, 'Swin', thawing(3));
+    await writeFamilyJob(folder, 'Swin', unfreezingStages(3));
     await trainedBy([1, 3], folder);
     const { status, said } = await runThaw(['model', 'export', 'out-1', '--format', 'transformers'], { cwd: folder });
     assert.equal(status, 0, said);
@@ -23,10 +23,10 @@ describe('families by name', { skip: await skipWithoutTensorflow() }, () => {
 
   it('a ConvNeXt learns by adapters, and another job goes on from its result', async (context) => {
     const folder = await temporaryFolder(context);
-    await writeFamilyJob(folder, 'ConvNeXtV2', adapting);
+    await writeFamilyJob(folder, 'ConvNeXtV2', adapterStages);
     await trainedBy([1], folder, { out: 'adapted' });
     assert.ok(existsSync(resultFiles(path.join(folder, 'adapted-1')).adapterWeights));
-    await writeFamilyJob(folder, 'ConvNeXtV2', { ...thawing(1), model: { source: 'file:adapted-1' } });
+    await writeFamilyJob(folder, 'ConvNeXtV2', { ...unfreezingStages(1), model: { source: 'file:adapted-1' } });
     const { stages } = await trainedBy([1], folder);
     assert.equal(stages.length, 2);
   });

@@ -149,14 +149,14 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
     await writeTinyJob(folder, { changes: slowlyComputed, images: { perClass } });
     const cache = await ownCache(path.join(folder, 'cache'));
     const env = { THAW_CACHE: cache, THAW_STAGE_BYTES: '0' };
-    const picture = await aPictureReadLast(folder, cache);
+    const image = await anImageReadLast(folder, cache);
     // A pipe that nobody writes to is in the picture's place once the data is listed: filling waits there for the kill.
-    const PATH = await pathWithBroker(folder, `mv '${picture}' '${picture}.away'\nmkfifo '${picture}'`);
+    const PATH = await pathWithBroker(folder, `mv '${image}' '${image}.away'\nmkfifo '${image}'`);
     const args = ['run', 'job.yaml', '--out', 'killed', '--json'];
     const killed = await startThaw(args, { cwd: folder, env: { ...env, PATH } });
     await until(killed, async () => (await wholeRows(cache)) > 0);
     await killAll(killed);
-    await rename(`${picture}.away`, picture);
+    await rename(`${image}.away`, image);
     const whole = await wholeRows(cache);
     assert.ok(whole > 0 && whole < samples - samples / 10, `${whole} rows of ${samples} were whole`);
 
@@ -211,12 +211,12 @@ describe('a trainer that is lost', { skip: skipWithoutNatsServer() }, () => {
 });
 
 /** Of the validation set: a stage is filled with what it trains on first. */
-async function aPictureReadLast(folder: string, cacheDirectory: string): Promise<string> {
+async function anImageReadLast(folder: string, cacheDirectory: string): Promise<string> {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
   const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory });
-  const [picture] = prepared.manifest.sets.validation.paths;
-  assert.ok(picture);
-  return path.resolve(prepared.dataRoot, picture);
+  const [image] = prepared.manifest.sets.validation.paths;
+  assert.ok(image);
+  return path.resolve(prepared.dataRoot, image);
 }
 
 /** Runs the job to its end; what its cache did, and the digest of its weights. */

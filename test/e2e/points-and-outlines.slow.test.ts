@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { runsIn } from '@thaw/common/data/coco-runs.ts';
+import { decodeCocoRle } from '@thaw/common/data/coco-runs.ts';
 import sharp from 'sharp';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
@@ -68,7 +68,7 @@ describe('more of an object than its box', { skip: await skipWithoutEngine() }, 
     const [{ area, segmentation }] = await objectsOf('outlines', '--masks', 'masks');
     assert.deepEqual(segmentation.size, [shapeHeight, shapeWidth]);
     assert.equal(
-      runsIn(segmentation.counts).reduce((sum, count, i) => sum + (i % 2) * count, 0),
+      decodeCocoRle(segmentation.counts).reduce((sum, count, i) => sum + (i % 2) * count, 0),
       area,
     );
     const [file = ''] = await readdir(path.join(folder, 'masks'));

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { assertSameBits, trainedBy } from '../support/same-bits.ts';
+import { assertBitwiseIdentical, trainedBy } from '../support/same-bits.ts';
 
 /** Everything that draws random numbers is on: augmentation over two views, and dropout in the head. */
 const augmented = {
@@ -55,7 +55,7 @@ describe('the same bits', { skip: await skipWithoutEngine() }, () => {
   it('with 1 to 4 trainers, every time', async () => {
     plain = await trainedBy([1, 2, 3, 4], folder);
     assert.ok((plain.test.calibrated?.temperature ?? 1) !== 1, 'a temperature was fitted');
-    assertSameBits(await trainedBy([1, 2, 3, 4], folder, { out: 'again' }), plain);
+    assertBitwiseIdentical(await trainedBy([1, 2, 3, 4], folder, { out: 'again' }), plain);
   });
 
   it('with gradients that are added up in 16 bits, for one trainer and for three', async () => {

@@ -10,7 +10,7 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { assertSameBits, reportIn, trainedBy } from '../support/same-bits.ts';
+import { assertBitwiseIdentical, reportIn, trainedBy } from '../support/same-bits.ts';
 import { eventsOf, startThaw } from '../support/thaw-process.ts';
 
 /**
@@ -87,7 +87,7 @@ describe('the same bits whoever trains', { skip: await skipWithoutEngine() }, ()
       assert.equal(status, 0, said);
       const report = await reportIn(out);
       first ??= report;
-      assertSameBits(report, first);
+      assertBitwiseIdentical(report, first);
       assert.equal(report.jobDigest, first.jobDigest);
       assert.equal(report.trainers.length, trainers);
       assert.ok((report.test.calibrated?.temperature ?? 1) !== 1, 'a temperature was fitted');

@@ -7,7 +7,7 @@ import { after, before, it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
-import { spotColours, writeSpots } from '../support/fixtures/spots.ts';
+import { spotColors, writeSpots } from '../support/fixtures/spots.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
@@ -73,7 +73,7 @@ it('names the labels above their thresholds, and evaluates by the same', async (
   const list = await readFile(path.join(folder, 'spots.csv'), 'utf8');
   let [right, told, support] = [0, 0, 0];
   for (const { file, labels, probabilities } of answers) {
-    const above = spotColours.filter((one) => (probabilities[one] ?? 0) >= (thresholds[one] ?? 1));
+    const above = spotColors.filter((one) => (probabilities[one] ?? 0) >= (thresholds[one] ?? 1));
     assert.deepEqual([...labels].sort(), [...above].sort());
     const truth = new RegExp(`${path.basename(file)},(.*)`).exec(list)?.[1]?.split('|').filter(Boolean) ?? [];
     right += labels.filter((one) => truth.includes(one)).length;

@@ -5,14 +5,14 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
-import { tinyGemma, writeTinyWriter } from '../support/fixtures/tiny-gemma.ts';
+import { tinyGemma, writeTinyDecoder } from '../support/fixtures/tiny-gemma.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import {
   chatChanges,
-  nameChanges,
+  entityChanges,
   questionChanges,
   writeTinyChat,
-  writeTinyNames,
+  writeTinyEntities,
   writeTinyQuestions,
   writeTinyTexts,
 } from '../support/fixtures/tiny-texts.ts';
@@ -32,8 +32,8 @@ after(async () => {
 });
 
 it('finds names in texts, to the same bits with one trainer and three', async () => {
-  await writeTinyNames(folder);
-  await writeFile(path.join(folder, 'names.yaml'), aTinyJob({ spec: nameChanges }));
+  await writeTinyEntities(folder);
+  await writeFile(path.join(folder, 'names.yaml'), aTinyJob({ spec: entityChanges }));
   await writeFile(path.join(folder, 'letter.txt'), 'DAB is in ce7.');
   const [{ test }] = await trainedTwice(folder, 'names.yaml', 'names');
   assert.equal((test as unknown as Record<string, number>).entityF1, 1);
@@ -92,7 +92,7 @@ it('learns to answer in conversations, to the same bits with one trainer and thr
 
 it('thaws a Gemma block by block, which then ends its answers at the end of a turn', async () => {
   await writeTinyChat(folder);
-  await writeTinyWriter(path.join(folder, 'gemma'), { ...tinyGemma, num_hidden_layers: 2, sliding_window_pattern: 2 });
+  await writeTinyDecoder(path.join(folder, 'gemma'), { ...tinyGemma, num_hidden_layers: 2, sliding_window_pattern: 2 });
   const stages = [
     { name: 'last', trainable: ['last(1)'], epochs: 2 },
     { name: 'all', trainable: ['backbone/**'], epochs: 18 },

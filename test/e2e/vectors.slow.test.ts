@@ -7,7 +7,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { chromiumFile, withPage } from '../support/chromium.ts';
-import { writeClipNetwork } from '../support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../support/fixtures/clip-networks.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
@@ -87,7 +87,7 @@ it('leaves nothing at Ctrl-C, and gives a text the same bits beside any others',
 it('finds a clip by its copy, with a network for clips and with one for pictures', async (context) => {
   const { cwd, thaw, bytesOf } = await aPlace(context);
   await writeTinyModel(path.join(cwd, 'model'));
-  await writeClipNetwork(path.join(cwd, 'vjepa'), 'V-JEPA 2');
+  await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');
   for (const colour of ['red', 'green', 'blue']) {
     await writeVideo(cwd, { name: `${colour}.mp4`, filter: `drawbox=w=30:color=${colour}:t=fill` });
   }

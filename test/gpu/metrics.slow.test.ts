@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { withoutEngine } from '../../services/setup/engine.mjs';
+import { engineUnavailableReason } from '../../services/setup/engine.mjs';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { killAll, startThaw, until } from '../support/thaw-process.ts';
@@ -13,7 +13,9 @@ import { nullGpu } from './null-gpu.ts';
 
 const gibibyte = 2 ** 30;
 
-describe('GPU metrics', { skip: withoutEngine({ ...process.env, THAW_TENSORFLOW_GPU: '1' }) ?? false }, () => {
+describe('GPU metrics', {
+  skip: engineUnavailableReason({ ...process.env, THAW_TENSORFLOW_GPU: '1' }) ?? false,
+}, () => {
   it('describe the GPU that CUDA_VISIBLE_DEVICES selects', async (context) => {
     const settings = { NULL_GPU_COUNT: '3', CUDA_VISIBLE_DEVICES: '2,0', NULL_GPU_MIB: '8192' };
     const { memory_used_bytes: used = 0, ...others } = await scrape(context, 1, settings);

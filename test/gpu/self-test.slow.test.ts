@@ -25,7 +25,7 @@ async function runSelfTest(context: TestContext, env: NodeJS.ProcessEnv, options
   assert.deepEqual([await readdir(cwd), await readdir(cacheDirectory)], [[reportName], cached]);
   const text = await readFile(path.join(cwd, reportName), 'utf8');
   const passed = JSON.parse(text).checks.map(({ ok }: WorkloadCheck) => ok);
-  return { status, text, passed, stdout: world.written() };
+  return { status, text, passed, stdout: world.stdoutText() };
 }
 
 it("passes with the CPU in the GPU's role", async (context) => {

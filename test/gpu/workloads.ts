@@ -5,18 +5,23 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { architectures } from '@thaw/models/builtin/architectures.ts';
-import { writeClipNetwork, writePictureNetwork } from '../support/fixtures/clip-networks.ts';
+import { writeClipModel, writeImageModel } from '../support/fixtures/clip-networks.ts';
 import { writeDiscs } from '../support/fixtures/discs.ts';
-import { madeFamilies, ofTimm, writeMadeNetwork } from '../support/fixtures/made-family.ts';
+import { ofTimm, syntheticFamilies, writeSyntheticModel } from '../support/fixtures/made-family.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { writeSpots } from '../support/fixtures/spots.ts';
-import { tinyDecoder, tinyGemma, writeTinyWriter } from '../support/fixtures/tiny-gemma.ts';
+import { tinyDecoder, tinyGemma, writeTinyDecoder } from '../support/fixtures/tiny-gemma.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
 import type { Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { writeTinyEncoder } from '../support/fixtures/tiny-pairs.ts';
 import { writeShapes } from '../support/fixtures/tiny-shapes.ts';
-import { writeTinyChat, writeTinyNames, writeTinyQuestions, writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
+import {
+  writeTinyChat,
+  writeTinyEntities,
+  writeTinyQuestions,
+  writeTinyTexts,
+} from '../support/fixtures/tiny-texts.ts';
 
 /** The `model` or `data` of a job, and a function that writes its files into the job's folder. */
 interface Part {
@@ -113,7 +118,7 @@ const taskParts: Readonly<Record<TaskName, Omit<Workload, 'task'>>> = {
   textClassification: { model: distilbert, data: texts(oneLabel) },
   textTagging: { model: distilbert, data: texts(someLabels) },
   textRegression: { model: distilbert, data: texts((index) => `${index}.5`) },
-  tokenClassification: { model: distilbert, data: part('names.jsonl', writeTinyNames) },
+  tokenClassification: { model: distilbert, data: part('names.jsonl', writeTinyEntities) },
   questionAnswering: {
     model: part('asked', writeTinyQuestions, tokens),
     data: part('questions.jsonl', writeTinyQuestions),
@@ -139,18 +144,18 @@ const encoder = (type: Parameters<typeof writeTinyEncoder>[1]): Workload => ({
 });
 const decoder = (config: Fields): Workload => ({
   task: 'chat',
-  model: inFolder('model', (folder) => writeTinyWriter(folder, { ...tinyDecoder, ...config }), tokens),
+  model: inFolder('model', (folder) => writeTinyDecoder(folder, { ...tinyDecoder, ...config }), tokens),
   data: conversations,
   stages: [lastBlock, all],
 });
-const videoModel = (name: Parameters<typeof writeClipNetwork>[1]): Workload => ({
+const videoModel = (name: Parameters<typeof writeClipModel>[1]): Workload => ({
   ...taskWorkload('videoClassification'),
-  model: inFolder('model', (folder) => writeClipNetwork(folder, name), {
+  model: inFolder('model', (folder) => writeClipModel(folder, name), {
     input: { ...clipInput, frames: 6, size: 24 },
   }),
 });
-const visionTransformer = (name: Parameters<typeof writePictureNetwork>[1]): Workload =>
-  imageModel(inFolder('model', (folder) => writePictureNetwork(folder, name), { input: { preset: 'unit' } }));
+const visionTransformer = (name: Parameters<typeof writeImageModel>[1]): Workload =>
+  imageModel(inFolder('model', (folder) => writeImageModel(folder, name), { input: { preset: 'unit' } }));
 
 /** Workloads by the `model_type` of transformers. */
 export const transformerWorkloads = {
@@ -173,12 +178,12 @@ export const transformerWorkloads = {
 } satisfies Record<string, Workload>;
 
 /** The config.json of at least one model of each image family of timm. */
-export const imageConfigs = { ...madeFamilies, ResNet: ofTimm('resnet18'), VGG: ofTimm('vgg11', 224) };
+export const imageConfigs = { ...syntheticFamilies, ResNet: ofTimm('resnet18'), VGG: ofTimm('vgg11', 224) };
 
 export const imageWorkloads: Readonly<Record<string, Workload>> = Object.fromEntries([
   ...Object.entries(imageConfigs).map(([name, config]) => [
     name,
-    imageModel(inFolder('model', (folder) => writeMadeNetwork(folder, config, name === 'VGG' ? 224 : undefined))),
+    imageModel(inFolder('model', (folder) => writeSyntheticModel(folder, config, name === 'VGG' ? 224 : undefined))),
   ]),
   ...Object.keys(architectures).map((name) => {
     const fields = { source: `builtin:${name}`, weights: { none: {} }, input: { size: 96 } };

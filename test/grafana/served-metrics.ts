@@ -4,7 +4,7 @@ import { servingMetrics } from '@thaw/cli/serving/serving-metrics.ts';
 import { coordinatorMetrics } from '@thaw/coordinator/metrics/coordinator-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from '@thaw/coordinator/metrics/traffic-metrics.ts';
 import type { Coordinator } from '@thaw/coordinator/runtime/coordinator.ts';
-import { type OperatorFigures, operatorMetrics } from '@thaw/operator/metrics.ts';
+import { type MetricSources, operatorMetrics } from '@thaw/operator/metrics.ts';
 import type { ProgressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { trainerMetrics } from '@thaw/trainer/metrics.ts';
 import { Registry } from 'prom-client';
@@ -20,7 +20,7 @@ export function servedMetrics(): string[] {
   sampleMetrics(registry);
   callMetrics(registry);
   trainerMetrics(registry, {} as ProgressBoard);
-  operatorMetrics(registry, {} as OperatorFigures);
+  operatorMetrics(registry, {} as MetricSources);
   servingMetrics(registry, () => 0);
   return registry.getMetricsAsArray().map((metric) => {
     const { name, labelNames = [] } = metric as typeof metric & { labelNames?: readonly string[] };

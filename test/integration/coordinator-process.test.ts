@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 
@@ -71,7 +71,7 @@ describe('a coordinator that waits for its broker', () => {
       assert.equal(await coordinator.status, 130);
       const message = `cancelled before training started: ${reason}`;
       assert.deepEqual(coordinator.lines.at(-1), { ready: false, code: 'Cancelled', message });
-      const mark = await readMark(resultFiles(coordinator.out).jobMark);
+      const mark = await readJobMarker(resultFiles(coordinator.out).jobMark);
       assert.deepEqual([mark?.state, mark?.pid], ['Cancelled', null]);
     });
   }

@@ -452,7 +452,7 @@ function aChild(name: string, refused: Promise<void> = new Promise(() => undefin
     name,
     pid: 7,
     onLine: () => undefined,
-    tell: () => undefined,
+    writeLine: () => undefined,
     exited: refused.then(() => {
       exit = { code: 1, signal: null };
       return exit;
@@ -462,7 +462,7 @@ function aChild(name: string, refused: Promise<void> = new Promise(() => undefin
     },
     copyStderr: () => undefined,
     lastLines: () => ['error [EngineClassMismatch] the coordinator refused this trainer'],
-    lastWords: () => '',
+    errorSummary: () => '',
     stop: async () => undefined,
   };
 }

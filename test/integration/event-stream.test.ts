@@ -11,7 +11,7 @@ import { connectBroker } from '@thaw/coordinator/adapters/broker.ts';
 import { openEventStream } from '@thaw/coordinator/adapters/event-stream.ts';
 import { continueLog, eventLine, record } from '@thaw/coordinator/core/state/event-log.ts';
 import type { OutboxEvent } from '@thaw/coordinator/core/state/state.ts';
-import { aPlan, Play } from '@thaw/coordinator/testing/builders.ts';
+import { aPlan, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../support/nats-server.ts';
 
 const natsFile = natsServerFile();
@@ -58,7 +58,7 @@ it('continues with new sequence numbers after an end that only the file recorded
   assert.ok(broker);
   const stream = await openEventStream(broker, 'ENDED', file);
   // Event 3 said that the broker was lost, so that nothing could be stored after event 2.
-  const { state } = new Play(aPlan());
+  const { state } = new JobDriver(aPlan());
   const stored = { ...state, eventSequence: 2, outbox: [event(2)] };
   const resumed = record(continueLog(stored, stream.written), 0, { kind: 'jobCancelled', reason: 'after all' });
   for (const waiting of resumed.outbox) await stream.append(waiting);

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
 import '@tensorflow/tfjs-backend-cpu';
-import { decodePicture } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
 import { graphVersion, type Layer, type Tensor } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
@@ -135,10 +135,10 @@ async function predictTiny({ out, images, prepared }: TinyResult, folder: string
   await cp(kerasH5, path.join(folder, 'tiny.h5'));
   await cp(kerasArchive, path.join(folder, 'tiny.keras'));
   const files = (await readdir(images, { recursive: true })).filter((name) => name.endsWith('0.png')).sort();
-  const preprocessing = pictureSettingsOf(prepared.job);
+  const preprocessing = imageSettingsOf(prepared.job);
   const { scale, mean, std } = preprocessing;
   const decoded = await Promise.all(
-    files.map(async (file) => decodePicture(await readFile(path.join(images, file)), preprocessing)),
+    files.map(async (file) => decodeImage(await readFile(path.join(images, file)), preprocessing)),
   );
   const batch = Float32Array.from(Buffer.concat(decoded), (byte, i) => {
     return (byte * scale - (mean[i % 3] as number)) / (std[i % 3] as number);

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
 import '@tensorflow/tfjs-backend-cpu';
 import { loadLayersModel } from '@tensorflow/tfjs-layers';
-import { decodePicture } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { headInput } from '@thaw/common/model/head.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
@@ -23,7 +23,7 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { pythonWith } from '../support/python.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const picturesPerClass = 3;
+const imagesPerClass = 3;
 
 const engine = (await skipWithoutEngine()) ? 'cpu' : 'tensorflow';
 const python = await pythonWith(['numpy>=1.24,<3', 'safetensors>=0.4,<1']);
@@ -42,13 +42,13 @@ before(async () => {
   result = await writeTinyResult(folder, { formats: ['tfjs', 'safetensors', 'h5', 'keras'] });
   const all = await readdir(path.join(folder, 'images'), { recursive: true });
   files = all.filter((name) => /\/00[0-2]\.png$/.test(name)).map((name) => path.join('images', name));
-  assert.equal(files.length, 3 * picturesPerClass);
+  assert.equal(files.length, 3 * imagesPerClass);
   const { status, stdout, stderr } = await runThaw(['predict', 'out', ...files, '--json', '--engine', engine], {
     cwd: folder,
   });
   assert.deepEqual([status, stderr], [0, '']);
-  const preprocessing = pictureSettingsOf(result.prepared.job);
-  const decoded = files.map(async (file) => decodePicture(await readFile(path.join(folder, file)), preprocessing));
+  const preprocessing = imageSettingsOf(result.prepared.job);
+  const decoded = files.map(async (file) => decodeImage(await readFile(path.join(folder, file)), preprocessing));
   pixels = Uint8Array.from(Buffer.concat(await Promise.all(decoded)));
   const lines = stdout.trimEnd().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>); // biome-ignore format: one chain
   assert.deepEqual(
@@ -66,7 +66,7 @@ after(() => rm(folder, { recursive: true, force: true }));
 
 it('gives the same probabilities in stock TensorFlow.js, to 1e-5', async () => {
   const model = await loadLayersModel({ load: () => layersModel(path.join(folder, 'out', 'model')) });
-  const rules = JSON.parse(await readFile(path.join(folder, 'out', 'preprocessing.json'), 'utf8')) as PictureSettings;
+  const rules = JSON.parse(await readFile(path.join(folder, 'out', 'preprocessing.json'), 'utf8')) as ImageSettings;
   const { height, width, channelOrder, scale, mean, std } = rules;
   assert.equal(channelOrder, 'rgb');
   const output = tf.tidy(() => {

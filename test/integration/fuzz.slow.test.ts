@@ -12,12 +12,20 @@ import { decide } from '@thaw/coordinator/core/decide.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import { encodeState } from '@thaw/coordinator/core/state/stored-form.ts';
 import { coreEvent } from '@thaw/coordinator/runtime/incoming.ts';
-import { aHello, aPlan, aReady, aStage, aTaken, incarnationOf, Play } from '@thaw/coordinator/testing/builders.ts';
+import {
+  aCheckpointReport,
+  aHello,
+  aPlan,
+  aReady,
+  aStage,
+  incarnationOf,
+  JobDriver,
+} from '@thaw/coordinator/testing/builders.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { createExchange, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
 import { geometryDefaults, geometryOf } from '@thaw/trainer/collective/core/geometry.ts';
-import { type Chance, chanceOf } from '../sim/chance.ts';
+import { type SeededRandom, seededRandom } from '../sim/chance.ts';
 
 const frames = 900_000;
 const messages = 100_000;
@@ -38,7 +46,7 @@ function countBreach(counts: Counts, thrown: unknown): void {
 }
 
 /** A few bytes have other values, and sometimes the end is missing. */
-function damaged(chance: Chance, bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+function damaged(chance: SeededRandom, bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const found = new Uint8Array(bytes);
   for (let left = chance.between(1, 3); left > 0 && found.length > 0; left--) {
     found[chance.between(0, found.length - 1)] = chance.between(0, 255);
@@ -73,7 +81,7 @@ function anExchange(): Exchange {
 }
 
 /** Damaged before its checksum was made, or after it. */
-function aFrame(chance: Chance): Uint8Array<ArrayBuffer> {
+function aFrame(chance: SeededRandom): Uint8Array<ArrayBuffer> {
   const source = chance.between(0, 2);
   const [phase, whole] = chance.pick(payloads);
   const payload = chance.happens(0.5) ? damaged(chance, whole) : whole;
@@ -86,7 +94,7 @@ function aFrame(chance: Chance): Uint8Array<ArrayBuffer> {
   return chance.happens(0.5) ? damaged(chance, frame) : frame;
 }
 
-function exchangeFrames(chance: Chance, many: number): Counts {
+function exchangeFrames(chance: SeededRandom, many: number): Counts {
   const counts: Counts = new Map();
   let exchange = anExchange();
   for (let left = many; left > 0; left--) {
@@ -122,26 +130,28 @@ function aJob(): Heard {
     { leaving: { reason: 'x' } },
     { goodbye: { reason: 'x' } },
   ];
-  const play = new Play(aPlan({ replicas: 2, stages: [aStage({ steps: 8 }), aStage({ name: 'block', steps: 8 })] }));
+  const play = new JobDriver(
+    aPlan({ replicas: 2, stages: [aStage({ steps: 8 }), aStage({ name: 'block', steps: 8 })] }),
+  );
   const note = (): void => {
     states.push(play.state);
     said.push(...Array.from(play.reports().values(), (report) => ({ report })));
   };
   note();
   play.gather(2);
-  said.push({ snapshotTaken: aTaken(play.state, { step: 2, member: 0, plan: 1 }) });
+  said.push({ snapshotTaken: aCheckpointReport(play.state, { step: 2, member: 0, plan: 1 }) });
   for (let turn = 0; turn < 8; turn++) {
     note();
-    play.answer();
+    play.reportAll();
   }
-  play.tell({ kind: 'lost', from: incarnationOf(1), reason: 'x' });
+  play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'x' });
   note();
-  play.answer().join(1, 5);
+  play.reportAll().join(1, 5);
   note();
   return { states, said };
 }
 
-function hearMessages(chance: Chance, { states, said }: Heard, many: number): Counts {
+function hearMessages(chance: SeededRandom, { states, said }: Heard, many: number): Counts {
   const { requestSerialize, requestDeserialize } = thawProto().Session.service.Open;
   const whole = said.map((message) => requestSerialize(message));
   const counts: Counts = new Map();
@@ -185,7 +195,7 @@ function withoutGrowth(run: (many: number) => Counts, many: number): Counts {
 }
 
 test(`${frames} damaged frames are taken or refused`, (context) => {
-  const chance = chanceOf(seed, 'fuzz');
+  const chance = seededRandom(seed, 'fuzz');
   const counts = withoutGrowth((many) => exchangeFrames(chance, many), frames);
   context.diagnostic([...counts].join(' '));
   for (const what of ['taken', 'corrupt', 'foreignToken', 'notAFrame', 'ProtocolViolation'])
@@ -193,7 +203,7 @@ test(`${frames} damaged frames are taken or refused`, (context) => {
 });
 
 test(`${messages} damaged messages to the coordinator break nothing`, (context) => {
-  const chance = chanceOf(seed, 'fuzz');
+  const chance = seededRandom(seed, 'fuzz');
   const heard = aJob();
   const counts = withoutGrowth((many) => hearMessages(chance, heard, many), messages);
   context.diagnostic([...counts].join(' '));

@@ -52,7 +52,7 @@ it('follows a run to its end', { skip: browser ? false : 'no chromium on PATH' }
       await page.show({ width, height: 900, scheme });
       assert.ok((await page.evaluate<number>('document.documentElement.scrollWidth')) <= width);
     }
-    play.answer().answer().answer();
+    play.reportAll().reportAll().reportAll();
     await run.write();
     await shows(page, /Loss\n.*1 done, at most 2/s);
     assert.equal(await page.evaluate('document.querySelector("#events details").open'), true);
@@ -60,7 +60,7 @@ it('follows a run to its end', { skip: browser ? false : 'no chromium on PATH' }
     await first.close();
     await shows(page, /Connection lost/);
     const second = await serveLivePage({ ...shown, listen: first.address });
-    play.tell({ kind: 'cancel', reason: 'enough' });
+    play.dispatch({ kind: 'cancel', reason: 'enough' });
     await run.write();
     await shows(page, /Cancelled\n+enough.*no longer updates/s);
     await second.close();

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { writeMoments } from '@thaw/cli/inference/write-moments.ts';
+import { writeSegments } from '@thaw/cli/inference/write-moments.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -33,7 +33,7 @@ describe('the action segment page', { skip: browser ? false : 'no chromium on PA
       { name: 'match #1.mp4', file: match, moments },
       { name: 'torn.avi', file: torn, moments },
     ];
-    file = await writeMoments(path.join(folder, 'found'), videos, { name: hostile, task: 'videoClassification' });
+    file = await writeSegments(path.join(folder, 'found'), videos, { name: hostile, task: 'videoClassification' });
   });
   after(async () => {
     for (const end of endings) await end();

@@ -9,20 +9,20 @@ import { after, before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Preset } from '@thaw/common/job/presets.ts';
-import { openPictureReader } from '@thaw/common/modalities/images/open-reader.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { openImageReader } from '@thaw/common/modalities/images/open-reader.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Graph, Layer, Weights } from '@thaw/common/model/graph.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { directiveMessage } from '@thaw/coordinator/core/membership/directive.ts';
 import type { TrainWork } from '@thaw/coordinator/core/state/state.ts';
-import { aPlan, Play } from '@thaw/coordinator/testing/builders.ts';
+import { aPlan, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { featureStore } from '@thaw/trainer/cache/feature-store.ts';
 import { memoryRows } from '@thaw/trainer/cache/memory-rows.ts';
-import { generationAlone } from '@thaw/trainer/collective/alone.ts';
+import { singleMemberGeneration } from '@thaw/trainer/collective/alone.ts';
 import type { CommsLink } from '@thaw/trainer/comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';
@@ -32,10 +32,10 @@ import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '@thaw/trainer/train/stage/stage-runtime.ts';
 import { trainEpoch } from '@thaw/trainer/train/step/epoch.ts';
 import type { EpochWork } from '@thaw/trainer/train/step/epoch-work.ts';
-import { noSnapshots } from '@thaw/trainer/train/step/snapshots.ts';
+import { noCheckpoints } from '@thaw/trainer/train/step/snapshots.ts';
 import { noStateTransfer } from '@thaw/trainer/train/step/state-transfer.ts';
 import { createStepGradients } from '@thaw/trainer/train/step/step-gradients.ts';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 
@@ -85,7 +85,7 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
   const context: JobContext = { job, graph, source, manifest, dataRoot, shards };
   const { stages, model, link } = await openedStages(context);
   const nothingTrained = stages.encode();
-  const generation = generationAlone(shards.length, 'trainer-0');
+  const generation = singleMemberGeneration(shards.length, 'trainer-0');
   const trained: TrainedStage[] = [];
   const trainStep = async (train: TrainWork, step: number): Promise<Moves> => {
     stages.restore(nothingTrained, 'the state without training');
@@ -98,7 +98,7 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
       self: 0,
       context,
       link,
-      snapshots: noSnapshots,
+      checkpoints: noCheckpoints,
       handOver: noStateTransfer,
       applied: () => undefined,
     };
@@ -106,8 +106,8 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
     return movesOf(graph.layers, model.readWeights([...source.keys()]));
   };
   // The first epoch of every stage is its best one.
-  const play = new Play(aPlan({ shards: shards.length, replicas: 1, stages: plan.stages })).gather(1);
-  for (; play.kind() !== 'finish'; play.answer([9, 8, 7, 6, 5, 4, 3, 2])) {
+  const play = new JobDriver(aPlan({ shards: shards.length, replicas: 1, stages: plan.stages })).gather(1);
+  for (; play.kind() !== 'finish'; play.reportAll([9, 8, 7, 6, 5, 4, 3, 2])) {
     if (play.kind() === 'rank') answerRanked(play, graph);
     if (play.kind() !== 'train') continue;
     stages.rank(directiveMessage(play.state)?.rankedBlocks ?? []);
@@ -122,22 +122,22 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
 }
 
 /** The block furthest from the output has the largest gradient: the other way round than `last(n)` would have it. */
-function answerRanked(play: Play, graph: Graph): void {
+function answerRanked(play: JobDriver, graph: Graph): void {
   const blocks = rankableBlocks(graph).map(({ name }, fromOutput) => ({
     block: name,
     gradient: 1 + fromOutput,
     weights: 1,
   }));
   for (const [from, report] of play.reports()) {
-    play.tell({ kind: 'report', from, report: { ...report, ranked: { count: 8, blocks } } });
+    play.dispatch({ kind: 'report', from, report: { ...report, ranked: { count: 8, blocks } } });
   }
 }
 
 async function openedStages(context: JobContext) {
   const { job, graph, source, manifest, dataRoot } = context;
-  const preprocessing = pictureSettingsOf(job);
+  const preprocessing = imageSettingsOf(job);
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, source, pictureInput(preprocessing));
+  const model = engine.loadModel(graph, source, imageInput(preprocessing));
   const board = progressBoard(newBoardBuffer());
   const link: Pick<CommsLink, 'board' | 'check' | 'interruptible' | 'observe'> = {
     board,
@@ -146,7 +146,7 @@ async function openedStages(context: JobContext) {
     observe: () => {},
   };
   const log = { warn: () => {}, info: () => {} } as unknown as Logger;
-  const reader = openPictureReader({ settings: preprocessing, augment: [] });
+  const reader = openImageReader({ settings: preprocessing, augment: [] });
   const rows = createRowSource({
     manifest,
     root: dataRoot,

@@ -12,7 +12,7 @@ import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createSampleService } from '@thaw/coordinator/adapters/sample-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
-import { indexDataSet } from '@thaw/datasets/index-data-set.ts';
+import { indexDataset } from '@thaw/datasets/index-data-set.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
 import { tarFile } from '../support/fixtures/tar-file.ts';
@@ -43,7 +43,7 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
   }).listen(0, '127.0.0.1');
   await once(web, 'listening');
   const cacheDirectory = await temporaryFolder(context);
-  const data = await indexDataSet(
+  const data = await indexDataset(
     {
       source: `http://127.0.0.1:${(web.address() as AddressInfo).port}/${tar ? 'set.tar' : 'list.csv'}`,
       split: { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 },

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { type TinyResult, writeTinyResult } from '../support/fixtures/tiny-result.ts';
@@ -45,7 +45,7 @@ before(async () => {
   const sources = { report: { ...report, test }, job, origin, manifest, dataRoot };
   const page = await makeReportPage({ ...sources, eventsFile: files.events, endedAt: Date.UTC(2026, 0, 5) });
   const withMistakes = path.join(folder, 'with mistakes.html');
-  await writeFileWhole(withMistakes, page, 'writing the page');
+  await writeFileAtomic(withMistakes, page, 'writing the page');
   await cp(files.page, path.join(folder, 'exported.html'));
   pages = { exported: path.join(folder, 'exported.html'), withMistakes };
 });
@@ -78,10 +78,10 @@ describe('in a browser', { skip: noBrowser }, () => {
     const broken = path.join(folder, 'broken.html');
     const text = await readFile(pages.exported, 'utf8');
     const image = '<img src="http://127.0.0.1:9/x.png" onerror="document.title = 1">';
-    await writeFileWhole(broken, text.replace('<footer>', `${image}<footer>`), 'writing a page');
+    await writeFileAtomic(broken, text.replace('<footer>', `${image}<footer>`), 'writing a page');
     const without = path.join(folder, 'without.html');
     const open = text.replace(/<meta http-equiv[^>]*>/, '').replace('<footer>', `${image}<footer>`);
-    await writeFileWhole(without, open, 'writing a page');
+    await writeFileAtomic(without, open, 'writing a page');
     await opened(broken, async ({ complaints, requests }) => {
       assert.match(complaints.join('\n'), /violates the following Content Security Policy directive/);
       assert.deepEqual(requests(), [], 'the policy keeps the page from asking');
@@ -94,9 +94,9 @@ describe('in a browser', { skip: noBrowser }, () => {
       const rows = 'document.querySelectorAll("table.sortable")[0].tBodies[0].rows';
       const names = await page.evaluate<string[]>(`[...${rows}].map((row) => row.cells[0].textContent)`);
       assert.deepEqual(names, report.test.classes);
-      const pictures = result.prepared.manifest.sets.test.ids.length - 1;
+      const images = result.prepared.manifest.sets.test.ids.length - 1;
       const loaded = '[...document.images].filter((image) => image.complete && image.naturalWidth > 0).length';
-      assert.deepEqual(await page.evaluate(`[document.images.length, ${loaded}]`), [pictures, pictures]);
+      assert.deepEqual(await page.evaluate(`[document.images.length, ${loaded}]`), [images, images]);
     });
   });
 

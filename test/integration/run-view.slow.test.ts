@@ -9,7 +9,7 @@ import { plainText, wrapText } from '@thaw/cli/view/display-width.ts';
 import { foldUpdate } from '@thaw/cli/view/fold-update.ts';
 import { historyLines } from '@thaw/cli/view/history.ts';
 import { paint } from '@thaw/cli/view/styled-line.ts';
-import { playRun } from '@thaw/cli/view/testing/played-run.ts';
+import { simulateRun } from '@thaw/cli/view/testing/played-run.ts';
 import { TerminalScreen } from '@thaw/cli/view/testing/terminal-screen.ts';
 import { initialViewState } from '@thaw/cli/view/view-state.ts';
 
@@ -72,7 +72,7 @@ function assertTerminalIsBack({ screen }: Played): void {
 
 /** What must have scrolled by, with the demo's warnings in between. */
 function expectedHistory(width: number): string[] {
-  const run = playRun();
+  const run = simulateRun();
   let state = initialViewState({ monotonic: 0, wall: run.began });
   return run.updates.flatMap(({ update }, i) => {
     const folded = foldUpdate(state, update);

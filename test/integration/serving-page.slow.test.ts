@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AnswerQueue } from '@thaw/cli/serving/answer-queue.ts';
+import type { PredictionQueue } from '@thaw/cli/serving/answer-queue.ts';
 import { generateRoute } from '@thaw/cli/serving/generate-route.ts';
 import { type Route, startModelServer } from '@thaw/cli/serving/model-server.ts';
 import { predictRoute } from '@thaw/cli/serving/predict-route.ts';
-import type { WritingQueue } from '@thaw/cli/serving/writing-queue.ts';
+import type { GenerationQueue } from '@thaw/cli/serving/writing-queue.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 
@@ -15,7 +15,7 @@ const browser = chromiumFile();
 const skip = browser === null ? 'Chromium is not installed' : false;
 const name = '<img src=x onerror=alert(1)>';
 
-const queue: AnswerQueue = {
+const queue: PredictionQueue = {
   ask: async (samples) =>
     samples.map(({ bytes }) => ({ label: name, heard: bytes.length, probabilities: { [name]: 0.9, cat: 0.1 } })),
   waiting: () => 0,
@@ -69,7 +69,7 @@ test('a question about a text is answered', { skip, timeout: 120_000 }, async ()
 
 test('generated text streams until the user stops it', { skip, timeout: 120_000 }, async () => {
   let isLeft = false;
-  const writing: WritingQueue = {
+  const writing: GenerationQueue = {
     async write({ text, tokens }, { tell, signal }) {
       tell(' and');
       if (tokens === 2) return { text: ' and', tokens: 2, givenTokens: 1, sparedTokens: 0, isEnded: true, seconds: 1 };

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
+import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
@@ -18,7 +18,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { loopbackProxy } from '../support/loopback-proxy.ts';
 import { startS3Server } from '../support/s3/s3-server.ts';
 
-afterEach(() => heedNetwork(networkEnvironment({})));
+afterEach(() => configureNetwork(networkEnvironment({})));
 
 test('trainers write and read shared features through a proxy', async (context) => {
   const s3 = await startS3Server(await temporaryFolder(context), { 'team/notes.txt': 'x' });
@@ -35,7 +35,7 @@ test('trainers write and read shared features through a proxy', async (context) 
     asked.pipe(further);
   };
   const proxy = await loopbackProxy(context, { answer: forward });
-  heedNetwork(networkEnvironment({ HTTP_PROXY: proxy.url }));
+  configureNetwork(networkEnvironment({ HTTP_PROXY: proxy.url }));
 
   const root = bucketRoot('s3://team/features', 'the test', { ...s3.reader, endpoint: 'http://localhost.invalid' });
   const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (one) =>

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -65,10 +65,13 @@ it('a coordinator that wakes when another one has taken over ends, and leaves th
   const { code, message } = first.last() ?? {};
   assert.equal(code, 'TermSuperseded');
   assert.match(String(message), /^term 2 of coordinator [0-9a-f]{16} .* term 1 of [0-9a-f]{16}$/);
-  assert.deepEqual(await readMark(resultFiles(out).jobMark).then((mark) => [mark?.pid, mark?.state]), [pid, 'Running']);
+  assert.deepEqual(await readJobMarker(resultFiles(out).jobMark).then((mark) => [mark?.pid, mark?.state]), [
+    pid,
+    'Running',
+  ]);
   assert.equal((await readRunAddress(out))?.pid, pid);
 
   second.process.kill('SIGTERM');
   assert.equal(await second.status, 130);
-  assert.equal((await readMark(resultFiles(out).jobMark))?.state, 'Cancelled');
+  assert.equal((await readJobMarker(resultFiles(out).jobMark))?.state, 'Cancelled');
 });

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { builtinNames, smallestPicture } from '@thaw/common/job/builtin-networks.ts';
+import { builtinNames, smallestImage } from '@thaw/common/job/builtin-networks.ts';
 import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
@@ -34,13 +34,13 @@ for (const engine of ['tensorflow', 'wasm'] as const) {
     for (const name of builtins[engine]) {
       it(`${name}: depend on the sample alone, and are a vector while the backbone is frozen`, async () => {
         const { build, preprocessing } = architectureOf(name) as NonNullable<ReturnType<typeof architectureOf>>;
-        const sizeMin = smallestPicture(`builtin:${name}`) as number;
+        const sizeMin = smallestImage(`builtin:${name}`) as number;
         const inputSize = { height: sizeMin, width: sizeMin };
         const trunk = build(inputSize);
         const graph = replaceHead(trunk, { cut: classifierCut(trunk), head, inputShape: [sizeMin, sizeMin, 3] });
         const { loadModel } = await createEngine({ kind: engine, threads: 1, gpus: 0 });
         const resize = { ...inputSize, resize: 'squash' } as const;
-        const model = loadModel(graph, initialWeights(graph.layers, 1), pictureInput({ ...resize, ...preprocessing }));
+        const model = loadModel(graph, initialWeights(graph.layers, 1), imageInput({ ...resize, ...preprocessing }));
         const trainable = ['head/output/bias', 'head/output/kernel'];
         const program = model.stageProgram({
           trainable,

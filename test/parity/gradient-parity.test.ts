@@ -5,7 +5,7 @@ import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { layerKinds } from '@thaw/common/layers/layers.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { operationByOperation } from '@thaw/trainer/engine/tensor-function.ts';
+import { runEagerly } from '@thaw/trainer/engine/tensor-function.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
 import { clipCases, frozenClipCases } from '../support/clip-cases.ts';
@@ -19,7 +19,7 @@ const tolerance = 1e-5;
 const skip = await skipWithoutTensorflow();
 const engines = [
   { engine: 'tensorflow', skip, compile: () => compileGraphs(tensorflowBackend()) },
-  { engine: 'wasm', skip: false, compile: () => operationByOperation },
+  { engine: 'wasm', skip: false, compile: () => runEagerly },
 ] as const;
 
 before(async () => {

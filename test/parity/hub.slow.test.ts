@@ -10,9 +10,9 @@ import {
   emojiFiles,
   type HubClassifier,
   hubModels,
+  imageCount,
   logitsOf,
   openHubClassifier,
-  pictureCount,
   pixelsOf,
 } from '../support/hub-logits.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
@@ -39,7 +39,7 @@ describe('a Hub model', { skip }, () => {
       const classifier = await openOrSkip(name, commit);
       if (typeof classifier === 'string') return context.skip(classifier);
       const found = logitsOf(classifier, await pixelsOf(await emojiFiles(), classifier));
-      assert.equal(found.length, pictureCount);
+      assert.equal(found.length, imageCount);
       for (const [i, row] of found.entries()) {
         const recorded = row.filter((_, place) => place % step === 0);
         const apart = Math.max(...recorded.map((value, j) => Math.abs(value - (logits[i]?.[j] ?? Number.NaN))));

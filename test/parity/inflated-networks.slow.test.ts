@@ -7,7 +7,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
 import { type Architecture, architectures } from '@thaw/models/builtin/architectures.ts';
-import { operationByOperation } from '@thaw/trainer/engine/tensor-function.ts';
+import { runEagerly } from '@thaw/trainer/engine/tensor-function.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.ts';
 import { timmGraph } from '../support/made-timm.ts';
@@ -37,14 +37,14 @@ describe('an inflated image model', { skip }, () => {
       const graph = build({ height: size, width: size });
       const weights = soundWeights(graph);
       const bytes = name === 'efficientnetB0' ? 255 : 1;
-      const picture = { shape: [1, size, size, 3], data: numbers(size * size * 3, 1).map((value) => bytes * value) };
-      const still = new Float32Array(frames * picture.data.length);
-      for (let frame = 0; frame < frames; frame++) still.set(picture.data, frame * picture.data.length);
+      const image = { shape: [1, size, size, 3], data: numbers(size * size * 3, 1).map((value) => bytes * value) };
+      const still = new Float32Array(frames * image.data.length);
+      for (let frame = 0; frame < frames; frame++) still.set(image.data, frame * image.data.length);
       const clips = inflate(graph, weights, frames);
-      const expected = run(graph, weights, picture);
+      const expected = run(graph, weights, image);
       const found = run(clips.graph, clips.weights, { shape: [1, frames, size, size, 3], data: still });
-      const pictures = found.length / expected.length;
-      assert.ok(Number.isInteger(pictures) && pictures >= 1);
+      const images = found.length / expected.length;
+      assert.ok(Number.isInteger(images) && images >= 1);
       const spread = deviation(expected);
       assert.ok(spread > 1e-3, `a deviation of ${spread} shows little`);
       const apart = found.reduce(
@@ -102,8 +102,8 @@ function run(graph: Graph, weights: Weights, input: Tensor, { isFrozen = true } 
   const value = (name: string): tf.Tensor => held.get(name) as tf.Tensor;
   const paths = graph.layers.map(({ path }) => path);
   const operations = compile(graph, paths, [graph.output]);
-  const constants = isFrozen ? foldWeights(operations, { value, compile: operationByOperation }) : undefined;
-  const pass = operationByOperation<Tensor>((feed) => {
+  const constants = isFrozen ? foldWeights(operations, { value, compile: runEagerly }) : undefined;
+  const pass = runEagerly<Tensor>((feed) => {
     const given = new Map([[graph.input, feed(({ data, shape }) => tf.tensor(data, [...shape]))]]);
     const outputs = execute(operations, given, { value, mask: null, constants, inference: true });
     return [outputs.get(graph.output) as tf.Tensor];

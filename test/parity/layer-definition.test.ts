@@ -9,7 +9,7 @@ import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { frozenCases, type LayerCase, layerCases } from '../support/layer-cases.ts';
 import { caseValues, layerGradients, layerOutput, outputFactors } from '../support/layer-gradients.ts';
-import { lendKernels } from '../support/lend-kernels.ts';
+import { registerFallbackKernels } from '../support/lend-kernels.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
@@ -59,7 +59,7 @@ describe('inference outputs match the reference', () => {
 describe('gradients match the reference', { skip }, () => {
   before(async () => {
     await tf.setBackend('tensorflow'); // the backend whose built-in pooling gradients are correct
-    lendKernels();
+    registerFallbackKernels();
   });
   // The library samples dropout differently; the training oracle covers it.
   for (const layerCase of layerCases.filter(({ kinds }) => !kinds.includes('Dropout'))) {

@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { bert } from '@thaw/models/transformers/families/bert.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const [places, tokens] = [16, 50];
@@ -30,9 +30,9 @@ const facts: TextFacts = {
 it("gives a text the same features at each position, after BERT's frozen dense layer too", {
   skip: await skipWithoutTensorflow(),
 }, async () => {
-  const graph = textGraph(facts, { places, isPooled: true });
+  const graph = textGraph(facts, { sequenceLength: places, isPooled: true });
   const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, drawnWeights(graph), texts.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
   const program = model.stageProgram({
     trainable: [`${graph.output}/kernel`],
     seed: 1,

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
-import { boundariesToCome, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { stageCuts, upcomingBoundaries } from '@thaw/common/model/stages/feature-levels.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const selections = [['head/**'], ['head/**', 'last(1)'], ['head/**', 'last(2)'], ['head/**', 'last(5)']];
@@ -21,7 +21,7 @@ describe('one pass over the pixels of a MobileNetV2', { skip: await skipWithoutT
     const prepared = await digitsJob();
     const { graph, weights, job } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-    const model = engine.loadModel(graph, weights, pictureInput(pictureSettingsOf(job)));
+    const model = engine.loadModel(graph, weights, imageInput(imageSettingsOf(job)));
     const refs = Array.from({ length: blockSize }, (_, index) => ({ set: 'train', index, view: 0 }) as const);
     const { input: pixels } = await pixelsOf(prepared).loadBlock(refs);
     const own = selections.map((select) => {
@@ -42,7 +42,7 @@ describe('one pass over the pixels of a MobileNetV2', { skip: await skipWithoutT
       graph,
       selections.map((select) => ({ select, batchNorm: 'frozen' })),
     );
-    const targets = [own[0]?.partition as Partition, ...boundariesToCome(cuts, 0)];
+    const targets = [own[0]?.partition as Partition, ...upcomingBoundaries(cuts, 0)];
     assert.equal(targets.length, selections.length);
     assert.ok(model.canPass({ from: null, targets }));
     const pass = model.prefixProgram({ from: null, targets, blockSize });

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { Engine, EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
-import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
@@ -22,7 +22,7 @@ describe('the stages of a pretrained MobileNetV2', { skip }, () => {
     const prepared = await digitsJob();
     const { graph, weights, job, stages } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-    const model = engine.loadModel(graph, weights, pictureInput(pictureSettingsOf(job)));
+    const model = engine.loadModel(graph, weights, imageInput(imageSettingsOf(job)));
     const indices = Array.from({ length: blockSize }, (_, i) => i);
     const { input: pixels } = await pixelsOf(prepared).loadBlock(
       indices.map((index) => ({ set: 'train', index, view: 0 })),
@@ -75,7 +75,7 @@ for (const kind of ['cpu', 'wasm', 'tensorflow'] as const) {
       const engine = await createEngine({ kind, threads: 1, gpus: 0 });
       const before = engine.memory().tensors;
       const graph = smallGraph();
-      const model = engine.loadModel(graph, drawnWeights(graph), pictureInput(smallPreprocessing));
+      const model = engine.loadModel(graph, randomWeights(graph), imageInput(smallPreprocessing));
       const loaded = engine.memory().tensors;
       assertOwnMemory(model);
       for (const select of [['head/**'], ['head/**', 'last(1)'], ['**']]) {
@@ -90,7 +90,7 @@ for (const kind of ['cpu', 'wasm', 'tensorflow'] as const) {
         });
         assertSteady(engine, model, program);
         program.dispose();
-        model.writeWeights(drawnWeights(graph));
+        model.writeWeights(randomWeights(graph));
         assert.equal(engine.memory().tensors, loaded, `after the stage of ${select}`);
       }
       model.dispose();
@@ -100,7 +100,7 @@ for (const kind of ['cpu', 'wasm', 'tensorflow'] as const) {
 }
 
 function assertOwnMemory(model: EngineModel): void {
-  const before = model.readWeights([...drawnWeights(model.graph).keys()]);
+  const before = model.readWeights([...randomWeights(model.graph).keys()]);
   for (let round = 0; round < 8; round++) {
     // Of all lengths, and at other addresses each time.
     const written = new Map([...before].map(([name, { shape, data }]) => [name, { shape, data: data.slice() }]));
@@ -114,7 +114,7 @@ function assertSteady(engine: Engine, model: EngineModel, program: StageProgram)
   const gradientSteps = engine.engineClass.engine === 'cpu' ? 2 : 50; // plain JavaScript is slow
   const { partition, layout } = program;
   const ids = Array.from({ length: blockSize }, (_, i) => `sample ${i}`);
-  const pixels = Buffer.concat(ids.map(drawnPixels));
+  const pixels = Buffer.concat(ids.map(randomPixels));
   // The weights of the prefix are folded when it first runs.
   program.features(pixels);
   const open = engine.memory().tensors;

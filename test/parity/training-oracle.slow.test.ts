@@ -8,16 +8,16 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Graph, WeightRole, Weights } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import {
-  drawnPixels,
-  drawnWeights,
+  randomPixels,
+  randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
@@ -25,8 +25,8 @@ import {
 import { enterStage, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
 import { applyUpdate, type ReducedGradient, type UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
-import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';
-import { lendKernels } from '../support/lend-kernels.ts';
+import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { registerFallbackKernels } from '../support/lend-kernels.ts';
 import { reduce, type ShardBatch, shardGradients } from '../support/production-step.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 import { agreement, farthest } from './oracle/agreement.ts';
@@ -41,7 +41,7 @@ interface Scenario {
   readonly engine: EngineKind;
   readonly graph: Graph;
   readonly weights: Weights;
-  readonly preprocessing: PictureSettings;
+  readonly preprocessing: ImageSettings;
   readonly select: readonly string[];
   readonly classes: number;
   readonly microBatch: number;
@@ -74,8 +74,8 @@ async function trainsAsTheOracle(scenario: Scenario): Promise<void> {
   const { graph, weights, preprocessing, rule } = scenario;
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const engine = await createEngine({ kind: scenario.engine, threads: 1, gpus: 0 });
-  if (scenario.engine === 'tensorflow') lendKernels();
-  const model = engine.loadModel(graph, weights, pictureInput(preprocessing));
+  if (scenario.engine === 'tensorflow') registerFallbackKernels();
+  const model = engine.loadModel(graph, weights, imageInput(preprocessing));
   const { tensors } = selectTrainable(graph, scenario.select);
   const trainable = tensors.map(({ name }) => name);
   const { microBatch, steps } = scenario;
@@ -203,7 +203,7 @@ function smallScenario(engine: EngineKind): Scenario {
   return {
     engine,
     graph,
-    weights: drawnWeights(graph),
+    weights: randomWeights(graph),
     preprocessing: smallPreprocessing,
     select: ['head/**', 'backbone/block2_*', 'backbone/block3_*'],
     classes: smallClasses,
@@ -214,7 +214,7 @@ function smallScenario(engine: EngineKind): Scenario {
       sizes.map((size, shard) => {
         const sampleIds = Array.from({ length: size }, (_, i) => `sample ${step}/${shard}/${i}`);
         return {
-          pixels: Buffer.concat(sampleIds.map(drawnPixels)),
+          pixels: Buffer.concat(sampleIds.map(randomPixels)),
           labels: sampleIds.map((_, i) => (step + shard + i) % smallClasses),
           sampleIds,
           epoch: Math.floor(step / 5),
@@ -236,7 +236,7 @@ async function digitsScenario(): Promise<Scenario> {
     engine: 'tensorflow',
     graph,
     weights,
-    preprocessing: pictureSettingsOf(job),
+    preprocessing: imageSettingsOf(job),
     select: ['head/**', 'last(2)'],
     classes: manifest.classes.length,
     microBatch,

@@ -7,7 +7,7 @@ const purposes = { job: 1, faults: 2, network: 3, pace: 4, disk: 5, names: 6, cl
 
 export type Purpose = keyof typeof purposes;
 
-export interface Chance {
+export interface SeededRandom {
   /** An integer in an inclusive range. */
   between(least: number, most: number): number;
   happens(share: number): boolean;
@@ -17,7 +17,7 @@ export interface Chance {
 }
 
 /** `seed` is an integer below 2^32. */
-export function chanceOf(seed: number, purpose: Purpose): Chance {
+export function seededRandom(seed: number, purpose: Purpose): SeededRandom {
   const stream = philox(seed, purposes[purpose]);
   return {
     between: (least, most) => least + stream.below(most - least + 1),

@@ -6,7 +6,7 @@ import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import { passParts } from './first-pass.ts';
-import { BrokenPromise } from './journal.ts';
+import { InvariantViolation } from './journal.ts';
 import { samplesOf } from './small-network.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
@@ -105,5 +105,5 @@ export class Checks {
 }
 
 function expect(isSo: boolean, what: string): void {
-  if (!isSo) throw new BrokenPromise(what);
+  if (!isSo) throw new InvariantViolation(what);
 }

@@ -15,11 +15,11 @@ import { createDirectives, type Directives } from '@thaw/coordinator/runtime/dir
 import { coreEvent } from '@thaw/coordinator/runtime/incoming.ts';
 import { createLiveness } from '@thaw/coordinator/runtime/liveness.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
-import { goOnLater } from './faults.ts';
+import { restartLater } from './faults.ts';
 import { Housekeeping } from './housekeeping.ts';
-import { OwnClock } from './own-clock.ts';
+import { ProcessClock } from './own-clock.ts';
 import { ModelSessions } from './sessions.ts';
-import { Standstill } from './standstill.ts';
+import { ProcessPause } from './standstill.ts';
 import type { World } from './world.ts';
 
 const tickMilliseconds = 250;
@@ -27,8 +27,8 @@ const resendMilliseconds = 1000;
 
 export class CoordinatorProcess {
   readonly #world: World;
-  readonly clock: OwnClock;
-  readonly #standstill = new Standstill();
+  readonly clock: ProcessClock;
+  readonly #standstill = new ProcessPause();
   #tickedAt = 0;
   /** Counts process starts. Pending work from an earlier process is discarded. */
   #life = 0;
@@ -46,7 +46,7 @@ export class CoordinatorProcess {
 
   constructor(world: World) {
     this.#world = world;
-    this.clock = new OwnClock(world.time, world.clockRate());
+    this.clock = new ProcessClock(world.time, world.clockRate());
     const names = world.chance('names');
     const identity = { uid: '01SIM', runToken: names.hex(16), reign: names.hex(16), term: 1 };
     this.state = initialState(world.scenario.plan, identity);
@@ -247,7 +247,7 @@ export class CoordinatorProcess {
         this.#housekeeping.perform(effect);
         return;
       case 'ended':
-        if (this.state.phase === 'Cancelled') goOnLater(this.#world, true);
+        if (this.state.phase === 'Cancelled') restartLater(this.#world, true);
         return;
       case 'superseded':
         return;

@@ -6,7 +6,7 @@ import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { Task } from './program.ts';
-import { check, placeIn } from './trainer-life.ts';
+import { check, memberIndexIn } from './trainer-life.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 export function* evaluateParts(
@@ -14,7 +14,7 @@ export function* evaluateParts(
   directive: Directive__Output,
   work: Evaluate__Output,
 ): Task<Evaluated__Output> {
-  const place = placeIn(self, directive);
+  const place = memberIndexIn(self, directive);
   self.state.enter(work.stage, false);
   self.phase = 'evaluate';
   const found: Evaluated__Output[] = [];

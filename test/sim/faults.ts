@@ -48,8 +48,8 @@ function nextFault(world: World): void {
     const kind = world.chance('faults').pick(scenario.faults);
     const victims = [...world.trainers.values()];
     if (kind === 'scale') scale(world);
-    else if (isOfCoordinator(kind)) strikeCoordinator(world, kind);
-    else if (victims.length > 0) strike(world, kind, world.chance('faults').pick(victims));
+    else if (isOfCoordinator(kind)) injectCoordinatorFault(world, kind);
+    else if (victims.length > 0) injectTrainerFault(world, kind, world.chance('faults').pick(victims));
     nextFault(world);
   });
 }
@@ -58,7 +58,7 @@ function isOfCoordinator(kind: FaultKind): kind is FaultOfCoordinator {
   return faultsOfCoordinator.some((one) => one === kind);
 }
 
-function strikeCoordinator(world: World, kind: FaultOfCoordinator): void {
+function injectCoordinatorFault(world: World, kind: FaultOfCoordinator): void {
   const { coordinator, journal, time } = world;
   if (!coordinator.isUp) return;
   switch (kind) {
@@ -68,7 +68,7 @@ function strikeCoordinator(world: World, kind: FaultOfCoordinator): void {
     case 'crashCoordinator':
     case 'replaceCoordinator':
       journal.fault(kind, 'coordinator', 'is killed');
-      goOnLater(world, kind === 'crashCoordinator');
+      restartLater(world, kind === 'crashCoordinator');
       return;
     case 'freezeCoordinator': {
       const milliseconds = world.draw('faults', frozen);
@@ -90,7 +90,7 @@ function strikeCoordinator(world: World, kind: FaultOfCoordinator): void {
       return;
     }
     case 'damageSnapshot': {
-      const damaged = damageSnapshot(world);
+      const damaged = corruptCheckpoint(world);
       if (damaged) journal.fault(kind, 'disk', damaged);
       return;
     }
@@ -98,7 +98,7 @@ function strikeCoordinator(world: World, kind: FaultOfCoordinator): void {
 }
 
 /** Corrupts a blob that only the newest restore point needs. */
-function damageSnapshot({ disk, coordinator: { state }, draw }: World): string | null {
+function corruptCheckpoint({ disk, coordinator: { state }, draw }: World): string | null {
   const [newest, older] = state.restorePoints;
   // A restore point that is being restored is exempt: a disk failure then correctly fails the job.
   if (state.directive?.work.kind !== 'train' || state.resumed.at !== null) return null;
@@ -112,7 +112,7 @@ function damageSnapshot({ disk, coordinator: { state }, draw }: World): string |
   return `${isTorn ? 'loses the end of' : 'no longer has'} ${digest}, of the checkpoint after step ${newest.step}`;
 }
 
-function strike(world: World, kind: FaultOfTrainer, victim: TrainerProcess): void {
+function injectTrainerFault(world: World, kind: FaultOfTrainer, victim: TrainerProcess): void {
   const { journal, time } = world;
   const { name, incarnation } = victim;
   const seconds = (milliseconds: number): string => `for ${milliseconds / 1000} s`;
@@ -179,7 +179,7 @@ function end({ coordinator, journal }: World): void {
  * Restarts the coordinator after a delay. Either its trainers exit too and the job resumes with new ones, or they
  * survive and the next coordinator takes over.
  */
-export function goOnLater(world: World, endsTrainers: boolean): void {
+export function restartLater(world: World, endsTrainers: boolean): void {
   const { coordinator, trainers, time, launcher } = world;
   const lateWords = coordinator.lastWords();
   coordinator.crash();

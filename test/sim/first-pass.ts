@@ -3,14 +3,14 @@
 
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Task } from './program.ts';
-import { interruptible, placeIn } from './trainer-life.ts';
+import { interruptible, memberIndexIn } from './trainer-life.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 export const passParts = 12;
 
 export function* passOver(self: TrainerProcess, directive: Directive__Output): Task {
   const { world } = self;
-  const place = placeIn(self, directive);
+  const place = memberIndexIn(self, directive);
   const members = directive.generation?.members.length ?? 1;
   const computed: number[] = [];
   try {

@@ -4,11 +4,11 @@
 import type { Effect } from '@thaw/coordinator/core/state/events.ts';
 import { statesOf } from '@thaw/coordinator/core/state/kept-stage.ts';
 import { referenced } from '@thaw/coordinator/core/state/references.ts';
-import { decodeSnapshot, encodeSnapshot } from '@thaw/coordinator/core/state/snapshot.ts';
+import { decodeCheckpoint, encodeCheckpoint } from '@thaw/coordinator/core/state/snapshot.ts';
 import { chosenWeights } from '@thaw/coordinator/core/state/standing.ts';
-import type { JobState, Snapshot } from '@thaw/coordinator/core/state/state.ts';
+import type { Checkpoint, JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorProcess } from './coordinator-process.ts';
-import { BrokenPromise } from './journal.ts';
+import { InvariantViolation } from './journal.ts';
 import { digestOfStored } from './model-state.ts';
 import type { World } from './world.ts';
 
@@ -58,7 +58,7 @@ export class Housekeeping {
     const { disk } = this.#world;
     const first = restorePoints.findIndex((point) => disk.missingOf(point).length === 0);
     if (first < 0 && restorePoints.length > 0)
-      throw new BrokenPromise('no restore point is intact, although at most one was corrupted');
+      throw new InvariantViolation('no restore point is intact, although at most one was corrupted');
     const whole = first < 0 ? [] : restorePoints.slice(first);
     const damaged = restorePoints
       .slice(0, Math.max(0, first))
@@ -66,7 +66,7 @@ export class Housekeeping {
     disk.keepOnly(new Set(whole.flatMap(({ digest, states }) => [digest, ...states])));
     const [newest] = whole;
     const file = newest && this.#read(newest.digest, 'the newest restore point');
-    const snapshot = file ? decodeSnapshot(Buffer.from(file).toString(), 'simulated').snapshot : null;
+    const snapshot = file ? decodeCheckpoint(Buffer.from(file).toString(), 'simulated').snapshot : null;
     return { snapshot, restorePoints: whole, badSamples: [], damaged };
   }
 
@@ -83,9 +83,9 @@ export class Housekeeping {
     });
   }
 
-  #keep(snapshot: Snapshot): void {
+  #keep(snapshot: Checkpoint): void {
     this.#read(snapshot.state.digest, `the checkpoint after step ${snapshot.step}`);
-    const digest = this.#world.disk.put(Buffer.from(encodeSnapshot(snapshot, [])));
+    const digest = this.#world.disk.put(Buffer.from(encodeCheckpoint(snapshot, [])));
     this.#owner.post({ kind: 'snapshotKept', digest, snapshot });
   }
 
@@ -97,7 +97,7 @@ export class Housekeeping {
 
   #read(digest: string, what: string): Uint8Array {
     const content = this.#world.disk.read(digest);
-    if (content === null) throw new BrokenPromise(`${what} needs ${digest}, which is not on the disk`);
+    if (content === null) throw new InvariantViolation(`${what} needs ${digest}, which is not on the disk`);
     return content;
   }
 

@@ -6,7 +6,7 @@ import type { VirtualTime } from './virtual-time.ts';
 const linesKept = 40;
 
 /** An invariant violation, which ends the run. */
-export class BrokenPromise extends Error {}
+export class InvariantViolation extends Error {}
 
 export class Journal {
   readonly faults = new Map<string, number>();

@@ -1,7 +1,7 @@
 // The simulated launcher. It keeps the requested number of trainers running under the lowest free names, and reports
 // their exits.
 
-import { trainersUsed } from '@thaw/coordinator/core/membership/first-pass.ts';
+import { usableTrainers } from '@thaw/coordinator/core/membership/first-pass.ts';
 import { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 
@@ -39,7 +39,7 @@ export class Launcher {
 
   /** How many trainers the coordinator wants: fewer once the first pass is over. */
   #needed(): number {
-    return Math.min(this.wanted, trainersUsed(this.#world.coordinator.state));
+    return Math.min(this.wanted, usableTrainers(this.#world.coordinator.state));
   }
 
   ended({ name, pid }: TrainerProcess, reason: string): void {

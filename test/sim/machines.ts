@@ -1,7 +1,7 @@
 // The machines of simulated trainers. Trainers on one machine exchange data through shared memory, as real ones do.
 // Some have no shareable file, and a dead process's memory is readable only by those that already opened it.
 
-import type { MachineMemory, OthersMemory } from '@thaw/trainer/collective/machine-memory.ts';
+import type { MachineMemory, PeerMemory } from '@thaw/trainer/collective/machine-memory.ts';
 import type { MemoryFile } from '@thaw/trainer/collective/memory-file.ts';
 import {
   filePosition,
@@ -13,7 +13,7 @@ import {
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 
-interface Lent {
+interface SharedRegion {
   readonly owner: TrainerProcess;
   readonly memory: SharedMemory;
 }
@@ -21,7 +21,7 @@ interface Lent {
 export class Machines {
   readonly #world: World;
   /** Shared memory by descriptor. Descriptors are never reused here. */
-  readonly #lent: Lent[] = [];
+  readonly #lent: SharedRegion[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -41,8 +41,8 @@ export class Machines {
     return { descriptor, name: BigInt(descriptor) };
   }
 
-  #open(): OthersMemory {
-    const opened = new Set<Lent>();
+  #open(): PeerMemory {
+    const opened = new Set<SharedRegion>();
     return {
       view: ({ descriptor }, position, bytes) => {
         const lent = this.#lent[descriptor];

@@ -37,7 +37,7 @@ function runAll(): number {
     addCounts(faults, run.journal.faults);
     addCounts(refusals, run.journal.refusals);
     if (run.failure !== null) {
-      tellFailure(run);
+      printFailure(run);
       return 1;
     }
   }
@@ -56,7 +56,7 @@ function listed(counts: ReadonlyMap<string, number>): string {
   return Array.from(counts, ([kind, count]) => `${kind} ${count}`).join(', ') || 'none';
 }
 
-function tellFailure({ seed, failure, journal }: Run): void {
+function printFailure({ seed, failure, journal }: Run): void {
   print(`faults:\n${journal.faultLines.join('\n')}`);
   print(`last events:\n${journal.newest.join('\n')}`);
   print(`SEED=${seed} at ${commit()}: ${failure}`);

@@ -9,7 +9,7 @@ import {
   encodeState,
   enterStage,
   isEntered,
-  type Place as PartPlace,
+  type StatePosition as PartPlace,
   stateDigest,
   type TrainState,
 } from '@thaw/trainer/train/state/train-state.ts';
@@ -21,7 +21,14 @@ import {
   type UpdateRule,
 } from '@thaw/trainer/train/state/update-rule.ts';
 import type { TransferredState } from '@thaw/trainer/train/step/state-transfer.ts';
-import { computeGradient, type Place, type StageTensors, source, stageTensors, wholeNetwork } from './small-network.ts';
+import {
+  computeGradient,
+  type ShardStep,
+  type StageTensors,
+  source,
+  stageTensors,
+  wholeModel,
+} from './small-network.ts';
 
 export const learningRate = 0.01;
 
@@ -46,7 +53,7 @@ export class ModelState implements TransferredState {
 
   gradient(
     { layout }: Pick<StageTensors, 'layout'>,
-    place: Place,
+    place: ShardStep,
     target: Float32Array,
   ): ReturnType<typeof computeGradient> {
     return computeGradient(layout, (tensor) => this.#valuesOf(tensor), place, target);
@@ -107,7 +114,7 @@ export class ModelState implements TransferredState {
   /** Returns a number below `bound` that is a function of the weights and the arguments. */
   figure(bound: number, ...what: readonly (string | number)[]): number {
     const hash = createHash('sha256').update(what.join('/'));
-    for (const { name } of wholeNetwork.specs) {
+    for (const { name } of wholeModel.specs) {
       const { buffer, byteOffset, byteLength } = this.#valuesOf(name);
       hash.update(new Uint8Array(buffer, byteOffset, byteLength));
     }

@@ -6,7 +6,7 @@ import type { VirtualTime } from './virtual-time.ts';
 /** The initial wall-clock time, in milliseconds since 1970. */
 const wallMilliseconds = 1_800_000_000_000;
 
-export class OwnClock {
+export class ProcessClock {
   readonly #time: VirtualTime;
   /** Local seconds per true second. */
   readonly #rate: number;

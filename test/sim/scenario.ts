@@ -4,7 +4,7 @@
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import { aPlan, aStage } from '@thaw/coordinator/testing/builders.ts';
-import { type Chance, chanceOf } from './chance.ts';
+import { type SeededRandom, seededRandom } from './chance.ts';
 
 export const faultKinds = [
   'kill',
@@ -80,7 +80,7 @@ const optimizers: readonly Optimizer[] = [
 ];
 
 export function scenarioOf(seed: number): Scenario {
-  const chance = chanceOf(seed, 'job');
+  const chance = seededRandom(seed, 'job');
   const isFast = chance.happens(0.3);
   const kinds = faultKinds.filter((kind) => chance.happens(shareOf(kind)));
   const drawn: Scenario = {
@@ -107,12 +107,12 @@ export function scenarioOf(seed: number): Scenario {
     fileless: chance.pick([0, 0, 0.3]),
     preparing: [0, chance.pick([10, 300, 3000])],
   };
-  return withSharing(chance.happens(0.2) ? unhurried(drawn) : drawn);
+  return withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn);
 }
 
 /** Adds feature sharing. There may be more trainers than shards until the first pass ends. */
 function withSharing(drawn: Scenario): Scenario {
-  const chance = chanceOf(drawn.seed, 'sharing');
+  const chance = seededRandom(drawn.seed, 'sharing');
   if (!chance.happens(0.25)) return drawn;
   const { plan } = drawn;
   const trainersMax = chance.between(plan.trainersMax, plan.shards + 3);
@@ -122,7 +122,7 @@ function withSharing(drawn: Scenario): Scenario {
 }
 
 /** Uses steps long enough to appear in heartbeats, and mostly membership changes that can wait for a step boundary. */
-function unhurried(drawn: Scenario): Scenario {
+function withLongSteps(drawn: Scenario): Scenario {
   const scaling = Array.from({ length: 2 * drawn.faults.length }, () => 'scale' as const);
   return { ...drawn, compute: [200, 1500], faults: [...drawn.faults, ...scaling], faultEvery: 3000 };
 }
@@ -134,7 +134,7 @@ function shareOf(kind: FaultKind): number {
 }
 
 /** Returns the reference scenario: the same job with one trainer and no faults. */
-export function undisturbed(scenario: Scenario): Scenario {
+export function faultFree(scenario: Scenario): Scenario {
   const { sharedFolder: _, ...artifacts } = scenario.plan.artifacts;
   const plan: JobPlan = { ...scenario.plan, artifacts, replicas: 1, trainersMin: 1 };
   const swift = {
@@ -160,7 +160,7 @@ export function undisturbed(scenario: Scenario): Scenario {
   };
 }
 
-function planOf(chance: Chance): JobPlan {
+function planOf(chance: SeededRandom): JobPlan {
   const shards = chance.between(1, 8);
   const max = chance.between(1, shards);
   const min = chance.happens(0.7) ? 1 : chance.between(1, Math.min(max, 2));
@@ -182,7 +182,7 @@ function planOf(chance: Chance): JobPlan {
   });
 }
 
-function stageOf(chance: Chance, index: number): StagePlan {
+function stageOf(chance: SeededRandom, index: number): StagePlan {
   const stepsPerEpoch = chance.between(1, 8);
   const patience = { metric: 'accuracy', mode: 'max', patience: chance.between(1, 3), minDelta: 0 } as const;
   return aStage({
@@ -197,7 +197,7 @@ function stageOf(chance: Chance, index: number): StagePlan {
 }
 
 /** Also evaluates the previous task, so a stage may be rolled back. */
-function retentionOf(chance: Chance): Partial<JobPlan> {
+function retentionOf(chance: SeededRandom): Partial<JobPlan> {
   const maxDrop = chance.pick([null, 0.3]);
   return {
     samples: { train: 1000, validation: 1000, test: 1000, retention: 1000 },

@@ -6,10 +6,10 @@ import { describe, it, test } from 'node:test';
 import { simulate } from './simulate.ts';
 
 /** The fixed seeds, including some that once exposed a bug. */
-const always = [...Array.from({ length: 50 }, (_, i) => i + 1), 1941, 100_100, 502_626, 1_003_864];
-const fresh = 10;
+const fixedSeeds = [...Array.from({ length: 50 }, (_, i) => i + 1), 1941, 100_100, 502_626, 1_003_864];
+const freshSeedCount = 10;
 
-function comesOut(seed: number): void {
+function assertSeedPasses(seed: number): void {
   const { failure, journal } = simulate(seed);
   const story = [...journal.faultLines, 'last events:', ...journal.newest].join('\n');
   assert.equal(failure, null, `npm run sim -- --seed ${seed}\n${story}\nSEED=${seed}: ${failure}`);
@@ -17,13 +17,13 @@ function comesOut(seed: number): void {
 
 describe('a job whose members come and go', () => {
   it('ends with the same outcome as a fault-free run', () => {
-    for (const seed of always) comesOut(seed);
+    for (const seed of fixedSeeds) assertSeedPasses(seed);
   });
 
   it('does so for fresh seeds', (test) => {
     const first = Date.now() % 2 ** 32;
-    test.diagnostic(`seeds ${first} to ${first + fresh - 1}`);
-    for (let seed = first; seed < first + fresh; seed++) comesOut(seed);
+    test.diagnostic(`seeds ${first} to ${first + freshSeedCount - 1}`);
+    for (let seed = first; seed < first + freshSeedCount; seed++) assertSeedPasses(seed);
   });
 });
 

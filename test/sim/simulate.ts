@@ -2,7 +2,7 @@
 // compared with the first at the end.
 
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
-import { type Chance, chanceOf } from './chance.ts';
+import { type SeededRandom, seededRandom } from './chance.ts';
 import { Checks } from './checks.ts';
 import { CoordinatorProcess } from './coordinator-process.ts';
 import { firstDifference } from './difference.ts';
@@ -10,10 +10,10 @@ import { Disk } from './disk.ts';
 import { startFaults } from './faults.ts';
 import { passParts } from './first-pass.ts';
 import { FrameNetwork } from './frame-network.ts';
-import { BrokenPromise, Journal } from './journal.ts';
+import { InvariantViolation, Journal } from './journal.ts';
 import { Launcher } from './launcher.ts';
 import { Machines } from './machines.ts';
-import { type Scenario, scenarioOf, undisturbed } from './scenario.ts';
+import { faultFree, type Scenario, scenarioOf } from './scenario.ts';
 import { VirtualTime } from './virtual-time.ts';
 import type { World } from './world.ts';
 
@@ -36,7 +36,7 @@ export interface RunOptions {
 
 export function simulate(seed: number, { print }: RunOptions = {}): Run {
   const scenario = scenarioOf(seed);
-  const calm = play(newWorld(undisturbed(scenario), { print: null, expected: null }));
+  const calm = play(newWorld(faultFree(scenario), { print: null, expected: null }));
   if (calm.failure !== null) {
     return { seed, failure: `fault-free run: ${calm.failure}`, journal: calm.world.journal, seconds: 0, restarts: 0 };
   }
@@ -61,9 +61,9 @@ interface Setting {
 
 function newWorld(scenario: Scenario, { print, expected }: Setting): World {
   const time = new VirtualTime();
-  const chances = new Map<string, Chance>();
+  const chances = new Map<string, SeededRandom>();
   const chance: World['chance'] = (purpose) => {
-    const known = chances.get(purpose) ?? chanceOf(scenario.seed, purpose);
+    const known = chances.get(purpose) ?? seededRandom(scenario.seed, purpose);
     chances.set(purpose, known);
     return known;
   };
@@ -89,9 +89,9 @@ function play(world: World): { readonly world: World; readonly failure: string |
   startFaults(world);
   try {
     while (!isOver(coordinator.state)) {
-      if (!time.step()) throw new BrokenPromise('deadlock: no events are pending, and the job has not finished');
+      if (!time.step()) throw new InvariantViolation('deadlock: no events are pending, and the job has not finished');
       if (time.now > until)
-        throw new BrokenPromise(`not finished after ${until / 1000} s: ${coordinator.state.reason}`);
+        throw new InvariantViolation(`not finished after ${until / 1000} s: ${coordinator.state.reason}`);
     }
     return { world, failure: null };
   } catch (thrown) {

@@ -2,7 +2,7 @@
 // Magnitudes range from zero through denormals to ordinary values, with an occasional NaN, to cover every scaling and
 // rounding path.
 
-import { joinFigures } from '@thaw/common/evaluation/step-figures.ts';
+import { packMetrics } from '@thaw/common/evaluation/step-figures.ts';
 import type { WeightRole, Weights } from '@thaw/common/model/graph.ts';
 import { type LayoutEntry, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { tensorSetOf } from '@thaw/trainer/train/stage/stage-runtime.ts';
@@ -24,7 +24,7 @@ export interface StageTensors {
 const stages = [2, 3, 4].map((count): StageTensors => tensorsOf(count));
 
 /** All tensors, as used for ranking blocks. */
-export const wholeNetwork = tensorsOf(specs.length);
+export const wholeModel = tensorsOf(specs.length);
 
 export function stageTensors(stage: number): StageTensors {
   return stages[Math.min(stage, stages.length - 1)] as StageTensors;
@@ -42,13 +42,13 @@ export const source: Weights = new Map(
   }),
 );
 
-export interface Place {
+export interface ShardStep {
   readonly step: number;
   readonly shard: number;
 }
 
 /** How many samples the shard has in the step. */
-export function samplesOf({ step, shard }: Place): number {
+export function samplesOf({ step, shard }: ShardStep): number {
   const drawn = mixed(step, shard, 2);
   return drawn % 9 === 0 ? 0 : 1 + (drawn % 16);
 }
@@ -57,7 +57,7 @@ export function samplesOf({ step, shard }: Place): number {
 export function computeGradient(
   { entries }: TensorLayout,
   valuesOf: (tensor: string) => Float32Array,
-  place: Place,
+  place: ShardStep,
   target: Float32Array,
 ): { readonly loss: number; readonly statistics: BigInt64Array } {
   const { step, shard } = place;
@@ -68,10 +68,10 @@ export function computeGradient(
   if (count > 0 && mixed(step, shard, 3) % 150 === 0) target[mixed(step, shard, 4) % target.length] = Number.NaN;
   const loss = Math.abs(signed(mixed(step, shard, 5))) * count;
   const correct = mixed(step, shard, 6) % (count + 1);
-  return { loss, statistics: joinFigures({ correct }, new BigInt64Array(0)) };
+  return { loss, statistics: packMetrics({ correct }, new BigInt64Array(0)) };
 }
 
-interface TensorPass extends Place {
+interface TensorPass extends ShardStep {
   readonly tensor: number;
   readonly count: number;
   readonly values: Float32Array;

@@ -20,7 +20,7 @@ export interface StepDone {
   readonly endStoredBy: number | null;
 }
 
-export class ModelSnapshots {
+export class SimulatedCheckpoints {
   readonly #owner: TrainerProcess;
   #carriedOut = 0;
   #underWay = 0;

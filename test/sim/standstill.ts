@@ -1,6 +1,6 @@
 // Pauses a process, like SIGSTOP. Its events are queued and run when it resumes.
 
-export class Standstill {
+export class ProcessPause {
   #kept: (() => void)[] | null = null;
 
   get isStopped(): boolean {

@@ -9,9 +9,9 @@ import { tensorSetOf } from '@thaw/trainer/train/stage/stage-runtime.ts';
 import { partLayout, StateParts } from '@thaw/trainer/train/state/state-parts.ts';
 import type { Applied, HeldPart } from '@thaw/trainer/train/state/update-rule.ts';
 import { groupOf, hasToBeWhole, wholeFrom } from '@thaw/trainer/train/step/state-transfer.ts';
-import { BrokenPromise } from './journal.ts';
+import { InvariantViolation } from './journal.ts';
 import type { Task } from './program.ts';
-import { interruptible, placeIn, reducedAfter } from './trainer-life.ts';
+import { interruptible, memberIndexIn, reducedAfter } from './trainer-life.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 type Apply = (part: HeldPart | null) => Applied | null;
@@ -38,7 +38,7 @@ export class StateTransfer {
   *begin(): Task {
     const { handOver, firstStep } = this.#train;
     if (!handOver) return this.#self.stateWay.close();
-    const place = placeIn(this.#self, this.#directive);
+    const place = memberIndexIn(this.#self, this.#directive);
     if (place === handOver.member || handOver.receiving.includes(place)) {
       yield* this.#open(handOver, place);
       yield* this.#pass(() => null);
@@ -56,7 +56,7 @@ export class StateTransfer {
 
   *#open(handOver: HandOver__Output, place: number): Task {
     const { generation } = this.#directive;
-    if (!generation) throw new BrokenPromise('a state transfer has no generation');
+    if (!generation) throw new InvariantViolation('a state transfer has no generation');
     const group = groupOf(generation, place, handOver);
     const layout = partLayout(handOver);
     yield* interruptible(this.#self, 1);
@@ -93,6 +93,6 @@ export class StateTransfer {
   }
 
   #isSender(): boolean {
-    return this.#train.handOver?.member === placeIn(this.#self, this.#directive);
+    return this.#train.handOver?.member === memberIndexIn(this.#self, this.#directive);
   }
 }

@@ -15,15 +15,15 @@ import { Superseded } from '@thaw/trainer/comms/inbox.ts';
 import { evaluateParts } from './evaluation.ts';
 import type { Exchange, Reduced, Wanted } from './exchange.ts';
 import { passOver } from './first-pass.ts';
-import { BrokenPromise } from './journal.ts';
+import { InvariantViolation } from './journal.ts';
 import type { Task } from './program.ts';
-import { samplesOf, wholeNetwork } from './small-network.ts';
+import { samplesOf, wholeModel } from './small-network.ts';
 import { nowhere, type TrainerProcess } from './trainer-process.ts';
 import { trainSteps } from './training.ts';
 
 type Result = Omit<Report, 'term' | 'revision'>;
 
-export function* trainerLife(self: TrainerProcess): Task {
+export function* trainerLoop(self: TrainerProcess): Task {
   const { world } = self;
   yield () => self.welcome !== null;
   yield world.draw('pace', world.scenario.probe);
@@ -32,7 +32,7 @@ export function* trainerLife(self: TrainerProcess): Task {
   for (;;) {
     const directive = yield* self.nextDirective();
     try {
-      const result = yield* carryOut(self, directive);
+      const result = yield* execute(self, directive);
       self.send({ report: { term: directive.term, revision: directive.revision, ...result } });
       if (directive.finish) return self.finish();
       if (self.meanwhile) yield* self.meanwhile();
@@ -43,7 +43,7 @@ export function* trainerLife(self: TrainerProcess): Task {
   }
 }
 
-function* carryOut(self: TrainerProcess, directive: Directive__Output): Task<Result> {
+function* execute(self: TrainerProcess, directive: Directive__Output): Task<Result> {
   const { world } = self;
   self.meanwhile = null;
   if (!directive.train && !directive.halt) self.gradients.clear();
@@ -78,14 +78,14 @@ function standing({ position, state }: TrainerProcess): Halted {
 }
 
 function* store(self: TrainerProcess, directive: Directive__Output, { member }: StoreState__Output) {
-  if (placeIn(self, directive) !== member) return { digest: '', bytes: 0 };
+  if (memberIndexIn(self, directive) !== member) return { digest: '', bytes: 0 };
   return yield* self.snapshots.store();
 }
 
 /** Runs one exchange without an update, and computes norms from its sum and the weights. */
 function* rank(self: TrainerProcess, directive: Directive__Output, { restoreDigest }: RankBlocks__Output) {
   yield* restore(self, directive, restoreDigest);
-  yield* openExchange(self, directive, { stage: rankingStage, tensors: wholeNetwork });
+  yield* openExchange(self, directive, { stage: rankingStage, tensors: wholeModel });
   const { sums, exponents } = yield* exchanged(self, {
     step: 1,
     shards: hostedShards(self, directive),
@@ -124,8 +124,8 @@ export function* openExchange(
   { stage, tensors }: Pick<Wanted, 'stage' | 'tensors'>,
 ): Task {
   const { generation } = directive;
-  if (!generation) throw new BrokenPromise(`directive ${directive.revision} names no generation`);
-  const wanted = { generation, self: placeIn(self, directive), stage, tensors, sender: null };
+  if (!generation) throw new InvariantViolation(`directive ${directive.revision} names no generation`);
+  const wanted = { generation, self: memberIndexIn(self, directive), stage, tensors, sender: null };
   if (self.exchange.isOpenFor(wanted)) return;
   self.exchange.close();
   yield* interruptible(self, 1);
@@ -137,7 +137,7 @@ export function hostedShards(
   directive: Directive__Output,
   owners: readonly number[] = directive.generation?.shardOwners ?? [],
 ): readonly number[] {
-  const place = placeIn(self, directive);
+  const place = memberIndexIn(self, directive);
   return [...owners.keys()].filter((shard) => owners[shard] === place);
 }
 
@@ -199,8 +199,9 @@ export function* interruptible(self: TrainerProcess, milliseconds: number): Task
   if (self.directive) throw new Superseded();
 }
 
-export function placeIn(self: TrainerProcess, { revision, generation }: Directive__Output): number {
+export function memberIndexIn(self: TrainerProcess, { revision, generation }: Directive__Output): number {
   const place = generation?.members.findIndex(({ incarnation }) => incarnation === self.incarnation) ?? -1;
-  if (place < 0) throw new BrokenPromise(`${self.name} received work in directive ${revision}, but is not a member`);
+  if (place < 0)
+    throw new InvariantViolation(`${self.name} received work in directive ${revision}, but is not a member`);
   return place;
 }

@@ -14,18 +14,18 @@ import { createSession, type Session } from '@thaw/trainer/comms/session.ts';
 import { createStepGradients, type StepGradients } from '@thaw/trainer/train/step/step-gradients.ts';
 import { Connection } from './connection.ts';
 import { Exchange } from './exchange.ts';
-import { BrokenPromise } from './journal.ts';
+import { InvariantViolation } from './journal.ts';
 import { ModelState } from './model-state.ts';
-import { OwnClock } from './own-clock.ts';
+import { ProcessClock } from './own-clock.ts';
 import { Program, type Task } from './program.ts';
-import { ModelSnapshots } from './snapshots.ts';
-import { Standstill } from './standstill.ts';
-import { trainerLife } from './trainer-life.ts';
+import { SimulatedCheckpoints } from './snapshots.ts';
+import { ProcessPause } from './standstill.ts';
+import { trainerLoop } from './trainer-life.ts';
 import { toTrainer } from './wire.ts';
 import type { World } from './world.ts';
 
 /** A link to other processes that can be partitioned independently. */
-export type Way = 'session' | 'sending' | 'receiving';
+export type Link = 'session' | 'sending' | 'receiving';
 
 const heartbeatMilliseconds = 1000;
 /** How long a leaving trainer waits for the coordinator to release it. */
@@ -56,13 +56,13 @@ export class TrainerProcess implements Identity {
   readonly stateWay: Exchange;
   readonly gradients: StepGradients;
   readonly state: ModelState;
-  readonly snapshots: ModelSnapshots;
-  readonly #clock: OwnClock;
+  readonly snapshots: SimulatedCheckpoints;
+  readonly #clock: ProcessClock;
   readonly #session: Session;
   readonly #connection: Connection;
   readonly #program: Program;
-  readonly #cutUntil: Record<Way, number> = { session: 0, sending: 0, receiving: 0 };
-  readonly #standstill = new Standstill();
+  readonly #cutUntil: Record<Link, number> = { session: 0, sending: 0, receiving: 0 };
+  readonly #standstill = new ProcessPause();
   #isClosing = false;
   isAlive = true;
   welcome: Welcome__Output | null = null;
@@ -84,12 +84,12 @@ export class TrainerProcess implements Identity {
     this.incarnation = identity.incarnation;
     this.name = identity.name;
     this.pid = identity.pid;
-    this.#clock = new OwnClock(world.time, world.clockRate());
+    this.#clock = new ProcessClock(world.time, world.clockRate());
     this.exchange = new Exchange(this);
     this.stateWay = new Exchange(this);
     this.gradients = createStepGradients(this.exchange);
     this.state = new ModelState(world.scenario.optimizers);
-    this.snapshots = new ModelSnapshots(this);
+    this.snapshots = new SimulatedCheckpoints(this);
     this.#session = createSession(identity, {
       welcome: (welcome) => {
         this.welcome = welcome;
@@ -103,7 +103,7 @@ export class TrainerProcess implements Identity {
       fatal: (error) => this.fail(error),
     });
     this.#connection = new Connection(this, this.#session);
-    this.#program = new Program(this, trainerLife(this));
+    this.#program = new Program(this, trainerLoop(this));
   }
 
   start(): void {
@@ -145,15 +145,15 @@ export class TrainerProcess implements Identity {
     yield () => this.directive !== null;
     const { directive } = this;
     this.directive = null;
-    if (!directive) throw new BrokenPromise('a directive went away');
+    if (!directive) throw new InvariantViolation('a directive went away');
     return directive;
   }
 
-  isCutOff(what: Way): boolean {
+  isCutOff(what: Link): boolean {
     return this.#cutUntil[what] > this.world.time.now;
   }
 
-  cutOff(what: Way, milliseconds: number): void {
+  cutOff(what: Link, milliseconds: number): void {
     this.#cutUntil[what] = this.world.time.now + milliseconds;
     if (what === 'session') this.#connection.break(true);
   }
@@ -197,7 +197,7 @@ export class TrainerProcess implements Identity {
 
   /** Exits like a real trainer after an error. */
   fail(thrown: unknown): void {
-    if (thrown instanceof BrokenPromise) throw thrown;
+    if (thrown instanceof InvariantViolation) throw thrown;
     if (this.#isClosing) return;
     const { code, message } = toThawError(thrown);
     this.world.journal.note(this.name, `fails: ${code}: ${message}`);

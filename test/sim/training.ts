@@ -1,7 +1,7 @@
 // Simulated training: runs a directive's steps, and applies each with the production optimizer once all gradients have
 // arrived.
 
-import { noSums, splitFigures } from '@thaw/common/evaluation/step-figures.ts';
+import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-figures.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -13,7 +13,7 @@ import type { Reduced } from './exchange.ts';
 import { learningRate } from './model-state.ts';
 import type { Task } from './program.ts';
 import { StateTransfer } from './state-transfer.ts';
-import { computed, exchanged, hostedShards, openExchange, placeIn, restore } from './trainer-life.ts';
+import { computed, exchanged, hostedShards, memberIndexIn, openExchange, restore } from './trainer-life.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 /** Returns null if the members agreed to halt before the end of the epoch. */
@@ -22,7 +22,7 @@ export function* trainSteps(
   directive: Directive__Output,
   train: Train__Output,
 ): Task<Trained | null> {
-  const place = placeIn(self, directive);
+  const place = memberIndexIn(self, directive);
   self.world.checks.training(self);
   const { stage, resetOptimizer, restoring } = train;
   if (restoring.length === 0 || restoring.includes(place)) yield* restore(self, directive, train.restoreDigest);
@@ -95,7 +95,7 @@ function addedTo(
   penalty: number | null,
 ): EpochSums__Output {
   if (penalty === null) return { ...sums, stepsSkipped: sums.stepsSkipped + 1, learningRate };
-  const step = { loss, penalty, ...splitFigures(statistics).figures };
+  const step = { loss, penalty, ...unpackMetrics(statistics).figures };
   const totals = { ...sums.totals };
   for (const [name, value] of Object.entries(step)) {
     totals[name] = (totals[name] ?? 0) + Math.round(value * fixedPointScale);

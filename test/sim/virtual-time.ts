@@ -1,7 +1,7 @@
 // The discrete-event clock, which jumps from one event to the next. Simultaneous events run in scheduling order, so
 // runs are deterministic.
 
-interface Due {
+interface ScheduledEvent {
   readonly at: number;
   readonly order: number;
   readonly happen: () => void;
@@ -12,7 +12,7 @@ export class VirtualTime {
   now = 0;
   #asked = 0;
   /** A binary heap: the first one is due next. */
-  readonly #due: Due[] = [];
+  readonly #due: ScheduledEvent[] = [];
 
   after(milliseconds: number, happen: () => void): void {
     this.#due.push({ at: this.now + milliseconds, order: this.#asked++, happen });
@@ -23,7 +23,7 @@ export class VirtualTime {
   step(): boolean {
     const next = this.#due[0];
     if (!next) return false;
-    const last = this.#due.pop() as Due;
+    const last = this.#due.pop() as ScheduledEvent;
     if (this.#due.length > 0) {
       this.#due[0] = last;
       this.#sink(0);
@@ -53,14 +53,14 @@ export class VirtualTime {
 
   #swapped(above: number, below: number): boolean {
     if (!this.#isBefore(below, above)) return false;
-    const [a, b] = [this.#due[above] as Due, this.#due[below] as Due];
+    const [a, b] = [this.#due[above] as ScheduledEvent, this.#due[below] as ScheduledEvent];
     this.#due[above] = b;
     this.#due[below] = a;
     return true;
   }
 
   #isBefore(i: number, j: number): boolean {
-    const [a, b] = [this.#due[i] as Due, this.#due[j] as Due];
+    const [a, b] = [this.#due[i] as ScheduledEvent, this.#due[j] as ScheduledEvent];
     return a.at < b.at || (a.at === b.at && a.order < b.order);
   }
 }

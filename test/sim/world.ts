@@ -1,6 +1,6 @@
 // The shared context that connects all components of a simulated run.
 
-import type { Chance, Purpose } from './chance.ts';
+import type { Purpose, SeededRandom } from './chance.ts';
 import type { Checks } from './checks.ts';
 import type { CoordinatorProcess } from './coordinator-process.ts';
 import type { Disk } from './disk.ts';
@@ -26,7 +26,7 @@ export interface World {
   readonly trainers: Map<string, TrainerProcess>;
   /** Milliseconds. */
   draw(purpose: Purpose, range: Range): number;
-  chance(purpose: Purpose): Chance;
+  chance(purpose: Purpose): SeededRandom;
   /** Samples a process's clock rate relative to true time. */
   clockRate(): number;
 }

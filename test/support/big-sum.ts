@@ -23,7 +23,7 @@ function exponentFor(largest: number, shards: number): number {
 
 /** Rounds value x 2^exponent to the nearest integer, ties to even, using only integer arithmetic. */
 export function roundedInteger(value: number, exponent: number): bigint {
-  const [mantissa, power] = takenApart(value);
+  const [mantissa, power] = decompose(value);
   const shift = power + exponent;
   if (shift >= 0) return mantissa << BigInt(shift);
   const unit = 1n << BigInt(-shift);
@@ -36,7 +36,7 @@ export function roundedInteger(value: number, exponent: number): bigint {
 }
 
 /** value = mantissa x 2^power, exactly. */
-function takenApart(value: number): [bigint, number] {
+function decompose(value: number): [bigint, number] {
   let mantissa = value;
   let power = 0;
   while (!Number.isInteger(mantissa)) {

@@ -49,7 +49,7 @@ export interface View {
 }
 
 /** Opens a file or an HTTP URL, passes the loaded page to `work`, and always closes the browser. */
-export async function withPage<T>(browser: string, place: string, work: (page: Page) => Promise<T>): Promise<T> {
+export async function withPage<T>(browser: string, location: string, work: (page: Page) => Promise<T>): Promise<T> {
   const profile = await mkdtemp(path.join(tmpdir(), 'thaw-chromium-'));
   const child = spawn(browser, [...flags, `--user-data-dir=${profile}`, 'about:blank'], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
@@ -57,7 +57,9 @@ export async function withPage<T>(browser: string, place: string, work: (page: P
   });
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   try {
-    return await work(await openPage(child, place.startsWith('http://') ? place : `file://${encodeURI(place)}`));
+    return await work(
+      await openPage(child, location.startsWith('http://') ? location : `file://${encodeURI(location)}`),
+    );
   } finally {
     // The browser and the processes that it started are one group.
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');

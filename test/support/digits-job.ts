@@ -4,11 +4,11 @@
 import os from 'node:os';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { openPictureReader } from '@thaw/common/modalities/images/open-reader.ts';
+import { openImageReader } from '@thaw/common/modalities/images/open-reader.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.ts';
-import { pictureSettingsOf } from './fixtures/picture-settings.ts';
+import { imageSettingsOf } from './fixtures/picture-settings.ts';
 
 export interface DigitsJobOptions {
   /** Extra lines of `spec.train`, without indentation. */
@@ -52,7 +52,7 @@ export function pixelsOf({ job, manifest, dataRoot }: PreparedJob): RowSource {
   return createRowSource({
     manifest,
     root: dataRoot,
-    reader: openPictureReader({ settings: pictureSettingsOf(job), augment: [] }),
+    reader: openImageReader({ settings: imageSettingsOf(job), augment: [] }),
     seed: job.train.seed,
     blockSize,
     onBad(samples) {

@@ -12,7 +12,7 @@ import {
   type Sending,
 } from '@thaw/trainer/collective/core/exchange.ts';
 import { type GeometryOptions, geometryOf, sendOrder } from '@thaw/trainer/collective/core/geometry.ts';
-import { maximaOf, quantiseRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
+import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
 import type { StepBuffers } from '@thaw/trainer/collective/core/step-record.ts';
 
 export interface NetworkOptions {
@@ -131,10 +131,10 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     const target = (buffers[step % 2] as StepBuffers).parts;
     const order = sendOrder(geometry, self);
     const gradients = hostedGradients(options, self, step);
-    for (const { start, end } of order) quantiseRange({ layout, exponents, gradients, keys: null, target }, start, end);
+    for (const { start, end } of order) quantizeRange({ layout, exponents, gradients, keys: null, target }, start, end);
     for (let made = 0; made < order.length; ) {
       made = Math.min(order.length, made + 1 + Math.floor(random() * 3));
-      carryOut(self, exchange.made(step, made));
+      carryOut(self, exchange.quantized(step, made));
     }
   };
   const transmit = (self: number, { to: receiver, frame }: Sending): void => {
@@ -167,7 +167,7 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     if (random() < repeat) wire.push(taken);
     if (random() < drop) return;
     const member = members[to] as Member;
-    const received = receiveBuffer(random() < spoil ? spoiled(bytes, random) : bytes);
+    const received = receiveBuffer(random() < spoil ? corrupted(bytes, random) : bytes);
     const frame = decodeFrame(received, expected);
     const effects = 'refused' in frame ? [] : member.exchange.receive(frame);
     if ('refused' in frame) note(member, frame.refused);
@@ -213,7 +213,7 @@ function receiveBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(new Uint8Array(bytes).buffer);
 }
 
-function spoiled(bytes: Uint8Array, random: () => number): Uint8Array {
+function corrupted(bytes: Uint8Array, random: () => number): Uint8Array {
   const copy = Uint8Array.from(bytes);
   const bit = Math.floor(random() * copy.length * 8);
   copy[bit >> 3] = (copy[bit >> 3] as number) ^ (1 << (bit & 7));

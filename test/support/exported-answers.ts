@@ -6,15 +6,15 @@ import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Modality, Sample } from '@thaw/common/modalities/modality.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { scoreShift, usualDistance } from '@thaw/common/objectives/object-detection/places.ts';
+import { baseDistance, priorBias } from '@thaw/common/objectives/object-detection/places.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { PlacedSample } from '@thaw/trainer/inference/messages.ts';
-import { answerSamples } from '../../services/cli/inference/answer-samples.ts';
-import { askedRows } from '../../services/cli/inference/asked-rows.ts';
-import { foundRegions } from '../../services/cli/inference/found-regions.ts';
+import type { SampleInput } from '@thaw/trainer/inference/messages.ts';
+import { predictSamples } from '../../services/cli/inference/answer-samples.ts';
+import { prepareInputs } from '../../services/cli/inference/asked-rows.ts';
+import { createLocalizer } from '../../services/cli/inference/found-regions.ts';
 import { listFiles } from '../../services/cli/inference/list-files.ts';
 import { listQuestions } from '../../services/cli/inference/list-questions.ts';
-import { openResult, type Result } from '../../services/cli/inference/open-result.ts';
+import { openTrainedModel, type TrainedModel } from '../../services/cli/inference/open-result.ts';
 import { kerasPython } from './keras.ts';
 import { type Python, pythonWith } from './python.ts';
 
@@ -30,7 +30,7 @@ export async function exportPythons(): Promise<Readonly<Record<'onnxruntime' | '
   return typeof tensorflow === 'string' ? tensorflow : { onnxruntime, tensorflow };
 }
 
-export interface AskedResult {
+export interface ExportQuery {
   /** The trained model's output folder. */
   readonly out: string;
   /** Samples as `thaw predict` is given them. */
@@ -40,10 +40,10 @@ export interface AskedResult {
 }
 
 /** Returns a runtime's predictions for several trained models, as the fields of `thaw predict --json`. */
-export async function exportedAnswers(
+export async function exportedPredictions(
   program: Program,
   python: Python,
-  asked: readonly AskedResult[],
+  asked: readonly ExportQuery[],
 ): Promise<object[][]> {
   const prepared = await Promise.all(asked.map(prepare));
   const said = await ask(program, python, prepared);
@@ -51,7 +51,7 @@ export async function exportedAnswers(
 }
 
 /** Returns a runtime's raw outputs for one trained model, by output name. */
-export async function exportedOutputs(program: Program, python: Python, asked: AskedResult): Promise<Outputs[]> {
+export async function exportedOutputs(program: Program, python: Python, asked: ExportQuery): Promise<Outputs[]> {
   return (await ask(program, python, [await prepare(asked)]))[0] ?? [];
 }
 
@@ -64,9 +64,9 @@ async function ask(
   return JSON.parse(await python.run(path.join(import.meta.dirname, 'exported.py'), [program, requests]));
 }
 
-async function prepare({ out, names, folder }: AskedResult) {
+async function prepare({ out, names, folder }: ExportQuery) {
   const own = await mkdtemp(path.join(folder, 'exported-'));
-  const result = await openResult(out);
+  const result = await openTrainedModel(out);
   const modality = modalityOf(result.task);
   const from = { cwd: folder, cacheDirectory: own };
   const given = names.map((name) => ({ name, file: path.resolve(folder, name) }));
@@ -74,9 +74,9 @@ async function prepare({ out, names, folder }: AskedResult) {
   const { files } = await (isAsked
     ? listQuestions(given, {}, { ...from, of: modality })
     : listFiles(names, from, modality));
-  const { samples, preprocessing } = await askedRows(files, result, own);
+  const { samples, preprocessing } = await prepareInputs(files, result, own);
   const reader = await modality.open({ settings: preprocessing, augment: [] });
-  const whole = await modality.openWhole?.(preprocessing, result.graph);
+  const whole = await modality.openFullLength?.(preprocessing, result.graph);
   const read = whole
     ? async (sample: Sample) => (await whole.read(sample)).bytes
     : (sample: Sample) => reader.read(sample, null);
@@ -92,28 +92,28 @@ async function prepare({ out, names, folder }: AskedResult) {
   return {
     request: { model: path.join(out, 'model'), rows: file, shape },
     async answer(said: readonly Outputs[]): Promise<object[]> {
-      const outputs = new Map(rows.map((row, i) => [row, networkOutputs(result, said[i] ?? {})]));
+      const outputs = new Map(rows.map((row, i) => [row, modelOutputs(result, said[i] ?? {})]));
       const inference = {
-        predict: async (some: readonly PlacedSample[]) =>
+        predict: async (some: readonly SampleInput[]) =>
           some.map((row) => ({ kind: 'predicted', outputs: outputs.get(row) ?? new Float32Array() }) as const),
       };
       const found: object[] = [];
-      const regions = await foundRegions(result, {}, folder);
-      for await (const one of answerSamples(samples, { result, inference, regions }))
+      const regions = await createLocalizer(result, {}, folder);
+      for await (const one of predictSamples(samples, { result, inference, regions }))
         found.push(one.answer?.fields ?? {});
       return found;
     },
   };
 }
 
-function contentOf(sample: PlacedSample, { opensFiles }: Awaited<ReturnType<Modality['open']>>) {
+function contentOf(sample: SampleInput, { opensFiles }: Awaited<ReturnType<Modality['open']>>) {
   if (sample instanceof Uint8Array) return sample;
   if (typeof sample !== 'string') return readSampleFile({ ...sample, content: undefined });
   return opensFiles ? sample : readFile(sample);
 }
 
 /** Converts exported outputs back to the raw outputs that Thaw formats predictions from. */
-function networkOutputs({ task, graph }: Result, said: Outputs): Float32Array {
+function modelOutputs({ task, graph }: TrainedModel, said: Outputs): Float32Array {
   const flat = (name: string): number[] => numbersIn(said[name] ?? []);
   const { labels } = objectiveOf(task);
   if (labels === 'numbers') return Float32Array.from(flat('value'));
@@ -129,7 +129,7 @@ function networkOutputs({ task, graph }: Result, said: Outputs): Float32Array {
     const middle = [((place % width) + 0.5) / width, (Math.floor(place / width) + 0.5) / height];
     const own = scores.slice(place * (numbers - 4), (place + 1) * (numbers - 4));
     const edges = boxes.slice(4 * place, 4 * place + 4).map((edge, i) => Math.abs(edge - (middle[i % 2] as number)) * (i % 2 ? height : width)); // biome-ignore format: one chain
-    return [...own.map((score) => scoreShift + Math.log(score / (1 - score))), ...edges.map((edge) => Math.log(edge / usualDistance))]; // biome-ignore format: one row
+    return [...own.map((score) => priorBias + Math.log(score / (1 - score))), ...edges.map((edge) => Math.log(edge / baseDistance))]; // biome-ignore format: one row
   });
   // Scores and distances that rounded to 0 or 1 have no finite logarithm. A large value is equivalent.
   return Float32Array.from(places.flat(), (one) => Math.min(30, Math.max(-30, one)));
@@ -140,10 +140,10 @@ function numbersIn(nested: Nested): number[] {
 }
 
 /** Returns the largest numeric difference between two predictions, or infinity if they differ otherwise. */
-export function answerDistance(one: unknown, other: unknown): number {
+export function predictionDistance(one: unknown, other: unknown): number {
   if (typeof one === 'number' && typeof other === 'number') return Math.abs(one - other);
   if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return one === other ? 0 : Number.POSITIVE_INFINITY; // biome-ignore format: one line
   const [left, right] = [Object.entries(one), new Map(Object.entries(other))];
   if (left.length !== right.size) return Number.POSITIVE_INFINITY;
-  return Math.max(0, ...left.map(([key, value]) => answerDistance(value, right.get(key))));
+  return Math.max(0, ...left.map(([key, value]) => predictionDistance(value, right.get(key))));
 }

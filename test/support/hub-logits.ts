@@ -4,9 +4,9 @@
 import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
-import { decodePicture } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
@@ -25,11 +25,11 @@ export const hubModels = [
   'timm/mobilenetv2_100.ra_in1k',
   'timm/efficientnet_b0.ra_in1k',
 ] as const;
-export const pictureCount = 20;
+export const imageCount = 20;
 
 export interface HubClassifier {
   readonly model: ModelSource;
-  readonly preprocessing: PictureSettings;
+  readonly preprocessing: ImageSettings;
 }
 
 export const openHubClassifier = (name: string): Promise<HubClassifier> => openClassifier(`hf:${name}`);
@@ -38,7 +38,7 @@ export async function openClassifier(source: string): Promise<HubClassifier> {
   const options = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
   const model = await openModelSource(source, options);
   const [height = 0, width = 0] = model.graph.layers[0]?.outputShape ?? [];
-  return { model, preprocessing: { height, width, resize: 'squash', ...model.preprocessing } as PictureSettings };
+  return { model, preprocessing: { height, width, resize: 'squash', ...model.preprocessing } as ImageSettings };
 }
 
 /**
@@ -58,7 +58,7 @@ export async function emojiFiles(): Promise<string[]> {
   const folder = await exampleEmoji(cacheDirectory(process.env));
   const classes = (await readdir(folder)).sort();
   const files = await Promise.all(classes.map(async (name) => (await readdir(path.join(folder, name))).sort()));
-  return Array.from({ length: pictureCount }, (_, i) => {
+  return Array.from({ length: imageCount }, (_, i) => {
     const at = i % classes.length;
     return path.join(folder, classes[at] as string, files[at]?.[i] as string);
   });
@@ -66,7 +66,7 @@ export async function emojiFiles(): Promise<string[]> {
 
 /** [height, width, 3] bytes of each file. */
 export function pixelsOf(files: readonly string[], { preprocessing }: HubClassifier): Promise<Uint8Array[]> {
-  return Promise.all(files.map(async (file) => decodePicture(await readFile(file), preprocessing)));
+  return Promise.all(files.map(async (file) => decodeImage(await readFile(file), preprocessing)));
 }
 
 /** Returns one row per image. */
@@ -76,12 +76,12 @@ export function logitsOf({ model, preprocessing }: HubClassifier, pixels: readon
   const operations = compile(graph, paths, [graph.output]);
   const weights = new Map([...model.weights].map(([name, { data, shape }]) => [name, tf.tensor(data, [...shape])]));
   const value = (name: string): tf.Tensor => weights.get(name) as tf.Tensor;
-  const toInput = pictureInput(preprocessing);
+  const toInput = imageInput(preprocessing);
   const program = compileGraphs(tensorflowBackend())<Uint8Array>((feed) => {
-    const input = feed((picture) => toInput(tf, picture));
+    const input = feed((image) => toInput(tf, image));
     return [execute(operations, new Map([[graph.input, input]]), { value, mask: null }).get(graph.output) as tf.Tensor];
   });
-  const rows = pixels.map((picture) => program.run(picture)[0] as Float32Array);
+  const rows = pixels.map((image) => program.run(image)[0] as Float32Array);
   program.dispose();
   tf.dispose([...weights.values()]);
   return rows;

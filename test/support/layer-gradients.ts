@@ -4,7 +4,7 @@
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Tensor, WeightSpec } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { type Feed, operationByOperation } from '@thaw/trainer/engine/tensor-function.ts';
+import { type Feed, runEagerly } from '@thaw/trainer/engine/tensor-function.ts';
 import { batchMoments } from '@thaw/trainer/model/batch-moments.ts';
 import { dropoutMask } from '@thaw/trainer/model/dropout-mask.ts';
 import { compile, execute, type Operation } from '@thaw/trainer/model/execute.ts';
@@ -21,7 +21,7 @@ interface CaseCall {
  * Returns the output, and the gradients of a linear function of it with respect to the input and trainable weights. The
  * case first runs with other values, to expose a `compile` that retains state.
  */
-export function layerGradients(layerCase: LayerCase, compile = operationByOperation): Map<string, Float32Array> {
+export function layerGradients(layerCase: LayerCase, compile = runEagerly): Map<string, Float32Array> {
   const specs = layerCase.graph.layers.flatMap(({ weights }) => weights);
   const trained = specs.filter(({ role }) => role !== 'movingMean' && role !== 'movingVariance');
   const differentiated = compile<CaseCall>((feed) => gradientsOf(layerCase, trained, feed));

@@ -4,14 +4,14 @@
 import * as tf from '@tensorflow/tfjs-core';
 
 /** Both backends must already be registered. */
-export function lendKernels(): void {
+export function registerFallbackKernels(): void {
   for (const { kernelName, kernelFunc } of tf.getKernelsForBackend('cpu')) {
     if (tf.getKernel(kernelName, 'tensorflow')) continue;
-    tf.registerKernel({ kernelName, backendName: 'tensorflow', kernelFunc: lent(kernelFunc) });
+    tf.registerKernel({ kernelName, backendName: 'tensorflow', kernelFunc: fallbackKernel(kernelFunc) });
   }
 }
 
-function lent(compute: tf.KernelFunc): tf.KernelFunc {
+function fallbackKernel(compute: tf.KernelFunc): tf.KernelFunc {
   return ({ inputs, attrs, backend }) => {
     const [own, lender] = [backend as tf.KernelBackend, tf.findBackend('cpu')];
     const moved = (from: tf.KernelBackend, to: tf.KernelBackend, one: tf.TensorInfo): tf.TensorInfo => {

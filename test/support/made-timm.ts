@@ -8,18 +8,18 @@ import path from 'node:path';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import type { BuildOptions } from '@thaw/models/builtin/network.ts';
-import { timmNetworks } from '@thaw/models/torch/families.ts';
+import { timmArchitectures } from '@thaw/models/torch/families.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
-import type { TorchGraph, TorchNetwork } from '@thaw/models/torch/torch-network.ts';
+import type { TorchArchitecture, TorchGraph } from '@thaw/models/torch/torch-network.ts';
 import { readTorchWeights, torchTensors } from '@thaw/models/torch/torch-weights.ts';
 import { run, uniform } from '../parity/torch/made-weights.ts';
 import { withoutSoftmax } from './hub-logits.ts';
 
-export function timmNetwork(name: string): TorchNetwork {
-  return timmNetworks.get(name) ?? assert.fail(`timm's ${name} is not known`);
+export function timmModel(name: string): TorchArchitecture {
+  return timmArchitectures.get(name) ?? assert.fail(`timm's ${name} is not known`);
 }
 
-export const timmGraph = (name: string) => (options: BuildOptions): Graph => timmNetwork(name)(options).graph; // biome-ignore format: one line
+export const timmGraph = (name: string) => (options: BuildOptions): Graph => timmModel(name)(options).graph; // biome-ignore format: one line
 
 export interface Recorded {
   /** config.json, for a model of transformers. */
@@ -37,16 +37,16 @@ export interface Recorded {
 export const classes = 6;
 
 /** Python's recordings by case name: the timm model name, optionally followed by a space and a note. */
-export async function recordedNetworks(): Promise<ReadonlyMap<string, Recorded>> {
+export async function recordedModels(): Promise<ReadonlyMap<string, Recorded>> {
   const file = path.join(import.meta.dirname, '../parity/torch/timm.golden.json');
   return new Map(Object.entries(JSON.parse(await readFile(file, 'utf8')).networks));
 }
 
 /** Returns the largest logit error, relative to the difference between the two images' logits. */
 export function distanceFrom(name: string, { config, gain, shapes, height, width, logits }: Recorded): number {
-  const build = config ? readTorchConfig(config, name).build : timmNetwork(name.split(' ')[0] as string);
+  const build = config ? readTorchConfig(config, name).build : timmModel(name.split(' ')[0] as string);
   const built = build({ height, width, classes });
-  const tensors = madeTensors(built, gain);
+  const tensors = syntheticTensors(built, gain);
   const listed = [...tensors].map(([key, { shape }]) => `${key} ${shape.join()}`).sort();
   assert.equal(createHash('sha256').update(listed.join('\n')).digest('hex').slice(0, 16), shapes, `${name}: tensors`);
   const graph = withoutSoftmax(built.graph);
@@ -57,16 +57,18 @@ export function distanceFrom(name: string, { config, gain, shapes, height, width
 }
 
 /** Returns synthetic tensors with the library's names and shapes. */
-export function madeTensors(built: TorchGraph, gain = 4.5): Weights {
+export function syntheticTensors(built: TorchGraph, gain = 4.5): Weights {
   const specs = built.graph.layers.flatMap(({ weights }) => weights);
   const zeros = new Map(specs.map(({ name, shape }) => [name, { shape, data: new Float32Array(elementsOf(shape)) }]));
-  return new Map([...torchTensors(built, zeros)].map(([name, { shape }]) => [name, madeTensor(name, shape, gain)]));
+  return new Map(
+    [...torchTensors(built, zeros)].map(([name, { shape }]) => [name, syntheticTensor(name, shape, gain)]),
+  );
 }
 
 /** Values repeat with this period, so large models are generated quickly. */
 const period = 65_537;
 
-function madeTensor(name: string, shape: readonly number[], gain: number): Tensor {
+function syntheticTensor(name: string, shape: readonly number[], gain: number): Tensor {
   const data = new Float32Array(elementsOf(shape));
   const isMatrix = name.endsWith('weight') && shape.length > 1 && !name.includes('.grn.');
   const high = isMatrix ? Math.sqrt(gain / elementsOf(shape.slice(1))) : 0.3;

@@ -68,7 +68,7 @@ export const operationDefinitions: Readonly<Record<string, (call: Call) => Rows>
     const kept = (place: readonly number[]): string => place.filter((_, axis) => !axes.includes(axis)).join();
     const reduced = shape.map((size, axis) => (axes.includes(axis) ? 1 : size));
     return filled(reduced, (place) => {
-      const values = placesIn(shape).flatMap((other) => (kept(other) === kept(place) ? at(x, shape, other) : []));
+      const values = indicesIn(shape).flatMap((other) => (kept(other) === kept(place) ? at(x, shape, other) : []));
       return config.operation === 'mean' ? mean(values) : Math.max(...values);
     });
   },
@@ -84,7 +84,7 @@ export const operationDefinitions: Readonly<Record<string, (call: Call) => Rows>
   },
 };
 
-function placesIn(shape: readonly number[]): number[][] {
+function indicesIn(shape: readonly number[]): number[][] {
   return shape.reduce<number[][]>(
     (places, size) => places.flatMap((place) => Array.from({ length: size }, (_, i) => [...place, i])),
     [[]],
@@ -97,7 +97,7 @@ function at(x: Rows, shape: readonly number[], place: readonly number[]): number
 }
 
 function filled(shape: readonly number[], valueAt: (place: readonly number[]) => number): Rows {
-  return placesIn(shape.slice(0, -1)).map((row) =>
+  return indicesIn(shape.slice(0, -1)).map((row) =>
     Array.from({ length: shape.at(-1) as number }, (_, i) => valueAt([...row, i])),
   );
 }

@@ -9,7 +9,7 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as con
 const dayMilliseconds = 86_400_000;
 
 /** Makes a certificate for 127.0.0.1 and these names. */
-export async function ownCertificate(...names: readonly string[]): Promise<KeyPair> {
+export async function selfSignedCertificate(...names: readonly string[]): Promise<KeyPair> {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: '01',

@@ -3,7 +3,7 @@
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { maximaOf, quantiseRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
+import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
 import { scaleOf } from '@thaw/trainer/collective/core/scale.ts';
 import { writeSum } from '@thaw/trainer/collective/core/vector-kernels.ts';
 import type { LossSums, StageProgram } from '@thaw/trainer/engine/engine.ts';
@@ -70,7 +70,7 @@ export function reduce(
   const sums = new Int32Array(layout.length);
   for (const gradient of gradients) {
     const part = new Int32Array(layout.length);
-    quantiseRange({ layout, exponents, gradients: [gradient], keys: null, target: part }, 0, layout.length);
+    quantizeRange({ layout, exponents, gradients: [gradient], keys: null, target: part }, 0, layout.length);
     writeSum(sums, sums, part);
   }
   return { step, sums, exponents, weight };

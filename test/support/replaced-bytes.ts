@@ -11,10 +11,10 @@ export async function withReplaced<T>(
   [right, wrong]: readonly [Bytes, Bytes],
   work: () => Promise<T>,
 ): Promise<T> {
-  const place = (await readFile(file)).indexOf(right);
-  assert.ok(place >= 0 && Buffer.byteLength(right) === Buffer.byteLength(wrong), `${file} has ${right}`);
+  const offset = (await readFile(file)).indexOf(right);
+  assert.ok(offset >= 0 && Buffer.byteLength(right) === Buffer.byteLength(wrong), `${file} has ${right}`);
   const handle = await open(file, 'r+');
-  const put = (bytes: Bytes) => handle.write(Buffer.from(bytes), 0, Buffer.byteLength(bytes), place);
+  const put = (bytes: Bytes) => handle.write(Buffer.from(bytes), 0, Buffer.byteLength(bytes), offset);
   try {
     await put(wrong);
     return await work();

@@ -12,14 +12,14 @@ export async function reportIn(out: string): Promise<Report> {
   return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
 }
 
-export function assertSameBits(found: Report, expected: Report): void {
+export function assertBitwiseIdentical(found: Report, expected: Report): void {
   assert.equal(found.weightsDigest, expected.weightsDigest);
   assert.equal(found.jobDigest, expected.jobDigest);
   assert.deepEqual(validations(found), validations(expected));
   assert.deepEqual(found.test, expected.test);
 }
 
-export interface SameBitsOptions {
+export interface DeterminismOptions {
   /** The prefix of the output folders `OUT-1`, `OUT-3` and so on. The default is `out`. */
   readonly out?: string;
   /** More arguments of `thaw run`. */
@@ -32,7 +32,7 @@ export interface SameBitsOptions {
 export async function trainedBy(
   trainers: readonly number[],
   folder: string,
-  { out = 'out', args = [] }: SameBitsOptions = {},
+  { out = 'out', args = [] }: DeterminismOptions = {},
 ): Promise<Report> {
   let first: Report | null = null;
   for (const count of trainers) {
@@ -45,7 +45,7 @@ export async function trainedBy(
     assert.equal(report.trainers.length, count);
     assert.deepEqual([await thaw.family(), await thaw.temporaryFiles()], [[], []]);
     first ??= report;
-    assertSameBits(report, first);
+    assertBitwiseIdentical(report, first);
   }
   assert.ok(first, 'at least one trainer count is given');
   return first;

@@ -19,13 +19,13 @@ export function peftPython(): Promise<Python | string> {
 }
 
 /** The same with timm, sentence-transformers, and two readers of Parquet. */
-export function vectorPython(): Promise<Python | string> {
-  const pictures = ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0'];
-  return pythonWith(textPackages, [...pictures, 'sentence-transformers==6.3.0', 'pyarrow==27.0.0', 'duckdb==2.0.1']);
+export function embeddingPython(): Promise<Python | string> {
+  const images = ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0'];
+  return pythonWith(textPackages, [...images, 'sentence-transformers==6.3.0', 'pyarrow==27.0.0', 'duckdb==2.0.1']);
 }
 
 /** The same with timm, and pycocotools for evaluating detections. */
-export function regionPython(): Promise<Python | string> {
+export function detectionPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);
 }
 

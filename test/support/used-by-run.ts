@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { cpuSeconds } from '../bench/cpu-seconds.ts';
 import type { Relative, ThawProcess } from './thaw-process.ts';
 
-export interface UsedByRun {
+export interface ResourceUsage {
   /** The total CPU time of all processes so far. */
   processorSeconds(): number;
   /** The peak memory per process role, including mapped files. */
@@ -17,11 +17,11 @@ const lookMilliseconds = 250;
 /** Finding the processes takes far longer than polling them. */
 const looksPerSearch = 12;
 
-/** Monitors a run until it ends, and calls `looked` after each poll. */
-export function watchUse(thaw: ThawProcess, looked?: (used: UsedByRun) => void): UsedByRun {
+/** Monitors a run until it ends, and calls `onPoll` after each poll. */
+export function watchResourceUsage(thaw: ThawProcess, onPoll?: (used: ResourceUsage) => void): ResourceUsage {
   const seconds = new Map<number, number>();
   const peaks: Partial<Record<Relative['role'], number>> = {};
-  const used: UsedByRun = {
+  const used: ResourceUsage = {
     processorSeconds: () => [...seconds.values()].reduce((sum, one) => sum + one, 0),
     peakBytes: () => peaks,
   };
@@ -40,7 +40,7 @@ export function watchUse(thaw: ThawProcess, looked?: (used: UsedByRun) => void):
     do {
       if (looks++ % looksPerSearch === 0) family = await thaw.family();
       for (const one of [{ pid: thaw.pid, role: 'other' } as const, ...family]) look(one);
-      looked?.(used);
+      onPoll?.(used);
     } while (await Promise.race([thaw.ended.then(() => false), delay(lookMilliseconds, true)]));
   };
   void watch();

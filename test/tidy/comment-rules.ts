@@ -6,7 +6,7 @@ const docComment = /\/\*\*[ \t]*(?:\n\s*\*\s*)?([\s\S]*?)\*\//g;
 /** A comment that starts with one of these words is a fragment: "Of one shard", "By incarnation", "As in training". */
 const firstWord = /^(Of|By|As|Who|Whose|Whom|Behind|Beside|Among|Also|Else|Likewise|Its|Their|They|That of|Those of)\b/;
 
-export function commentsNotReadAlone(sources: readonly Source[]): string[] {
+export function fragmentComments(sources: readonly Source[]): string[] {
   return sources.flatMap(({ name, tree: { text } }) =>
     !name.startsWith('services/') || /\/gen\/|\.test\.ts$/.test(name)
       ? []

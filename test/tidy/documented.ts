@@ -22,7 +22,7 @@ export function variablesInDocs(page: string): string[] {
 const fenced = /^```.*?^```/gms;
 
 /** Returns links to missing files or headings. */
-export function lostLinks(files: readonly TextFile[]): string[] {
+export function brokenLinks(files: readonly TextFile[]): string[] {
   const names = new Set(files.map(({ name }) => name));
   const pages = new Map(files.filter(({ name }) => name.endsWith('.md')).map(({ name, text }) => [name, text]));
   return [...pages].flatMap(([page, text]) =>

@@ -35,7 +35,7 @@ function forbidden(node: Node): string | null {
 
 const endings = /\.(ts|mjs|json)$/;
 
-export function importsWithoutEnding(sources: readonly Source[]): string[] {
+export function importsWithoutExtension(sources: readonly Source[]): string[] {
   return sources.flatMap((source) =>
     importsOf(source)
       .filter(({ specifier }) => resolved(source.name, specifier) !== null && !endings.test(specifier))

@@ -20,11 +20,11 @@ export function longFunctions(sources: readonly Source[]): string[] {
   return sources.flatMap((source) =>
     functionsOf(source).flatMap((node) => {
       const all = linesOf(source, node);
-      const own = all - heldLines(source, node);
-      const place = lineOfNode(source, node);
-      if (own > functionLinesMax) return [`${place}: ${own} lines, at most ${functionLinesMax}`];
+      const own = all - nestedLines(source, node);
+      const location = lineOfNode(source, node);
+      if (own > functionLinesMax) return [`${location}: ${own} lines, at most ${functionLinesMax}`];
       return all > holderLinesMax
-        ? [`${place}: ${all} lines including nested functions, at most ${holderLinesMax}`]
+        ? [`${location}: ${all} lines including nested functions, at most ${holderLinesMax}`]
         : [];
     }),
   );
@@ -42,10 +42,10 @@ export function wideFunctions(sources: readonly Source[]): string[] {
 }
 
 /** Counts the lines of nested functions, except their first lines. */
-function heldLines(source: Source, node: Node): number {
+function nestedLines(source: Source, node: Node): number {
   let lines = 0;
   node.forEachChild((child) => {
-    lines += isFunction(child) ? linesOf(source, child) - 1 : heldLines(source, child);
+    lines += isFunction(child) ? linesOf(source, child) - 1 : nestedLines(source, child);
   });
   return lines;
 }

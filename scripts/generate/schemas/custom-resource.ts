@@ -103,9 +103,9 @@ function unchangedEngine(): CelRule {
 
 /** Makes a coordinator field immutable. The whole `coordinator` object is optional. */
 function unchangedOfCoordinator(field: string): CelRule {
-  const place = `coordinator.${field}`;
-  const has = (self: string): string => `(has(${self}.coordinator) && has(${self}.${place}))`;
-  const { rule, message } = unchanged(place);
+  const fieldPath = `coordinator.${field}`;
+  const has = (self: string): string => `(has(${self}.coordinator) && has(${self}.${fieldPath}))`;
+  const { rule, message } = unchanged(fieldPath);
   return { rule: `${has('self')} == ${has('oldSelf')} && (!${has('self')} || ${rule})`, message };
 }
 

@@ -73,14 +73,14 @@ function sectionText(section: Section, inner: Section[], longLists: Map<string, 
 function rows({ path, schema }: Section, prefix: SchemaPath, inner: Section[]): string[][] {
   const required = new Set(schema.required);
   return Object.entries(schema.properties ?? {}).flatMap(([key, field]) => {
-    const place = [...path, key];
+    const fieldPath = [...path, key];
     const name = [...prefix, key];
-    const fieldRow = row({ place, name, field, required: required.has(key) });
+    const fieldRow = row({ fieldPath, name, field, required: required.has(key) });
     const object = field.type === 'array' ? field.items : field;
     if (!object?.properties || Object.keys(object.properties).length === 0) return [fieldRow];
     if (podLists.includes(key)) return [withSentence(fieldRow, `Has ${namesOf(object)}, as in a pod.`)];
     const nested =
-      field.type === 'array' ? { path: [...place, '[]'], schema: object } : { path: place, schema: object };
+      field.type === 'array' ? { path: [...fieldPath, '[]'], schema: object } : { path: fieldPath, schema: object };
     const isSmall = Object.keys(object.properties).length <= inlineFieldsMax && !isChoice(object);
     if (isChoice(schema) || (isSmall && field.type === 'object')) {
       const { own, sentences } = withoutRepeats(schema, key, object);
@@ -125,18 +125,18 @@ function hasAll({ properties = {} }: JsonSchema, { properties: wanted = {} }: Js
 }
 
 interface Field {
-  readonly place: SchemaPath;
+  readonly fieldPath: SchemaPath;
   readonly name: SchemaPath;
   readonly field: JsonSchema;
   readonly required: boolean;
 }
 
-function row({ place, name, field, required }: Field): string[] {
+function row({ fieldPath, name, field, required }: Field): string[] {
   const preset = field.default === undefined ? '' : code(JSON.stringify(field.default));
-  const isKnown = isSupported(place) || !isSupported(place.slice(0, -1));
-  const mark = field.enum || isKnown || place.length < 2 ? '' : '*not supported* ';
+  const isKnown = isSupported(fieldPath) || !isSupported(fieldPath.slice(0, -1));
+  const mark = field.enum || isKnown || fieldPath.length < 2 ? '' : '*not supported* ';
   const meaning = mark + (field.description ?? '').replaceAll(/[|*_<]/g, '\\$&');
-  return [code(printed(name)), typeText(field, place), required ? '**required**' : preset, meaning];
+  return [code(printed(name)), typeText(field, fieldPath), required ? '**required**' : preset, meaning];
 }
 
 function printed(path: SchemaPath): string {

@@ -59,22 +59,22 @@ export function structural(schema: JsonSchema, rules: RulesAt = {}, path = ''): 
     ...(description !== undefined && { description }),
     ...(preset !== undefined && { default: preset }),
   };
-  if (rest.anyOf) return { ...common, ...wholeNumberOrText(rest, path) };
+  if (rest.anyOf) return { ...common, ...intOrStringSchema(rest, path) };
   switch (rest.type) {
     case 'object':
       return { ...common, ...objectSchema(rest, rules, path) };
     case 'array':
       return { ...common, ...listSchema(rest, rules, path) };
     case 'string':
-      return { ...common, ...textSchema(rest, path) };
+      return { ...common, ...stringSchema(rest, path) };
     case 'integer':
     case 'number':
       return { ...common, ...numberSchema(rest, path) };
     case 'boolean':
-      return { ...common, ...emptied(rest, path, { type: 'boolean' }) };
+      return { ...common, ...requireConsumed(rest, path, { type: 'boolean' }) };
     default:
       // A field that takes any value has no keyword at all.
-      return { ...common, ...emptied(rest, path, { 'x-kubernetes-preserve-unknown-fields': true }) };
+      return { ...common, ...requireConsumed(rest, path, { 'x-kubernetes-preserve-unknown-fields': true }) };
   }
 }
 
@@ -83,16 +83,20 @@ function objectSchema(schema: JsonSchema, rules: RulesAt, path: string): Structu
   const { minProperties: _min, maxProperties: _max, ...others } = rest;
   const own = [...(isChoice(schema) ? [exactlyOne(Object.keys(properties))] : []), ...(rules[path] ?? [])];
   if (typeof additionalProperties === 'object' && Object.keys(additionalProperties).length === 0) {
-    return emptied(others, path, { type: 'object', 'x-kubernetes-preserve-unknown-fields': true });
+    return requireConsumed(others, path, { type: 'object', 'x-kubernetes-preserve-unknown-fields': true });
   }
   if (typeof additionalProperties === 'object') {
     const values = structural(additionalProperties, rules, `${path}{}`);
-    return emptied(others, path, { type: 'object', additionalProperties: values, maxProperties: mapEntriesMax });
+    return requireConsumed(others, path, {
+      type: 'object',
+      additionalProperties: values,
+      maxProperties: mapEntriesMax,
+    });
   }
   const inner = Object.entries(properties).map(([key, property]) => {
     return [key, structural(property, rules, path === '' ? key : `${path}.${key}`)] as const;
   });
-  return emptied(others, path, {
+  return requireConsumed(others, path, {
     type: 'object',
     ...(inner.length > 0 && { properties: Object.fromEntries(inner) }),
     ...(required.length > 0 && { required }),
@@ -106,7 +110,7 @@ function listSchema(
   path: string,
 ): StructuralSchema {
   if (!items) throw new ThawError('Internal', `${path}: found a list without items; Kubernetes needs them`);
-  return emptied(rest, path, {
+  return requireConsumed(rest, path, {
     type: 'array',
     items: structural(items, rules, `${path}[]`),
     ...(minItems !== undefined && { minItems }),
@@ -115,23 +119,23 @@ function listSchema(
 }
 
 /** The schema of a quantity, in the form that controller-tools writes. */
-function wholeNumberOrText({ anyOf = [], ...rest }: JsonSchema, path: string): StructuralSchema {
+function intOrStringSchema({ anyOf = [], ...rest }: JsonSchema, path: string): StructuralSchema {
   const [whole, text, ...others] = anyOf;
   if (whole?.type !== 'integer' || text?.type !== 'string' || others.length > 0) {
     throw new ThawError('Internal', `${path}: found a union other than integer or string`);
   }
-  return emptied(rest, path, {
+  return requireConsumed(rest, path, {
     anyOf: [{ type: 'integer' }, { type: 'string' }],
     ...(text.pattern !== undefined && { pattern: text.pattern }),
     'x-kubernetes-int-or-string': true,
   });
 }
 
-function textSchema({ const: only, enum: values, minLength, maxLength, pattern, ...rest }: JsonSchema, path: string) {
+function stringSchema({ const: only, enum: values, minLength, maxLength, pattern, ...rest }: JsonSchema, path: string) {
   if (only !== undefined || values) {
-    return emptied(rest, path, { type: 'string', enum: values ?? [only] });
+    return requireConsumed(rest, path, { type: 'string', enum: values ?? [only] });
   }
-  return emptied(rest, path, {
+  return requireConsumed(rest, path, {
     type: 'string',
     ...(pattern !== undefined && { pattern }),
     ...(minLength !== undefined && { minLength }),
@@ -144,7 +148,7 @@ function numberSchema(schema: JsonSchema, path: string): StructuralSchema {
   const low = exclusiveMinimum ?? minimum;
   const high = exclusiveMaximum ?? maximum;
   const fitsInt32 = high !== undefined && high <= int32Max;
-  return emptied(rest, path, {
+  return requireConsumed(rest, path, {
     type: type === 'integer' ? 'integer' : 'number',
     ...(type === 'integer' && { format: fitsInt32 ? 'int32' : 'int64' }),
     ...(low !== undefined && { minimum: low }),
@@ -155,9 +159,13 @@ function numberSchema(schema: JsonSchema, path: string): StructuralSchema {
 }
 
 /** Returns the converted schema after checking that every source keyword except `type` was consumed. */
-function emptied({ type: _type, ...left }: JsonSchema, path: string, made: StructuralSchema): StructuralSchema {
+function requireConsumed(
+  { type: _type, ...left }: JsonSchema,
+  path: string,
+  converted: StructuralSchema,
+): StructuralSchema {
   const [keyword] = Object.keys(left);
-  if (keyword === undefined) return made;
+  if (keyword === undefined) return converted;
   throw new ThawError(
     'Internal',
     `${path}: found the keyword ${keyword}, which cannot be converted to a structural schema`,

@@ -38,14 +38,14 @@ export function isSupported(path: SchemaPath, value?: unknown): boolean {
   return notSupported(parsed.data).length === 0;
 }
 
-interface Place {
+interface Assignment {
   readonly into: Tree;
   readonly schema: JsonSchema;
   readonly path: SchemaPath;
   readonly value: unknown;
 }
 
-function put({ into, schema, path: [key = '', ...rest], value }: Place): void {
+function put({ into, schema, path: [key = '', ...rest], value }: Assignment): void {
   const isList = key === '[]';
   const inner = (isList ? schema.items : schema.properties?.[key]) ?? {};
   const slot = isList ? '0' : key;

@@ -17,7 +17,7 @@ export function typeText(field: JsonSchema, path: SchemaPath): string {
     case 'boolean':
       return 'boolean';
     case 'string':
-      return textText(field, path);
+      return stringTypeText(field, path);
     default:
       return field.additionalProperties instanceof Object ? mapText(field.additionalProperties) : 'object';
   }
@@ -63,7 +63,7 @@ const quantityPattern = /^\^\(\\d/;
 /**
  * Describes a string type: a source by its schemes, a quantity by an example. Other patterns are explained by errors.
  */
-function textText({ pattern }: JsonSchema, path: SchemaPath): string {
+function stringTypeText({ pattern }: JsonSchema, path: SchemaPath): string {
   if (pattern === undefined) return 'string';
   const [, schemes] = schemesPattern.exec(pattern) ?? [];
   if (quantityPattern.test(pattern)) return 'quantity, such as `2Gi`';

@@ -6,13 +6,13 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import {
   addFieldOptions,
   asSource,
-  dialledAddress,
-  fieldsOf,
+  connectAddress,
+  fieldOverrides,
   listenAddress,
   origins,
+  positiveInteger,
   readJobText,
   scoreNumber,
-  wholeNumber,
 } from './options.ts';
 
 const misunderstood = { code: 'commander.invalidArgument' };
@@ -20,10 +20,10 @@ const misunderstood = { code: 'commander.invalidArgument' };
 test('values of options are read as people write them, and others are refused', () => {
   const cases: readonly (readonly [(text: string) => unknown, Readonly<Record<string, unknown>>, readonly string[]])[] =
     [
-      [wholeNumber, { 1: 1, 250: 250, 999999999: 999_999_999 }, ['0', '-1', '1.5', '1e3', '', '1234567890']],
+      [positiveInteger, { 1: 1, 250: 250, 999999999: 999_999_999 }, ['0', '-1', '1.5', '1e3', '', '1234567890']],
       [scoreNumber, { 0: 0, 1: 1, '1.0': 1, '.25': 0.25, '0.5': 0.5 }, ['1.1', '-0.5', '2', '', '50%']],
       [
-        dialledAddress,
+        connectAddress,
         { 'a:1': 'a:1', '[::1]:65535': '[::1]:65535' },
         ['a', 'a:0', 'a:65536', ':80', '::1:80', 'a b:1'],
       ],
@@ -39,8 +39,8 @@ test('values of options are read as people write them, and others are refused', 
 });
 
 test('the number of epochs comes after other fields, and so wins', () => {
-  assert.deepEqual(fieldsOf({ set: ['train.seed=2'] }), ['train.seed=2']);
-  const fields = fieldsOf({ set: ['train.seed=2'], epochs: 3 });
+  assert.deepEqual(fieldOverrides({ set: ['train.seed=2'] }), ['train.seed=2']);
+  const fields = fieldOverrides({ set: ['train.seed=2'], epochs: 3 });
   assert.deepEqual([fields.length, fields[0], fields[1]?.endsWith('=3')], [2, 'train.seed=2', true]);
 });
 

@@ -5,10 +5,10 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsField } from '@thaw/common/job/set-fields.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { meantFile } from './similar-file.ts';
+import { suggestSimilarFile } from './similar-file.ts';
 
 /** Parses a positive integer. */
-export function wholeNumber(text: string): number {
+export function positiveInteger(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new InvalidArgumentError(`found "${text}"; expected a positive integer`);
 }
@@ -34,7 +34,7 @@ export interface FieldOptions {
 export function addFieldOptions(command: Command): Command {
   return command
     .addOption(setOption())
-    .option('--epochs <n>', 'maximum epochs per stage (single-stage jobs and presets)', wholeNumber)
+    .option('--epochs <n>', 'maximum epochs per stage (single-stage jobs and presets)', positiveInteger)
     .addOption(gpusOption());
 }
 
@@ -57,7 +57,7 @@ function collected(text: string, before: readonly string[]): readonly string[] {
   return [...before, text];
 }
 
-export function fieldsOf({ set, epochs, gpus }: FieldOptions): readonly string[] {
+export function fieldOverrides({ set, epochs, gpus }: FieldOptions): readonly string[] {
   return [
     ...set,
     ...(epochs === undefined ? [] : [`${epochsField}=${epochs}`]),
@@ -69,16 +69,16 @@ export function fieldsOf({ set, epochs, gpus }: FieldOptions): readonly string[]
 export async function readJobText(file: string): Promise<string> {
   const bytes = await readFile(file).catch(async (cause: NodeJS.ErrnoException) => {
     const found = { ENOENT: 'no such file', EISDIR: 'found a folder' }[cause.code ?? ''] ?? cause.message;
-    const remedy = cause.code === 'EISDIR' ? ': `thaw init FOLDER` creates one' : await meantFile(file);
+    const remedy = cause.code === 'EISDIR' ? ': `thaw init FOLDER` creates one' : await suggestSimilarFile(file);
     throw new ThawError('SourceNotFound', `${file}: ${found}; expected a job file (YAML)${remedy}`, { cause });
   });
   const text = decodeText(bytes);
   if (typeof text === 'string') return text;
-  const place = text.line === undefined ? file : `${file}:${text.line}`;
+  const location = text.line === undefined ? file : `${file}:${text.line}`;
   const remedy = text.remedy === undefined ? '' : `; ${text.remedy}`;
   throw new ThawError(
     'JobInvalid',
-    `${place}: found ${text.found}; expected a job file (YAML) saved as UTF-8${remedy}`,
+    `${location}: found ${text.found}; expected a job file (YAML) saved as UTF-8${remedy}`,
   );
 }
 
@@ -86,7 +86,7 @@ const addressForm = /^(\[[0-9a-f:.]+\]|[^:[\]/@\s]+)(?::(\d{1,5}))?$/i;
 const portsEnd = 65_536;
 
 /** Parses an address to connect to, host:port. */
-export function dialledAddress(text: string): string {
+export function connectAddress(text: string): string {
   const [, host = '', port = '0'] = addressForm.exec(text) ?? [];
   if (host !== '' && Number(port) > 0 && Number(port) < portsEnd) return text;
   throw new InvalidArgumentError(`found "${text}"; expected HOST:PORT or [IPv6]:PORT`);

@@ -6,9 +6,9 @@ import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { namesTrainers } from '../commands/job-to-run.ts';
+import { hasExplicitReplicas } from '../commands/job-to-run.ts';
 import { trackRefusals } from '../commands/refusals.ts';
-import { isValidated, nextTime, outputFolder, shownPath, typedPath } from './paths.ts';
+import { hasValidatedEpoch, outputFolder, resumeHint, shownPath, typedPath } from './paths.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -43,20 +43,20 @@ test('a run resumes from its last checkpoint, and --finish needs a validated epo
   const world = { cwd: out, command: 'thaw' };
   const { events } = resultFiles(out);
   const stored = (step: number): string => `{"kind":"snapshotStored","sequence":${step},"step":${step}}\n`;
-  const said: string[] = [nextTime(world, out)];
+  const said: string[] = [resumeHint(world, out)];
   for (const text of ['', stored(8) + stored(120), `${stored(9)}{"kind":"epochEvaluated"}\n`]) {
     await writeFiles('/', { [events]: text });
-    said.push(nextTime(world, out));
+    said.push(resumeHint(world, out));
   }
   golden('resume hints', said);
   await writeFiles('/', { [sweepFiles(out).record]: '{}' });
-  assert.equal(nextTime(world, out), '`thaw run --resume .` resumes');
+  assert.equal(resumeHint(world, out), '`thaw run --resume .` resumes');
 });
 
 test('replicas count as explicit only if the job file sets them', () => {
-  assert.equal(namesTrainers(jobWith({ trainers: { replicas: 1 } })), true);
-  assert.equal(namesTrainers(jobWith({ trainers: { replicas: undefined } })), false);
-  assert.equal(namesTrainers(jobWith({ trainers: undefined })), false);
+  assert.equal(hasExplicitReplicas(jobWith({ trainers: { replicas: 1 } })), true);
+  assert.equal(hasExplicitReplicas(jobWith({ trainers: { replicas: undefined } })), false);
+  assert.equal(hasExplicitReplicas(jobWith({ trainers: undefined })), false);
 });
 
 test('a trainer learns that it was refused, before or after it asks, and no other one', async () => {
@@ -73,9 +73,9 @@ test('a trainer learns that it was refused, before or after it asks, and no othe
 
 test('a reused stage counts as validated, and a missing event log does not', async (context) => {
   const { events } = resultFiles(await temporaryFolder(context));
-  assert.equal(isValidated(events), false);
+  assert.equal(hasValidatedEpoch(events), false);
   for (const kind of ['stageReused', 'stageContinued']) {
     await writeFiles('/', { [events]: `{"kind":"${kind}"}\n` });
-    assert.equal(isValidated(events), true, kind);
+    assert.equal(hasValidatedEpoch(events), true, kind);
   }
 });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { leadsOut } from '@thaw/common/system/leads-out.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import type { World } from '../world.ts';
 
@@ -18,7 +18,7 @@ export function outputFolder({ cwd }: Pick<World, 'cwd'>, { job }: ParsedJob, ou
 /** Formats a path for display: relative if it is inside the working directory, otherwise absolute. */
 export function shownPath({ cwd }: Pick<World, 'cwd'>, file: string): string {
   const relative = path.relative(cwd, file);
-  return relative === '' ? '.' : leadsOut(relative) ? file : relative;
+  return relative === '' ? '.' : escapesFolder(relative) ? file : relative;
 }
 
 /** Formats a path for a suggested command, with shell quoting. */
@@ -27,19 +27,19 @@ export function typedPath(world: Pick<World, 'cwd'>, file: string): string {
 }
 
 /** Explains how to continue an unfinished run. Only a run that has logged events can be resumed. */
-export function nextTime(world: Pick<World, 'cwd' | 'command'>, out: string): string {
+export function resumeHint(world: Pick<World, 'cwd' | 'command'>, out: string): string {
   const { events } = resultFiles(out);
   const line = `${world.command} run --resume ${typedPath(world, out)}`;
   if (existsSync(sweepFiles(out).record)) return `\`${line}\` resumes`;
   if (!existsSync(events)) return 'run the same command to start again';
   const [step] =
     [...readFileSync(events, 'utf8').matchAll(/"kind":"snapshotStored".*"step":(\d+)/g)].at(-1)?.slice(1) ?? [];
-  const goesOn = step === undefined ? `\`${line}\` resumes` : `\`${line}\` resumes after step ${step}`;
-  return isValidated(events) ? `${goesOn}; add --finish to export the best epoch so far` : goesOn;
+  const hint = step === undefined ? `\`${line}\` resumes` : `\`${line}\` resumes after step ${step}`;
+  return hasValidatedEpoch(events) ? `${hint}; add --finish to export the best epoch so far` : hint;
 }
 
 /** Whether a run's event log contains a validated epoch. */
-export function isValidated(events: string): boolean {
+export function hasValidatedEpoch(events: string): boolean {
   return (
     existsSync(events) && /"kind":"(epochEvaluated|stageReused|stageContinued)"/.test(readFileSync(events, 'utf8'))
   );

@@ -5,15 +5,17 @@ import path from 'node:path';
 import { editDistance, nearest } from '@thaw/common/text/nearest.ts';
 
 /** Maximum edit distance that counts as a typo. */
-const changedMax = 2;
+const editDistanceMax = 2;
 
 /**
  * Returns a "did you mean …" suffix for a message, or '' if no name is similar. `missing` is an absolute path, and
  * `folder` is prepended to the suggested name.
  */
-export async function meantFile(missing: string, folder = ''): Promise<string> {
+export async function suggestSimilarFile(missing: string, folder = ''): Promise<string> {
   const name = path.basename(missing);
-  const there = await readdir(path.dirname(missing)).catch(() => []);
-  const [meant] = nearest(name, there);
-  return meant !== undefined && editDistance(name, meant) <= changedMax ? `; did you mean ${folder}${meant}?` : '';
+  const siblings = await readdir(path.dirname(missing)).catch(() => []);
+  const [suggestion] = nearest(name, siblings);
+  return suggestion !== undefined && editDistance(name, suggestion) <= editDistanceMax
+    ? `; did you mean ${folder}${suggestion}?`
+    : '';
 }

@@ -6,7 +6,7 @@ import { InvalidArgumentError } from 'commander';
 const ages = { m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
 /** Parses an age into milliseconds. */
-export function ageOf(text: string): number {
+export function parseAge(text: string): number {
   const [, number, unit] = /^(\d{1,6})([mhd])$/.exec(text) ?? [];
   if (unit !== undefined) return Number(number) * ages[unit as keyof typeof ages];
   throw new InvalidArgumentError(`found "${text}"; expected an integer number of minutes, hours or days, such as 30d`);

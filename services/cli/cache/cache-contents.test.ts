@@ -5,7 +5,7 @@ import { it, type TestContext } from 'node:test';
 import { cutFolder } from '@thaw/datasets/cutting/kept-cuts.ts';
 import { writtenFolder } from '@thaw/datasets/written-samples.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { allOfThaw, readCache, toRemove } from './cache-contents.ts';
+import { ownedEntries, readCache, toRemove } from './cache-contents.ts';
 
 it('keeps texts for a day after their last use, because trainers may still read them', async (context) => {
   const folder = await temporaryFolder(context);
@@ -27,7 +27,7 @@ it('never removes the marker of an interrupted upload or an unrelated folder', a
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
   assert.deepEqual(
-    allOfThaw(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),
+    ownedEntries(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),
     [['uploads', 'b', 3]],
   );
 });
@@ -85,7 +85,7 @@ it('evicts run data by age, and installed components only when clearing everythi
   const contents = await readCache(folder, now);
   const old = toRemove(contents, { millisecondsMax: 0, bytesMax: 1000, now });
   assert.deepEqual(old.map(({ kind }) => kind).sort(), left);
-  await contents.remove(allOfThaw(contents));
+  await contents.remove(ownedEntries(contents));
   assert.deepEqual((await readCache(folder, now)).entries, []);
 });
 

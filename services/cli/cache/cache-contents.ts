@@ -5,12 +5,12 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
-import { findingsFolder } from '@thaw/common/data/kept-findings.ts';
-import { lengthFolder } from '@thaw/common/data/kept-lengths.ts';
-import { beyondLimits, type Limits, type Used } from '@thaw/coordinator/adapters/stage-cache/limits.ts';
+import { digestCacheFolder } from '@thaw/common/data/kept-findings.ts';
+import { durationFolder } from '@thaw/common/data/kept-lengths.ts';
+import { type EvictableEntry, entriesToEvict, type Limits } from '@thaw/coordinator/adapters/stage-cache/limits.ts';
 import {
+  type CachedStage,
   filesToRemove,
-  type KeptStage,
   listStages,
   removeFiles,
   stageFolder,
@@ -21,9 +21,9 @@ import { tarFolder } from '@thaw/datasets/formats/tars/kept-tars.ts';
 import { splitCheckFolder } from '@thaw/datasets/near-duplicates/kept-check.ts';
 import { writtenFolder } from '@thaw/datasets/written-samples.ts';
 import { removeLevel, type StoredLevel, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
-import { keptSamplesFolder } from '@thaw/trainer/data/kept-samples.ts';
+import { sampleCacheFolder } from '@thaw/trainer/data/kept-samples.ts';
 
-export interface CacheEntry extends Used {
+export interface CacheEntry extends EvictableEntry {
   /**
    * Kind of the entry: `stage`, `features`, `blob`, `samples`, `digests`, `lengths`, `proofs`, `lookalikes`, `compiled`, or the
    * name of the folder that holds it.
@@ -37,29 +37,29 @@ export interface CacheEntry extends Used {
 export interface CacheContents {
   readonly entries: readonly CacheEntry[];
   /** Removes these entries. Missing entries count as removed. */
-  remove(going: readonly CacheEntry[]): Promise<void>;
+  remove(evicted: readonly CacheEntry[]): Promise<void>;
 }
 
 /** Folder of the V8 code cache of an installed package (start-program.cjs). */
 const compiledFolder = 'compiled';
 const blobFolder = 'blobs';
 /** Folders with one file per entry. The folder name is the entry's kind. */
-const fileFolders = [digestFolder, tarFolder, lengthFolder, splitCheckFolder, findingsFolder, compiledFolder];
+const fileFolders = [digestFolder, tarFolder, durationFolder, splitCheckFolder, digestCacheFolder, compiledFolder];
 /**
  * Suffix of a partially written file. If the file is unchanged for `writtenMillisecondsMax`, its writer is presumed
  * dead.
  */
-const partEnding = '.part';
+const partSuffix = '.part';
 const writtenMillisecondsMax = 3_600_000;
 const readMillisecondsMax = 24 * 3_600_000;
 /** Suffix of the empty lock files that decide which trainer on a host downloads a blob. */
-const lockEnding = '.lock';
+const lockSuffix = '.lock';
 
 /** Lists the entries by kind, most recently used first. `now` is a Date.now() timestamp. */
 export async function readCache(cacheDirectory: string, now: number): Promise<CacheContents> {
   const folder = stageFolder(cacheDirectory);
-  const kept = await listStages(folder);
-  const stages = new Map(kept.map((stage) => [stageEntry(stage), stage]));
+  const cached = await listStages(folder);
+  const stages = new Map(cached.map((stage) => [stageEntry(stage), stage]));
   const filesIn = async (name: string, kind = name) =>
     new Map(await fileEntries({ kind, folder: path.join(cacheDirectory, name) }, now));
   const blobs = await filesIn(blobFolder, 'blob');
@@ -70,20 +70,20 @@ export async function readCache(cacheDirectory: string, now: number): Promise<Ca
   const levels = new Map(
     storedLevels(path.join(cacheDirectory, featureFolder)).map((level) => [levelEntry(level), level]),
   );
-  const samples = new Map(await sampleEntries(path.join(cacheDirectory, keptSamplesFolder)));
+  const samples = new Map(await sampleEntries(path.join(cacheDirectory, sampleCacheFolder)));
   const known = [stages, levels, blobs, samples, ...files, texts].flatMap((entries) =>
     lastUsedFirst([...entries.keys()]),
   );
   const entries = [...known, ...(await otherEntries(cacheDirectory))];
   return {
     entries,
-    async remove(going) {
-      const goingStages = going.flatMap((entry) => stages.get(entry) ?? []);
-      await removeFiles(await filesToRemove(folder, { all: kept, going: goingStages, now }));
-      for (const level of going.flatMap((entry) => levels.get(entry) ?? [])) removeLevel(level);
-      await removeFiles(going.flatMap((entry) => samples.get(entry) ?? []));
-      await removeFiles(going.flatMap((entry) => [blobs, ...files, texts].flatMap((some) => some.get(entry) ?? [])));
-      for (const { kind, name } of going.filter(({ kind }) => broughtFolders.has(kind))) {
+    async remove(evicted) {
+      const evictedStages = evicted.flatMap((entry) => stages.get(entry) ?? []);
+      await removeFiles(await filesToRemove(folder, { all: cached, going: evictedStages, now }));
+      for (const level of evicted.flatMap((entry) => levels.get(entry) ?? [])) removeLevel(level);
+      await removeFiles(evicted.flatMap((entry) => samples.get(entry) ?? []));
+      await removeFiles(evicted.flatMap((entry) => [blobs, ...files, texts].flatMap((some) => some.get(entry) ?? [])));
+      for (const { kind, name } of evicted.filter(({ kind }) => installedFolders.has(kind))) {
         await rm(path.join(cacheDirectory, kind, name), { recursive: true, force: true });
       }
     },
@@ -92,25 +92,27 @@ export async function readCache(cacheDirectory: string, now: number): Promise<Ca
 
 /** Selects the entries to evict under these limits. Installed components and examples are never evicted. */
 export function toRemove({ entries }: CacheContents, limits: Limits): CacheEntry[] {
-  return beyondLimits(
+  return entriesToEvict(
     entries.filter(({ isRemovable }) => isRemovable),
     limits,
   );
 }
 
 /** Folders of installed components, examples and downloaded sources. */
-export const broughtFolders: ReadonlySet<string> = new Set([
+export const installedFolders: ReadonlySet<string> = new Set([
   ...['engine', 'nats-server', 'ffmpeg', 'examples', 'sources', 'uploads', 'images', 'test-python'],
 ]);
 
 /** Returns all entries that Thaw created, leaving out unrelated folders. */
-export function allOfThaw({ entries }: CacheContents): CacheEntry[] {
+export function ownedEntries({ entries }: CacheContents): CacheEntry[] {
   // Keep the marker of an interrupted upload: without it, a partial dataset would look complete.
-  const isNote = ({ kind, name }: CacheEntry): boolean => kind === 'uploads' && name.endsWith('.begun');
-  return entries.filter((entry) => !isNote(entry) && (kindsOfRuns.has(entry.kind) || broughtFolders.has(entry.kind)));
+  const isUploadMarker = ({ kind, name }: CacheEntry): boolean => kind === 'uploads' && name.endsWith('.begun');
+  return entries.filter(
+    (entry) => !isUploadMarker(entry) && (kindsOfRuns.has(entry.kind) || installedFolders.has(entry.kind)),
+  );
 }
 
-function stageEntry({ read, key, bytes, usedAt }: KeptStage): CacheEntry {
+function stageEntry({ read, key, bytes, usedAt }: CachedStage): CacheEntry {
   if (read.kind !== 'read') return { kind: 'stage', name: `${key} (${read.reason})`, bytes, usedAt, isRemovable: true };
   const { job, stageName, record } = read.file.result;
   const part = key === record.epochsKey ? ', for a longer stage' : '';
@@ -130,8 +132,8 @@ async function fileEntries(
   for (const name of names.sort()) {
     const file = path.join(folder, name);
     const found = await stat(file).catch(() => null);
-    if (!found || name.endsWith(lockEnding)) continue;
-    const isPart = name.endsWith(partEnding);
+    if (!found || name.endsWith(lockSuffix)) continue;
+    const isPart = name.endsWith(partSuffix);
     const title = isPart ? `${name} (unfinished)` : name.replace(/^sha256-/, 'sha256:');
     const isRemovable = !isPart || now - found.mtimeMs > writtenMillisecondsMax;
     entries.push([{ kind, name: title, bytes: found.size, usedAt: found.mtimeMs, isRemovable }, file]);
@@ -169,7 +171,7 @@ const kindsOfRuns: ReadonlySet<string> = new Set([
 ]);
 
 const listedOtherwise: ReadonlySet<string> = new Set([
-  ...['stages', 'features', blobFolder, path.dirname(keptSamplesFolder), cutFolder, writtenFolder],
+  ...['stages', 'features', blobFolder, path.dirname(sampleCacheFolder), cutFolder, writtenFolder],
   ...fileFolders,
 ]);
 
@@ -196,11 +198,11 @@ function lastUsedFirst(entries: CacheEntry[]): CacheEntry[] {
  * Returns the recursive size of a file or folder without following symlinks. Hard-linked files, such as downloaded
  * model weights, count once: `counted` contains the inodes already seen.
  */
-async function sizeOf(place: string, counted: Set<string>): Promise<{ bytes: number; changedAt: number }> {
-  const own = await stat(place).catch(() => null);
+async function sizeOf(location: string, counted: Set<string>): Promise<{ bytes: number; changedAt: number }> {
+  const own = await stat(location).catch(() => null);
   if (!own) return { bytes: 0, changedAt: 0 };
   if (!own.isDirectory()) return { bytes: own.size, changedAt: own.mtimeMs };
-  const inside = await readdir(place, { recursive: true, withFileTypes: true });
+  const inside = await readdir(location, { recursive: true, withFileTypes: true });
   let bytes = 0;
   for (const one of inside.filter((entry) => entry.isFile())) {
     const found = await stat(path.join(one.parentPath, one.name)).catch(() => null);

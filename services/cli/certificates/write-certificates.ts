@@ -17,7 +17,7 @@ export interface CertificatesOptions {
   readonly now: Date;
 }
 
-export interface Written {
+export interface WrittenCertificates {
   readonly made: readonly (Role | 'ca')[];
   readonly kept: readonly (Role | 'ca')[];
 }
@@ -32,18 +32,18 @@ const publicMode = 0o644;
 export async function writeCertificates(
   folder: string,
   { job, days, renew, now }: CertificatesOptions,
-): Promise<Written> {
+): Promise<WrittenCertificates> {
   try {
     await mkdir(folder, { recursive: true });
-    const held = await readAuthority(folder);
-    const authority = held ?? (await makeAuthority({ from: now, days: authorityDays }));
-    if (!held) await writePair(folder, 'ca', authority);
-    const made: (Role | 'ca')[] = held ? [] : ['ca'];
-    const kept: (Role | 'ca')[] = held ? ['ca'] : [];
+    const existing = await readAuthority(folder);
+    const authority = existing ?? (await makeAuthority({ from: now, days: authorityDays }));
+    if (!existing) await writePair(folder, 'ca', authority);
+    const made: (Role | 'ca')[] = existing ? [] : ['ca'];
+    const kept: (Role | 'ca')[] = existing ? ['ca'] : [];
     for (const role of roles) {
       const { cert, key } = certificateFiles(folder, role);
       const isThere = (await exists(cert)) && (await exists(key));
-      if (held && isThere && !renew) {
+      if (existing && isThere && !renew) {
         kept.push(role);
         continue;
       }
@@ -71,11 +71,11 @@ async function readAuthority(folder: string): Promise<KeyPair | null> {
 
 async function writePair(folder: string, role: Role | 'ca', pair: KeyPair): Promise<void> {
   const files = certificateFiles(folder, role);
-  await writeWhole(files.key, pair.key, secretMode);
-  await writeWhole(files.cert, pair.cert, publicMode);
+  await writeAtomically(files.key, pair.key, secretMode);
+  await writeAtomically(files.cert, pair.cert, publicMode);
 }
 
-async function writeWhole(file: string, text: string, mode: number): Promise<void> {
+async function writeAtomically(file: string, text: string, mode: number): Promise<void> {
   const temporary = `${file}.${randomBytes(6).toString('hex')}.part`;
   const handle = await open(temporary, 'wx', mode);
   try {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { flowingText } from './flowing-text.ts';
+import { streamingWrapper } from './flowing-text.ts';
 
 function flowed(pieces: Iterable<string>, columns: number): string {
-  const flow = flowingText(columns);
+  const flow = streamingWrapper(columns);
   return Array.from(pieces, flow.add).join('') + flow.end();
 }
 
@@ -15,7 +15,7 @@ test('breaks lines between words, however the text comes in pieces', () => {
 });
 
 test('shows a language without spaces as it comes, two columns for a character', () => {
-  assert.equal(flowingText(80).add('東'.repeat(13)), '東'.repeat(13));
+  assert.equal(streamingWrapper(80).add('東'.repeat(13)), '東'.repeat(13));
   assert.equal(flowed('東'.repeat(20), 30), `${'東'.repeat(15)}\n${'東'.repeat(5)}\n`);
 });
 
@@ -29,6 +29,6 @@ for (const [what, text, expected] of [
 }
 
 test('a word waits until it has 24 columns', () => {
-  const flow = flowingText(80);
+  const flow = streamingWrapper(80);
   assert.deepEqual([flow.add('a'.repeat(23)), flow.add('b')], ['', `${'a'.repeat(23)}b`]);
 });

@@ -2,7 +2,7 @@
 
 import { displayWidth } from '../view/display-width.ts';
 
-export interface FlowingText {
+export interface StreamingWrapper {
   /** Adds the next chunk and returns the text that is ready to print. An incomplete word is buffered. */
   add(piece: string): string;
   /** Flushes the buffer and ends the last line. */
@@ -13,19 +13,19 @@ export interface FlowingText {
 const wordColumnsMax = 24;
 const tabColumns = 8;
 
-export function flowingText(columns: number): FlowingText {
+export function streamingWrapper(columns: number): StreamingWrapper {
   let [column, blanks, word] = [0, '', ''];
   let isLong = false;
   const shownWord = (): string => {
     if (word === '') return '';
-    const behind = [...blanks].reduce(
+    const afterBlanks = [...blanks].reduce(
       (at, blank) => at + (blank === '\t' ? tabColumns - (at % tabColumns) : 1),
       column,
     );
     const width = displayWidth(word);
-    const isBroken = column > 0 && behind + width > columns;
+    const isBroken = column > 0 && afterBlanks + width > columns;
     const shown = (isBroken ? '\n' : blanks) + word;
-    [column, blanks, word] = [(isBroken ? 0 : behind) + width, '', ''];
+    [column, blanks, word] = [(isBroken ? 0 : afterBlanks) + width, '', ''];
     return shown;
   };
   const take = (character: string): string => {

@@ -9,7 +9,7 @@ const pasted = (text: string): string => `\x1b[200~${text}\x1b[201~`;
 
 /** A terminal on which keys are typed, each time after the question is asked for. */
 function aTerminal() {
-  const { stderr, complaints: shown } = capturedWorld({ cwd: '.', cacheDirectory: '.' });
+  const { stderr, stderrText: shown } = capturedWorld({ cwd: '.', cacheDirectory: '.' });
   const stdin = new PassThrough();
   const next = questionReader({ stdin, stderr: Object.assign(stderr, { isTTY: true }) });
   const type = (keys: string): Promise<string | null> => {

@@ -2,7 +2,7 @@
 // Ctrl-C sends a signal and type-ahead is buffered.
 
 import { createInterface } from 'node:readline';
-import { markPastes, writeText } from '../view/write-text.ts';
+import { setBracketedPaste, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
 /** Returns a function that prompts for the next message. It resolves to null when the user ends the chat. */
@@ -25,9 +25,9 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
       };
       stdin.on('keypress', onKey);
       reading.on('line', (line) => {
-        const goesOn = !isPasting && line.endsWith('\\');
-        lines.push(goesOn ? line.slice(0, -1) : line);
-        if (isPasting || goesOn) return prompt();
+        const isContinued = !isPasting && line.endsWith('\\');
+        lines.push(isContinued ? line.slice(0, -1) : line);
+        if (isPasting || isContinued) return prompt();
         if (lines.join('').trim() === '') {
           lines.length = 0;
           return prompt();
@@ -46,12 +46,12 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
       reading.once('close', () => {
         stdin.off('keypress', onKey);
         typedAhead = reading.line;
-        markPastes(stderr, false);
+        setBracketedPaste(stderr, false);
         if (question === null) writeText(stderr, '\n');
         resolve(question);
       });
       // Enable bracketed paste, so that newlines in pasted text do not submit the message.
-      markPastes(stderr, true);
+      setBracketedPaste(stderr, true);
       prompt();
       if (typedAhead) reading.write(typedAhead);
     });

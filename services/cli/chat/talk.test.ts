@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { talk } from './talk.ts';
+import { runChat } from './talk.ts';
 
 /** Types keys at each new prompt, and Ctrl-D after them, to a model that says each question again in capitals. */
 async function talked(typed: readonly string[], system?: string, columns = 80, isPiped = false) {
@@ -36,14 +36,14 @@ async function talked(typed: readonly string[], system?: string, columns = 80, i
     const isEnded = !['ON', 'EDGE', 'STOP IT'].includes(text);
     return { text, tokens: text === 'EDGE' ? 4 : 9, givenTokens: 0, sparedTokens: 0, isEnded, seconds: 0 };
   };
-  await talk(world, { generate }, { name: 'echo', system, tokens: 9, temperature: 0, topP: 1, seed: 1 });
+  await runChat(world, { generate }, { name: 'echo', system, tokens: 9, temperature: 0, topP: 1, seed: 1 });
   return { asked, seeds, world };
 }
 
 test('sends the system prompt followed by all previous turns', async () => {
   const { asked, world } = await talked(['a\r', '\rb\r'], 'Be loud.');
   assert.deepEqual(asked.at(-1), ['Be loud.', 'a', 'A', 'b']);
-  assert.equal(world.written(), 'A\nB\n');
+  assert.equal(world.stdoutText(), 'A\nB\n');
 });
 
 test('takes several lines as one question, and Ctrl-C drops what was typed', async () => {
@@ -60,7 +60,7 @@ test('drops rejected messages and truncated turns, and reports both', async () =
     ['a', 'A', 'full'],
     ['full', 'FULL', 'on'],
   ]);
-  assert.match(world.complaints(), /found too much.* 48 tokens.* first 2 turns.* 9 tokens: .*--tokens/s);
+  assert.match(world.stderrText(), /found too much.* 48 tokens.* first 2 turns.* 9 tokens: .*--tokens/s);
 });
 
 test('samples each reply with the next seed, and drops a message without a reply', async () => {
@@ -71,10 +71,10 @@ test('samples each reply with the next seed, and drops a message without a reply
 test('Ctrl-C ends an answer where it is, and only one that the model has cut off gets a remark', async () => {
   const listeners = process.listenerCount('SIGINT');
   const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
-  assert.equal(world.written(), 'STOP\nEDGE\nWHOLE\n');
+  assert.equal(world.stdoutText(), 'STOP\nEDGE\nWHOLE\n');
   assert.match(
     world
-      .complaints()
+      .stderrText()
       .match(/cut off.*/g)
       ?.join('\n') ?? '',
     /^.* 4 tokens: .*context length$/,
@@ -84,8 +84,8 @@ test('Ctrl-C ends an answer where it is, and only one that the model has cut off
 
 test('breaks answers and remarks at the width of the terminal', async () => {
   const { world } = await talked(['one two three four five\r'], undefined, 20);
-  assert.equal(world.written(), 'ONE TWO THREE FOUR\nFIVE\n');
-  assert.match(world.complaints(), /^.* echo\.\n(.{1,20}\n){4}/);
+  assert.equal(world.stdoutText(), 'ONE TWO THREE FOUR\nFIVE\n');
+  assert.match(world.stderrText(), /^.* echo\.\n(.{1,20}\n){4}/);
 });
 
 test('rethrows a fatal error of the inference process', () =>
@@ -93,5 +93,5 @@ test('rethrows a fatal error of the inference process', () =>
 
 test('does not wrap replies written to a pipe', async () => {
   const { world } = await talked(['one two three four five\r'], undefined, 20, true);
-  assert.equal(world.written(), 'ONE TWO THREE FOUR FIVE\n');
+  assert.equal(world.stdoutText(), 'ONE TWO THREE FOUR FIVE\n');
 });

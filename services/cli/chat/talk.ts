@@ -1,7 +1,7 @@
 // Runs an interactive chat in the terminal. Ctrl-C stops a reply, and Ctrl-D ends the chat.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { answering, type Turn, withSystem } from '@thaw/common/modalities/texts/conversation.ts';
+import { assistantRole, type Turn, withSystemPrompt } from '@thaw/common/modalities/texts/conversation.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import type { Notice, TextRequest } from '@thaw/trainer/inference/messages.ts';
@@ -9,10 +9,10 @@ import { wrapText } from '../view/display-width.ts';
 import { line } from '../view/styled-line.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { flowingText } from './flowing-text.ts';
+import { streamingWrapper } from './flowing-text.ts';
 import { questionReader } from './read-question.ts';
 
-export interface TalkOptions extends Pick<TextRequest, 'tokens' | 'temperature' | 'topP' | 'seed'> {
+export interface ChatOptions extends Pick<TextRequest, 'tokens' | 'temperature' | 'topP' | 'seed'> {
   /** The model's name. */
   readonly name: string;
   /** System prompt. Defaults to the one used in training. */
@@ -22,7 +22,7 @@ export interface TalkOptions extends Pick<TextRequest, 'tokens' | 'temperature' 
 type Model = Pick<Inference, 'generate'>;
 
 /** Resolves when the user ends the chat. Rethrows fatal errors of the inference process. */
-export async function talk(world: World, model: Model, { name, system, ...choice }: TalkOptions): Promise<void> {
+export async function runChat(world: World, model: Model, { name, system, ...choice }: ChatOptions): Promise<void> {
   remark(world, `Chat with ${name}. Ctrl-C stops a reply, Ctrl-D exits; a trailing \\ continues the line.`);
   const nextQuestion = questionReader(world);
   let turns: readonly Turn[] = [];
@@ -31,9 +31,9 @@ export async function talk(world: World, model: Model, { name, system, ...choice
     if (question === null) return;
     const asked = [...turns, { role: 'user', content: question }];
     try {
-      const request = { ...choice, seed, text: withSystem(asked, { system }), mayForget: true };
+      const request = { ...choice, seed, text: withSystemPrompt(asked, { system }), mayForget: true };
       const { text, forgotten } = await showAnswer(world, model, request);
-      if (text.trim() !== '') turns = [...asked.slice(forgotten), { role: answering, content: text }];
+      if (text.trim() !== '') turns = [...asked.slice(forgotten), { role: assistantRole, content: text }];
     } catch (thrown) {
       // A rejected message does not end the chat.
       if (!(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
@@ -46,10 +46,10 @@ export async function talk(world: World, model: Model, { name, system, ...choice
 /** Streams a reply. `forgotten` is the number of oldest turns dropped to fit the context length. */
 async function showAnswer(world: World, model: Model, request: TextRequest) {
   const { stdout } = world;
-  const flow = flowingText((stdout.isTTY && stdout.columns) || Number.POSITIVE_INFINITY);
+  const flow = streamingWrapper((stdout.isTTY && stdout.columns) || Number.POSITIVE_INFINITY);
   const stopping = new AbortController();
   let forgotten = 0;
-  const tell = (notice: Notice): void => {
+  const onNotice = (notice: Notice): void => {
     if (notice.kind === 'written' && !stopping.signal.aborted) writeText(stdout, flow.add(notice.text));
     if (notice.kind !== 'turnsForgotten') return;
     forgotten = notice.turns;
@@ -59,7 +59,7 @@ async function showAnswer(world: World, model: Model, request: TextRequest) {
   const stop = (): void => (stopping.signal.aborted ? process.exit(130) : stopping.abort());
   process.on('SIGINT', stop);
   try {
-    const { text, tokens, isEnded } = await model.generate(request, tell, stopping.signal);
+    const { text, tokens, isEnded } = await model.generate(request, onNotice, stopping.signal);
     const isStopped = stopping.signal.aborted;
     writeText(stdout, isStopped ? '\n' : flow.end());
     const why = tokens === request.tokens ? 'increase --tokens for more' : 'reached the context length';

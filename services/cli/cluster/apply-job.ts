@@ -4,7 +4,7 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import { type ClusterObject, endOfJob, type Named, readObject, sweepResource } from './cluster-job.ts';
+import { type ClusterObject, type ObjectRef, readObject, sweepResource, terminalCondition } from './cluster-job.ts';
 
 export interface ApplyOptions {
   /** Overrides trainers.replicas of the job file. */
@@ -18,19 +18,19 @@ const appliedByKubectl = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Applies the job and returns the cluster's object. Throws OutputConflict, JobInvalid and kubectl's errors. */
 export async function applyJob(
-  named: Named,
+  named: ObjectRef,
   { given }: ParsedJob,
   { trainers, overwrite }: ApplyOptions,
 ): Promise<FineTuneJob> {
   const { kubectl, name } = named;
   const results = `\`thaw results ${name}${kubectl.flags}\` downloads its output`;
   const remedy = `${results}, --overwrite restarts the job and moves that output aside`;
-  const held = await objectUnderWay<FineTuneJob>(named, overwrite, remedy);
+  const held = await activeObject<FineTuneJob>(named, overwrite, remedy);
   // The job may have been scaled since; reattaching must not undo that.
   const replicas = trainers ?? held?.spec.trainers.replicas;
   const object = replicas === undefined ? given : withTrainers(given, replicas);
   return applyObject(named, object, held).catch((thrown: unknown) => {
-    throw held ? otherJob(name, thrown) : thrown;
+    throw held ? explainImmutableJob(name, thrown) : thrown;
   });
 }
 
@@ -38,15 +38,15 @@ export async function applyJob(
  * Returns the active object of that name, or null. A finished object is deleted if `overwrite` is set; otherwise this
  * throws OutputConflict with the remedy.
  */
-export async function objectUnderWay<T extends ClusterObject>(
-  named: Named,
+export async function activeObject<T extends ClusterObject>(
+  named: ObjectRef,
   overwrite: boolean,
   remedy: string,
 ): Promise<T | null> {
   const { kubectl, name, resource } = named;
   // This is the first request to the cluster, so an interactive login can prompt here.
   const held = await readObject<T>(named);
-  const end = held && endOfJob(held);
+  const end = held && terminalCondition(held);
   if (!end) return held;
   const [what, cascade] = resource === sweepResource ? ['sweep', ['--cascade=foreground']] : ['job', []];
   if (!overwrite)
@@ -60,7 +60,7 @@ export async function objectUnderWay<T extends ClusterObject>(
 
 /** `held` is the existing object on the cluster, or null for a new one. */
 export async function applyObject<T extends ClusterObject>(
-  { kubectl }: Named,
+  { kubectl }: ObjectRef,
   object: unknown,
   held: T | null,
 ): Promise<T> {
@@ -78,7 +78,7 @@ function withTrainers(given: unknown, replicas: number): unknown {
 }
 
 /** Explains an immutable-field error: the model, data and schedule of a running job cannot be changed. */
-function otherJob(name: string, thrown: unknown): unknown {
+function explainImmutableJob(name: string, thrown: unknown): unknown {
   const error = toThawError(thrown);
   if (error.code !== 'JobInvalid' || !error.message.includes('cannot be changed')) return thrown;
   const remedy = `job ${name} is running with a different job file; wait for it, cancel it, or rename this job`;

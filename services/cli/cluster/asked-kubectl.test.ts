@@ -8,12 +8,12 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { isOperator, servesAll } from '../commands/k8s/operators.ts';
 import { untilRolledOut } from '../commands/k8s/rollout.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { playedKubectl } from '../testing/played-kubectl.ts';
-import { applyJob, objectUnderWay } from './apply-job.ts';
+import { fakeKubectl } from '../testing/played-kubectl.ts';
+import { activeObject, applyJob } from './apply-job.ts';
 import { nameInFile, resource, sweepResource } from './cluster-job.ts';
 import { coordinatorPod } from './follow-on-cluster.ts';
 import type { Kubectl } from './kubectl.ts';
-import { isAskedFor, podsOf, readPodLogs } from './pod-logs.ts';
+import { isSelectedPod, podsOf, readPodLogs } from './pod-logs.ts';
 import { wakeJob } from './wake-job.ts';
 import { makeClaim, namespaceOfClaim } from './workspace/claim.ts';
 
@@ -36,17 +36,17 @@ const job = { name: 'digits', resource };
 
 test('a finished job is kept unless overwrite is set', async () => {
   const { kubectl, calls } = answering({ get: ended, delete: '' });
-  await assert.rejects(objectUnderWay({ ...job, kubectl }, false, 'do this'), {
+  await assert.rejects(activeObject({ ...job, kubectl }, false, 'do this'), {
     code: 'OutputConflict',
     message: /^job digits .*\(Completed\); do this$/,
   });
-  assert.equal(await objectUnderWay({ ...job, kubectl }, true, ''), null);
+  assert.equal(await activeObject({ ...job, kubectl }, true, ''), null);
   assert.match(calls.at(-1)?.args ?? '', /^delete finetunejobs\.thaw\.dev digits .*--wait=true$/);
   // The trials of a sweep go before it.
-  await objectUnderWay({ ...job, resource: sweepResource, kubectl }, true, '');
+  await activeObject({ ...job, resource: sweepResource, kubectl }, true, '');
   assert.match(calls.at(-1)?.args ?? '', /--cascade=foreground/);
   const underWay = answering({ get: aFineTuneJob() });
-  assert.equal((await objectUnderWay({ ...job, kubectl: underWay.kubectl }, true, ''))?.metadata.name, 'digits');
+  assert.equal((await activeObject({ ...job, kubectl: underWay.kubectl }, true, ''))?.metadata.name, 'digits');
   assert.equal(underWay.calls.length, 1);
 });
 
@@ -120,7 +120,7 @@ test('pods are named like local processes, prefixed with the trial number', asyn
   assert.match(calls[0]?.args ?? '', /thaw\.dev\/job in \(digits-3,digits-4\)/);
   const asked = [undefined, 'd-3-trainer-x8z2q', '3/trainer-x8z2q', '3', 'trainer-0', '4'];
   assert.deepEqual(
-    asked.map((one) => isAskedFor(pod as never, one)),
+    asked.map((one) => isSelectedPod(pod as never, one)),
     [true, true, true, true, false, false],
   );
 });
@@ -225,14 +225,14 @@ test('changing a running job is a conflict, and other errors pass through', asyn
     [aFineTuneJob(), 'spec.data is unknown', 'JobInvalid'],
     ['', 'spec.data cannot be changed', 'JobInvalid'],
   ] as const) {
-    const { kubectl } = playedKubectl({ get: held, apply: new ThawError('JobInvalid', said) });
+    const { kubectl } = fakeKubectl({ get: held, apply: new ThawError('JobInvalid', said) });
     const applying = applyJob({ ...job, kubectl }, parseJobFile(aTinyJob(), 'job.yaml'), { overwrite: false });
     await assert.rejects(applying, { code, message: new RegExp(`^${said}`) });
   }
 });
 
 test('the pods of a job are asked for by its uid, so that those of an earlier job of its name stay out', async () => {
-  const { kubectl, calls } = playedKubectl({ 'get pods': { items: [] } });
+  const { kubectl, calls } = fakeKubectl({ 'get pods': { items: [] } });
   const { metadata } = aFineTuneJob();
   await podsOf(kubectl, aFineTuneJob());
   await coordinatorPod(kubectl, aFineTuneJob());

@@ -4,7 +4,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { playedKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/played-kubectl.ts';
 import { nameOnCluster, readJob, refuseMissing, resource, sweepResource } from './cluster-job.ts';
 
 test('a job is found by its name or its file, and a sweep by its file, in the namespace that is named', async (context) => {
@@ -25,7 +25,7 @@ test('a job is found by its name or its file, and a sweep by its file, in the na
 });
 
 test('the error for a missing job or sweep names its kind and lists the existing ones', async () => {
-  const { kubectl } = playedKubectl({ [`get ${resource} digits`]: '\n', get: 'kind/films\nkind/pets\n' });
+  const { kubectl } = fakeKubectl({ [`get ${resource} digits`]: '\n', get: 'kind/films\nkind/pets\n' });
   assert.equal(await readJob({ name: 'digits', resource, kubectl }), null);
   for (const [kind, called] of [
     [resource, 'FineTuneJob'],

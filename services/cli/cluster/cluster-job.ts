@@ -2,22 +2,27 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { type Condition, type Conditioned, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import {
+  type Condition,
+  conditionOf,
+  type FineTuneJob,
+  type WithConditions,
+} from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
-import { isSweep as isSweepFile, placeOfSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { isSweep as isSweepFile, sweepIdentity } from '@thaw/common/sweep/parse-sweep.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { readJobText } from '../arguments/options.ts';
 import type { World } from '../world.ts';
-import { type ClusterPlace, createKubectl, type Kubectl } from './kubectl.ts';
+import { type ClusterTarget, createKubectl, type Kubectl } from './kubectl.ts';
 
 export const resource = 'finetunejobs.thaw.dev';
 export const sweepResource = 'finetunesweeps.thaw.dev';
 
-const nameForm = /^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/;
+const namePattern = /^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/;
 const namesShownMax = 10;
 
 /** A job, or a sweep whose trials are jobs. */
@@ -27,7 +32,7 @@ export function isSweep(object: ClusterObject): object is FineTuneSweep {
   return object.kind === sweepKind;
 }
 
-export interface Named {
+export interface ObjectRef {
   readonly name: string;
   readonly resource: string;
   readonly kubectl: Kubectl;
@@ -37,19 +42,19 @@ export interface Named {
  * Resolves the name and namespace of a job or sweep. `job` is the user's argument: a name or a file. Throws
  * SourceNotFound or JobInvalid.
  */
-export async function nameOnCluster(world: World, job: string, place: ClusterPlace): Promise<Named> {
+export async function nameOnCluster(world: World, job: string, target: ClusterTarget): Promise<ObjectRef> {
   const isFile = await stat(path.resolve(world.cwd, job)).then(
     (found) => found.isFile(),
     () => false,
   );
   if (isFile) {
     const text = await readJobText(path.resolve(world.cwd, job));
-    if (!isSweepFile(text)) return nameInFile(world, parseJobFile(text, job), place);
-    const { name, namespace } = placeOfSweep(text, job);
-    const kubectl = createKubectl(world, { ...place, namespace: place.namespace ?? namespace });
+    if (!isSweepFile(text)) return nameInFile(world, parseJobFile(text, job), target);
+    const { name, namespace } = sweepIdentity(text, job);
+    const kubectl = createKubectl(world, { ...target, namespace: target.namespace ?? namespace });
     return { name, resource: sweepResource, kubectl };
   }
-  if (nameForm.test(job)) return { name: job, resource, kubectl: createKubectl(world, place) };
+  if (namePattern.test(job)) return { name: job, resource, kubectl: createKubectl(world, target) };
   const message = `${job}: no such file; expected a job file, or the name of a FineTuneJob`;
   throw new ThawError('SourceNotFound', message);
 }
@@ -58,23 +63,27 @@ export async function nameOnCluster(world: World, job: string, place: ClusterPla
  * Reads the name and namespace from a job file. Throws JobInvalid if the name is invalid or the namespace conflicts
  * with -n.
  */
-export function nameInFile(world: World, parsed: ParsedJob, place: ClusterPlace): Named {
+export function nameInFile(world: World, parsed: ParsedJob, target: ClusterTarget): ObjectRef {
   const { name, namespace } = parsed.job.metadata;
-  if (!nameForm.test(name)) {
+  if (!namePattern.test(name)) {
     const found = `${parsed.where(['metadata', 'name'])}: found "${name}"`;
     const expected = 'a Kubernetes name: at most 40 lower-case letters, digits and dashes, starting with a letter';
     throw new ThawError('JobInvalid', `${found}; expected ${expected}`);
   }
-  const asked = place.namespace ?? namespace;
+  const asked = target.namespace ?? namespace;
   if (namespace !== undefined && asked !== namespace) {
     const where = parsed.where(['metadata', 'namespace']);
     throw new ThawError('JobInvalid', `${where}: ${namespace} conflicts with -n ${asked}; specify only one namespace`);
   }
-  return { name, resource, kubectl: createKubectl(world, { ...place, namespace: asked }) };
+  return { name, resource, kubectl: createKubectl(world, { ...target, namespace: asked }) };
 }
 
 /** Returns the object, or null if it does not exist. */
-export async function readObject<T extends ClusterObject>({ kubectl, name, resource: kind }: Named): Promise<T | null> {
+export async function readObject<T extends ClusterObject>({
+  kubectl,
+  name,
+  resource: kind,
+}: ObjectRef): Promise<T | null> {
   const text = await kubectl.run(['get', kind, name, '--ignore-not-found', '--output=json']);
   return text.trim() === '' ? null : (JSON.parse(text) as T);
 }
@@ -82,14 +91,14 @@ export async function readObject<T extends ClusterObject>({ kubectl, name, resou
 export const readJob = readObject<FineTuneJob>;
 
 /** Throws NotRunning, listing the objects that exist. */
-export async function refuseMissing({ kubectl, name, resource: kind }: Named): Promise<never> {
+export async function refuseMissing({ kubectl, name, resource: kind }: ObjectRef): Promise<never> {
   const names = (await kubectl.run(['get', kind, '--output=name'])).split('\n').map((line) => line.split('/').at(-1));
   const missing = `${kind === sweepResource ? sweepKind : jobKind} ${name}`;
-  throw new ThawError('NotRunning', `${missing} not found; ${thereIs(name, names.filter(isText))}`);
+  throw new ThawError('NotRunning', `${missing} not found; ${suggestNames(name, names.filter(isText))}`);
 }
 
 /** Suggests the most similar of the existing `names`, or lists them. */
-export function thereIs(name: string, names: readonly string[]): string {
+export function suggestNames(name: string, names: readonly string[]): string {
   const [near] = nearest(name, names);
   if (near !== undefined) return `did you mean ${near}?`;
   if (names.length === 0) return 'this namespace has none (select another with -n)';
@@ -102,7 +111,7 @@ function isText(text: string | undefined): text is string {
 }
 
 /** Returns the terminal condition (Complete or Failed) of a job or sweep, or null while it is active. */
-export function endOfJob(job: Pick<Conditioned, 'status'>): Condition | null {
+export function terminalCondition(job: Pick<WithConditions, 'status'>): Condition | null {
   const ends = (['Complete', 'Failed'] as const).map((type) => conditionOf(job, type));
   return ends.find((condition) => condition?.status === 'True') ?? null;
 }

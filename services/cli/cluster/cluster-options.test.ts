@@ -10,7 +10,7 @@ function parse(...args: readonly string[]): void {
     .configureOutput({ writeErr: () => undefined });
   addClusterOptions(
     command.action(() => undefined),
-    { onlyThere: ['pull-secret'] },
+    { clusterOnly: ['pull-secret'] },
   ).parse(args, { from: 'user' });
 }
 

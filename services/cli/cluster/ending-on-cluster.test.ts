@@ -8,11 +8,11 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
+import { fakeKubectl, workspaceResponses } from '../testing/played-kubectl.ts';
 import type { RunView } from '../view/run-view.ts';
 import { resource } from './cluster-job.ts';
 import { endingOnCluster } from './ending-on-cluster.ts';
-import type { Heard } from './follow-on-cluster.ts';
+import type { FollowedJob } from './follow-on-cluster.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -23,10 +23,10 @@ const failed = (reason: string, status = {}) =>
   aFineTuneJob({ conditions: [{ type: 'Failed', reason, message: 'why' }], status });
 
 /** The ending of a job whose coordinator is gone. `files`: what it has left in the workspace. */
-async function endingOf(context: TestContext, heard: Heard, files = {}, applied: FineTuneJob = aFineTuneJob()) {
+async function endingOf(context: TestContext, heard: FollowedJob, files = {}, applied: FineTuneJob = aFineTuneJob()) {
   const root = await temporaryFolder(context);
   await writeFiles(`${root}/jobs/team/digits`, files);
-  const { kubectl } = playedKubectl({ ...workspaceAnswers, 'get pods': { items: [] } }, root);
+  const { kubectl } = fakeKubectl({ ...workspaceResponses, 'get pods': { items: [] } }, root);
   const shown: string[] = [];
   const view = { update: ({ events }) => void shown.push(...events) } as RunView;
   const world = capturedWorld({ cwd: root, cacheDirectory: root });
@@ -44,7 +44,7 @@ test('events and report come from the workspace if the update stream ended early
 });
 
 test('a run succeeds even if its report is unreadable, and is downloaded by the name of its recurring job', async (context) => {
-  const last = { state: 'Succeeded', weightsDigest: 'sha256:9' } as Heard['last'];
+  const last = { state: 'Succeeded', weightsDigest: 'sha256:9' } as FollowedJob['last'];
   const run = { ...complete, metadata: { ...complete.metadata, labels: { [labels.runOf]: 'nightly' } } };
   assert.deepEqual(await endingOf(context, { job: run, last }, { 'events.jsonl': 'heard before\n' }, run), {
     ending: {
@@ -56,7 +56,7 @@ test('a run succeeds even if its report is unreadable, and is downloaded by the 
   });
 });
 
-const lastWords = { state: 'Failed', reason: 'NonFinite', message: 'NaN' } as Heard['last'];
+const lastWords = { state: 'Failed', reason: 'NonFinite', message: 'NaN' } as FollowedJob['last'];
 
 for (const [what, job, last, expected] of [
   ['was cancelled', failed('Cancelled'), null, 'cancelled'],
@@ -90,12 +90,12 @@ test("locations in the cluster's copy of the job file are mapped to the user's f
 });
 
 test("the report is read in the coordinator's pod while that runs, and no other pod is started", async () => {
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     'get pods': { items: [{ metadata: { name: 'coordinator' }, status: { phase: 'Running' } }] },
     'exec pod/coordinator --container=coordinator -- cat /workspace/jobs/team/digits/report.json': { name: 'digits' },
   });
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
-  const heard = { job: complete, last: { state: 'Succeeded' } as Heard['last'] };
+  const heard = { job: complete, last: { state: 'Succeeded' } as FollowedJob['last'] };
   const ended = { applied: complete, parsed, heard, view: {} as RunView };
   const ending = await endingOnCluster(world, { name: 'digits', resource, kubectl }, ended);
   assert.deepEqual([ending.kind === 'succeeded' && ending.report, calls.length], [{ name: 'digits' }, 2]);

@@ -8,27 +8,27 @@ import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { askCommand } from '@thaw/common/tasks.ts';
+import { inferenceCommand } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { refused } from '../commands/run-ending.ts';
-import { asTyped } from '../error-text.ts';
+import { withCommandName } from '../error-text.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import { endOfJob, type Named } from './cluster-job.ts';
-import { coordinatorPod, type Heard } from './follow-on-cluster.ts';
-import { jobFacts, placeOfResult } from './job-facts.ts';
+import { type ObjectRef, terminalCondition } from './cluster-job.ts';
+import { coordinatorPod, type FollowedJob } from './follow-on-cluster.ts';
+import { jobFacts, outputLocation } from './job-facts.ts';
 import { withWorkspace } from './workspace/with-workspace.ts';
 
 interface Ended {
   readonly applied: FineTuneJob;
   readonly parsed: ParsedJob;
-  readonly heard: Heard;
+  readonly heard: FollowedJob;
   readonly view: RunView;
 }
 
 export async function endingOnCluster(
   world: World,
-  named: Named,
+  named: ObjectRef,
   { applied, parsed, heard, view }: Ended,
 ): Promise<RunEnding> {
   const { name, kubectl } = named;
@@ -39,9 +39,9 @@ export async function endingOnCluster(
     const events = await readFinalFile(world, named, applied, 'events').catch(() => '');
     view.update({ status: null, events: events.split('\n').slice(0, -1) });
   }
-  const end = job && endOfJob(job);
+  const end = job && terminalCondition(job);
   const state = last?.state ?? (end ? jobFacts(job).state : 'Failed');
-  const out = placeOfResult(applied);
+  const out = outputLocation(applied);
   const logs = `${world.command} logs ${name} --kube${kubectl.flags}`;
   const kept = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written.`;
   if (state === 'Succeeded') return succeeded(world, named, { applied, weightsDigest: last?.weightsDigest ?? '' });
@@ -51,21 +51,26 @@ export async function endingOnCluster(
     return refused({ code: 'NotRunning', message }, kept);
   }
   const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'the job ended without a reason' };
-  const shown = asTyped(atHome(message, parsed), world.command);
-  const isBegun = last !== null || hasMore;
-  return refused({ code, message: shown }, isBegun ? kept : notBegun(world, named, code, parsed));
+  const shown = withCommandName(withLocalLocations(message, parsed), world.command);
+  const hasStarted = last !== null || hasMore;
+  return refused({ code, message: shown }, hasStarted ? kept : notStartedText(world, named, code, parsed));
 }
 
 /** Matches locations in the coordinator's copy of the job file, whose line numbers differ from the user's file. */
-const placeThere = /\/job\/job\.yaml:\d+:\d+: ([\w.[\]]+)/g;
+const remoteLocation = /\/job\/job\.yaml:\d+:\d+: ([\w.[\]]+)/g;
 
-function atHome(message: string, parsed: ParsedJob): string {
+function withLocalLocations(message: string, parsed: ParsedJob): string {
   const partsOf = (field: string): (string | number)[] =>
     field.split(/[.[\]]+/).flatMap((part) => (part === '' ? [] : [/^\d+$/.test(part) ? Number(part) : part]));
-  return message.replace(placeThere, (_, field: string) => parsed.where(partsOf(field)));
+  return message.replace(remoteLocation, (_, field: string) => parsed.where(partsOf(field)));
 }
 
-function notBegun({ command }: World, { kubectl: { flags } }: Named, code: string, { fileName }: ParsedJob): string {
+function notStartedText(
+  { command }: World,
+  { kubectl: { flags } }: ObjectRef,
+  code: string,
+  { fileName }: ParsedJob,
+): string {
   const again = `\`${command} run ${shellWord(fileName)} --kube --overwrite${flags}\` restarts the job`;
   if (code !== 'SourceNotFound') return `Nothing was written; ${again}.`;
   return `Nothing was written. \`${command} upload ${shellWord(fileName)}${flags}\` uploads the job's sources; ${again}.`;
@@ -77,7 +82,7 @@ function notBegun({ command }: World, { kubectl: { flags } }: Named, code: strin
  */
 async function readFinalFile(
   world: World,
-  { kubectl }: Named,
+  { kubectl }: ObjectRef,
   job: FineTuneJob,
   file: 'report' | 'events',
 ): Promise<string> {
@@ -86,20 +91,20 @@ async function readFinalFile(
   const pod = await coordinatorPod(kubectl, job).catch(() => null);
   const args = ['exec', `pod/${pod}`, '--container=coordinator', '--', 'cat', `${workspaceFolder}/${inside}`];
   const text = pod === null ? null : await kubectl.run(args).catch(() => null);
-  const place = { claim: claimOf(job), waiting: () => undefined };
-  return text ?? withWorkspace(world, kubectl, place, (workspace) => workspace.read(inside));
+  const access = { claim: claimOf(job), waiting: () => undefined };
+  return text ?? withWorkspace(world, kubectl, access, (workspace) => workspace.read(inside));
 }
 
 async function succeeded(
   world: World,
-  named: Named,
+  named: ObjectRef,
   { applied, weightsDigest }: { readonly applied: FineTuneJob; readonly weightsDigest: string },
 ): Promise<RunEnding> {
   const { name, kubectl } = named;
-  const out = placeOfResult(applied);
+  const out = outputLocation(applied);
   const { command } = world;
   const served = applied.metadata.labels?.[labels.runOf] ?? name;
-  const next = `${command} results ${served}${kubectl.flags} && ${command} ${askCommand(`out/${served}`, applied.spec.task)}`;
+  const next = `${command} results ${served}${kubectl.flags} && ${command} ${inferenceCommand(`out/${served}`, applied.spec.task)}`;
   try {
     const report = JSON.parse(await readFinalFile(world, named, applied, 'report')) as Report;
     return { kind: 'succeeded', out, report, predictCommand: next };
@@ -109,7 +114,7 @@ async function succeeded(
   }
 }
 
-export function leftEnding({ command }: World, { name, kubectl: { flags } }: Named): RunEnding {
+export function detachedEnding({ command }: World, { name, kubectl: { flags } }: ObjectRef): RunEnding {
   const next = [
     { what: 'watch', command: `${command} status ${name} --kube --watch${flags}` },
     { what: 'stop', command: `${command} cancel ${name} --kube${flags}` },

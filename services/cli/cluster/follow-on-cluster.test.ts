@@ -5,7 +5,7 @@ import { startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { Stopping } from '../processes/signals.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { playedKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/played-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
 import { resource } from './cluster-job.ts';
@@ -16,13 +16,13 @@ const never = { asked: false, requested: new Promise(() => undefined) } as Stopp
 
 test('the pod of a coordinator is the one that runs and is not on its way out', async () => {
   const items = [pod('new', 'Pending'), pod('old', 'Running', { deletionTimestamp: 'now' }), pod('right')];
-  assert.equal(await coordinatorPod(playedKubectl({ 'get pods': { items } }).kubectl, aFineTuneJob()), 'right');
+  assert.equal(await coordinatorPod(fakeKubectl({ 'get pods': { items } }).kubectl, aFineTuneJob()), 'right');
 });
 
 test('a user who may not forward a port is told so once, and sees the trouble of the job until its end', async () => {
   const troubled = aFineTuneJob({ conditions: [{ type: 'Resizing', reason: 'Unschedulable', message: 'no room' }] });
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: over },
     'get pods': { items: [pod('coordinator')] },
     'port-forward pod/coordinator :7001': new ThawError('AccessDenied', 'forbidden'),
@@ -42,7 +42,7 @@ test('retries an unreachable coordinator with backoff, and reports each reason o
       { type: 'Resizing', reason: 'Unschedulable', message: 'no room' },
     ],
   });
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: waiting },
     'get pods': [{ items: [] }, { items: [pod('gone')] }],
     'port-forward pod/gone': new ThawError('ClusterFailed', 'not found'),
@@ -64,7 +64,7 @@ test('retries an unreachable coordinator with backoff, and reports each reason o
 
 test('a job is followed no longer once it is deleted', async (context) => {
   withoutPauses(context);
-  const { kubectl } = playedKubectl({ 'get pods': { items: [] }, get: { type: 'DELETED' } });
+  const { kubectl } = fakeKubectl({ 'get pods': { items: [] }, get: { type: 'DELETED' } });
   const view = { starting: (text) => assert.notEqual(text, '') } as RunView;
   const heard = await followOnCluster({ name: 'digits', resource, kubectl }, aFineTuneJob(), { view, stopping: never });
   assert.deepEqual(heard, { job: null, last: null });
@@ -74,7 +74,7 @@ test("streams a coordinator's updates over a loopback port and leaves no kubectl
   const services = quietServices({ status: () => ({ state: 'Succeeded' }), ended: () => true });
   const server = await startViewServer('127.0.0.1:0', services, { job: 'any', refused: () => undefined });
   context.after(() => server.close());
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     'get pods': { items: [pod('coordinator')] },
     get: '',
     'port-forward': `Forwarding from [::1]:1 -> 7001\nForwarding from 127.0.0.1:${server.port} -> 7001\n`,

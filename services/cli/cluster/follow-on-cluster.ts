@@ -10,17 +10,17 @@ import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import { hearJob } from '../job-control/watch-job.ts';
+import { subscribeToJob } from '../job-control/watch-job.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { RunView } from '../view/run-view.ts';
-import { endOfJob, type Named } from './cluster-job.ts';
-import { troubleWords, waitingWords } from './condition-words.ts';
+import { type ObjectRef, terminalCondition } from './cluster-job.ts';
+import { trainerProblemText, waitingText } from './condition-words.ts';
 import { pageOfJob } from './job-facts.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readPods } from './pod-logs.ts';
 import { type WatchedObject, watchObject } from './watch-object.ts';
 
-export interface Heard {
+export interface FollowedJob {
   /** The latest state of the job, or null if it was deleted. */
   readonly job: FineTuneJob | null;
   /** The coordinator's final status, or null if the stream ended early. */
@@ -28,27 +28,27 @@ export interface Heard {
 }
 
 /** Initial and maximum backoff between attempts to reach a coordinator. */
-const againMilliseconds = 1000;
-const againMillisecondsMax = 5000;
+const retryMilliseconds = 1000;
+const retryMillisecondsMax = 5000;
 
 /** Follows the job. Returns early when the user asks to stop. */
 export async function followOnCluster(
-  named: Named,
+  named: ObjectRef,
   first: FineTuneJob,
   { view, stopping }: { readonly view: RunView; readonly stopping: Stopping },
-): Promise<Heard> {
+): Promise<FollowedJob> {
   const watched = watchObject(named, first);
   const stopped = stopping.requested.then(() => 'stopped' as const);
   let shown = '';
-  let again = againMilliseconds;
+  let again = retryMilliseconds;
   let isForbidden = false;
   let last: JobStatus__Output | null = null;
-  let isPageSaid = false;
+  let isPageShown = false;
   const show = (update: JobUpdate__Output): void => {
-    if (!isPageSaid) view.page(pageOfJob(named.kubectl, first));
-    isPageSaid = true;
+    if (!isPageShown) view.page(pageOfJob(named.kubectl, first));
+    isPageShown = true;
     shown = '';
-    again = againMilliseconds;
+    again = retryMilliseconds;
     last = update.status ?? last;
     view.update(update);
   };
@@ -57,8 +57,8 @@ export async function followOnCluster(
   try {
     while (!stopping.asked) {
       // Check this first, because the coordinator of a finished job stays reachable for a while.
-      const isOver = watched.now === null || endOfJob(watched.now) !== null;
-      const hearing = isForbidden ? 'broken' : hear(named.kubectl, first, { show, stopped });
+      const isOver = watched.now === null || terminalCondition(watched.now) !== null;
+      const hearing = isForbidden ? 'broken' : streamUpdates(named.kubectl, first, { show, stopped });
       const heard = await Promise.race([hearing, stopped]);
       if (heard === 'whole') return { job: watched.now, last };
       if (heard instanceof ThawError) {
@@ -66,11 +66,11 @@ export async function followOnCluster(
         view.warn(`only the state of the FineTuneJob is shown: ${heard.message}`);
       }
       if (isOver || stopping.asked) break;
-      const words = watched.now ? waitingWords(watched.now, isForbidden) : '';
+      const words = watched.now ? waitingText(watched.now, isForbidden) : '';
       if (words !== shown && words !== '') view.starting(words);
       shown = words;
       await Promise.race([delay(again), watched.changed(), stopped]);
-      again = Math.min(2 * again, againMillisecondsMax);
+      again = Math.min(2 * again, retryMillisecondsMax);
     }
     return { job: watched.now, last: null };
   } finally {
@@ -82,7 +82,7 @@ export async function followOnCluster(
 /** Warns about cluster problems, because the coordinator cannot know why its trainers do not start. */
 async function warnOfTrouble(watched: WatchedObject<FineTuneJob>, view: RunView, isOver: () => boolean): Promise<void> {
   for (let warned = ''; !isOver(); await watched.changed()) {
-    const trouble = watched.now ? troubleWords(watched.now) : '';
+    const trouble = watched.now ? trainerProblemText(watched.now) : '';
     if (trouble !== '' && trouble !== warned) view.warn(trouble);
     warned = trouble;
   }
@@ -92,7 +92,7 @@ async function warnOfTrouble(watched: WatchedObject<FineTuneJob>, view: RunView,
  * Streams the updates of one coordinator until it disconnects; returns immediately if none is running. Returns an error
  * if access is denied.
  */
-async function hear(
+async function streamUpdates(
   kubectl: Kubectl,
   job: FineTuneJob,
   { show, stopped }: { readonly show: (update: JobUpdate__Output) => void; readonly stopped: Promise<unknown> },
@@ -103,7 +103,7 @@ async function hear(
   // Retrying does not fix a missing permission, but a deleted pod is replaced.
   if (forwarded instanceof ThawError) return forwarded.code === 'AccessDenied' ? forwarded : 'broken';
   const jobs = connectJobs(forwarded.address);
-  const hearing = hearJob(jobs, show);
+  const hearing = subscribeToJob(jobs, show);
   void stopped.then(hearing.cancel);
   return hearing.ended.finally(() => {
     jobs.close();

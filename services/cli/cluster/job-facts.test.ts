@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { endOfJob, thereIs } from './cluster-job.ts';
-import { troubleWords, waitingWords } from './condition-words.ts';
-import { jobFacts, pageOfJob, placeOfResult, sweepFacts } from './job-facts.ts';
+import { suggestNames, terminalCondition } from './cluster-job.ts';
+import { trainerProblemText, waitingText } from './condition-words.ts';
+import { jobFacts, outputLocation, pageOfJob, sweepFacts } from './job-facts.ts';
 
 const condition = (type: string, status: string, reason: string, message = '') =>
   ({ type, status, reason, message }) as never;
@@ -45,15 +45,15 @@ test('a sweep lists its trials without their search-space coordinates', () => {
 
 test('the result and the page of a job are named as kubectl finds them', () => {
   const job = aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never });
-  assert.equal(placeOfResult(job), 'pvc/mine/jobs/team/digits');
+  assert.equal(outputLocation(job), 'pvc/mine/jobs/team/digits');
   const { url, command } = pageOfJob({ flags: ' -n team' }, job);
   const [, port] = /:(\d+)\/$/.exec(url) ?? [];
   assert.match(command, new RegExp(`^kubectl -n team port-forward deploy/\\S+-coordinator ${port}$`));
 });
 
 test('while no coordinator answers, the condition that matters is shown', () => {
-  const wordsFor = (...conditions: readonly never[]) => waitingWords(aFineTuneJob({ conditions }));
-  assert.match(waitingWords(aFineTuneJob({ status: null })), /^waiting .*operator/);
+  const wordsFor = (...conditions: readonly never[]) => waitingText(aFineTuneJob({ conditions }));
+  assert.match(waitingText(aFineTuneJob({ status: null })), /^waiting .*operator/);
   assert.equal(wordsFor(condition('Running', 'True', 'Training')), 'connecting to the coordinator');
   assert.equal(wordsFor(condition('Running', 'False', 'Unschedulable', 'no room')), 'Unschedulable: no room');
   assert.equal(wordsFor(condition('Running', 'False', 'Preparing')), 'Preparing');
@@ -63,29 +63,27 @@ test('while no coordinator answers, the condition that matters is shown', () => 
     condition('Suspended', 'True', 'Suspended', 'by its user'),
     condition('Running', 'False', 'Ended'),
   ];
-  assert.equal(
-    waitingWords(aFineTuneJob({ spec: { suspend: true }, conditions: suspended })),
-    'Suspended: by its user',
-  );
-  assert.equal(waitingWords(aFineTuneJob({ conditions: suspended })), 'Ended');
-  assert.match(waitingWords(aFineTuneJob(), true), /^stage "block5", epoch 3, 41\.0 %/);
+  assert.equal(waitingText(aFineTuneJob({ spec: { suspend: true }, conditions: suspended })), 'Suspended: by its user');
+  assert.equal(waitingText(aFineTuneJob({ conditions: suspended })), 'Ended');
+  assert.match(waitingText(aFineTuneJob(), true), /^stage "block5", epoch 3, 41\.0 %/);
 });
 
 test('reports why trainers fail to start, but not normal startup', () => {
   const troubleOf = (status: string, reason: string) =>
-    troubleWords(aFineTuneJob({ conditions: [condition('Resizing', status, reason, 'x')] }));
+    trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', status, reason, 'x')] }));
   assert.equal(troubleOf('True', 'Unschedulable'), 'Unschedulable: x');
   assert.deepEqual([troubleOf('True', 'TrainersStarting'), troubleOf('False', 'Unschedulable')], ['', '']);
 });
 
 test('a true terminal condition ends a job, and a missing job suggests the others', () => {
-  const end = (status: string) => endOfJob(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));
+  const end = (status: string) =>
+    terminalCondition(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));
   assert.deepEqual([end('True')?.reason, end('False')], ['NonFinite', null]);
-  assert.match(thereIs('digit', ['digits', 'films']), / digits\?$/);
-  assert.match(thereIs('digits', []), /none .*-n/);
+  assert.match(suggestNames('digit', ['digits', 'films']), / digits\?$/);
+  assert.match(suggestNames('digits', []), /none .*-n/);
   const names = (count: number) => Array.from({ length: count }, (_, i) => `${i}${i}${i}${i}`);
-  assert.match(thereIs('abcdefgh', names(10)), /: 0000, .*, 9999$/);
-  assert.match(thereIs('abcdefgh', names(12)), /9999, and 2 more$/);
+  assert.match(suggestNames('abcdefgh', names(10)), /: 0000, .*, 9999$/);
+  assert.match(suggestNames('abcdefgh', names(12)), /9999, and 2 more$/);
 });
 
 test('a recurring job wants trainers only during a run', () => {
@@ -113,8 +111,8 @@ test('a sweep that no operator has seen has no trials, and a later one names the
 });
 
 test('a job that is to be suspended, or waits for trainers that come or go, is in no trouble', () => {
-  assert.equal(waitingWords(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
+  assert.equal(waitingText(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
   for (const reason of ['TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended']) {
-    assert.equal(troubleWords(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);
+    assert.equal(trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);
   }
 });

@@ -5,9 +5,9 @@ import { conditionOf, type FineTuneJob, type JobProgressStatus } from '@thaw/com
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { ports, resultFolder, roleName } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
-import type { PagePlace } from '../view/page-place.ts';
+import type { LivePageLink } from '../view/page-place.ts';
 import type { StatusFacts } from '../view/status-lines.ts';
-import { type ClusterObject, endOfJob } from './cluster-job.ts';
+import { type ClusterObject, terminalCondition } from './cluster-job.ts';
 import type { Kubectl } from './kubectl.ts';
 
 type JobFacts = StatusFacts & {
@@ -19,10 +19,10 @@ type JobFacts = StatusFacts & {
 
 export function jobFacts(job: FineTuneJob): JobFacts {
   const { spec, status } = job;
-  const isOver = endOfJob(job) !== null;
+  const isOver = terminalCondition(job) !== null;
   return {
-    out: placeOfResult(job),
-    ...ownFacts(job),
+    out: outputLocation(job),
+    ...commonFacts(job),
     trainersReady: status?.trainers.ready ?? 0,
     trainersWanted: isOver || spec.suspend || status?.repeat?.isUnderWay === false ? 0 : spec.trainers.replicas,
     ...(!isOver && status?.progress && { progress: progressOf(status.progress) }),
@@ -33,7 +33,7 @@ export function jobFacts(job: FineTuneJob): JobFacts {
 export function sweepFacts(sweep: FineTuneSweep): StatusFacts {
   const { tried, training, best, trials = [] } = sweep.status ?? {};
   return {
-    ...ownFacts(sweep),
+    ...commonFacts(sweep),
     ...(tried !== undefined && { tried }),
     ...(training !== undefined && { training }),
     ...(best && { best }),
@@ -43,9 +43,9 @@ export function sweepFacts(sweep: FineTuneSweep): StatusFacts {
 }
 
 /** Returns the fields shared by jobs and sweeps. */
-function ownFacts(object: ClusterObject) {
+function commonFacts(object: ClusterObject) {
   const { name, namespace } = object.metadata;
-  const end = endOfJob(object);
+  const end = terminalCondition(object);
   const running = conditionOf(object, 'Running');
   const why = end ?? (running?.status === 'True' ? undefined : running);
   const ended = { Complete: 'Succeeded', Failed: end?.reason === 'Cancelled' ? 'Cancelled' : 'Failed' } as const;
@@ -59,12 +59,12 @@ function ownFacts(object: ClusterObject) {
 }
 
 /** Returns the output location as pvc/CLAIM/FOLDER. */
-export function placeOfResult(job: FineTuneJob): string {
+export function outputLocation(job: FineTuneJob): string {
   return `pvc/${claimOf(job)}/${resultFolder(job.metadata.namespace, job.metadata.name)}`;
 }
 
 /** Returns the port-forward command and URL of the job's live page. */
-export function pageOfJob({ flags }: Pick<Kubectl, 'flags'>, { metadata }: FineTuneJob): Required<PagePlace> {
+export function pageOfJob({ flags }: Pick<Kubectl, 'flags'>, { metadata }: FineTuneJob): Required<LivePageLink> {
   const deployment = `deploy/${roleName(metadata, 'coordinator')}`;
   return {
     command: `kubectl${flags} port-forward ${deployment} ${ports.page}`,
@@ -98,12 +98,12 @@ function resultOf({ status }: ClusterObject): Pick<StatusFacts, 'weightsDigest' 
   const { result } = status ?? {};
   if (!result) return {};
   const tested = Object.entries(numbers(result.metrics)).filter(([name]) => name.startsWith('test'));
-  const test = Object.fromEntries(tested.map(([name, value]) => [withoutSet(name), value]));
+  const test = Object.fromEntries(tested.map(([name, value]) => [withoutSplitPrefix(name), value]));
   return { weightsDigest: result.weightsDigest, test };
 }
 
 /** Strips the split prefix from a metric name: testMacroF1 becomes macroF1. */
-function withoutSet(name: string): string {
+function withoutSplitPrefix(name: string): string {
   const rest = name.slice('test'.length);
   return `${rest.charAt(0).toLowerCase()}${rest.slice(1)}`;
 }

@@ -4,52 +4,57 @@
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
-interface Complaint {
-  readonly said: RegExp;
+interface KnownError {
+  readonly pattern: RegExp;
   readonly code: ErrorCode;
   /** Empty if kubectl's own message contains the remedy. */
   readonly remedy: string;
 }
 
 /** Known errors. The first match wins. */
-const complaints: readonly Complaint[] = [
+const knownErrors: readonly KnownError[] = [
   {
-    said: /no matches for kind "FineTuneJob"|doesn't have a resource type "finetunejobs/,
+    pattern: /no matches for kind "FineTuneJob"|doesn't have a resource type "finetunejobs/,
     code: 'SetupMissing',
     remedy: 'Thaw is not installed on the cluster; run `thaw k8s install`',
   },
   {
-    said: /no matches for kind "FineTuneSweep"|doesn't have a resource type "finetunesweeps/,
+    pattern: /no matches for kind "FineTuneSweep"|doesn't have a resource type "finetunesweeps/,
     code: 'SetupMissing',
     remedy: 'the cluster has no FineTuneSweep CRD; upgrade Thaw with `thaw k8s install`',
   },
   {
-    said: /\(Forbidden\)|is forbidden/,
+    pattern: /\(Forbidden\)|is forbidden/,
     code: 'AccessDenied',
     remedy: 'ask your cluster administrator for this permission',
   },
   {
-    said: /Unauthorized|asked for the client to provide credentials|must be logged in/,
+    pattern: /Unauthorized|asked for the client to provide credentials|must be logged in/,
     code: 'AccessDenied',
     remedy: 'log in to the cluster again',
   },
   {
-    said: /getting credentials|executable \S+ (not found|failed)/,
+    pattern: /getting credentials|executable \S+ (not found|failed)/,
     code: 'AccessDenied',
     remedy: 'authentication failed for this context; make sure that `kubectl get pods` works',
   },
   {
-    said: /context "?[^"]*"? does not exist|no context exists/,
+    pattern: /context "?[^"]*"? does not exist|no context exists/,
     code: 'ClusterFailed',
     remedy: '`kubectl config get-contexts` lists the available contexts',
   },
   {
-    said: /connection to the server .* was refused|Unable to connect to the server|dial tcp|i\/o timeout|no configuration has been provided/,
+    pattern:
+      /connection to the server .* was refused|Unable to connect to the server|dial tcp|i\/o timeout|no configuration has been provided/,
     code: 'ClusterFailed',
     remedy: 'the cluster is unreachable; check `kubectl config current-context`',
   },
-  { said: /namespaces? "[^"]*" not found/, code: 'ClusterFailed', remedy: 'create it with `kubectl create namespace`' },
-  { said: /\(Invalid\)|is invalid:|strict decoding error|ValidationError/, code: 'JobInvalid', remedy: '' },
+  {
+    pattern: /namespaces? "[^"]*" not found/,
+    code: 'ClusterFailed',
+    remedy: 'create it with `kubectl create namespace`',
+  },
+  { pattern: /\(Invalid\)|is invalid:|strict decoding error|ValidationError/, code: 'JobInvalid', remedy: '' },
 ];
 
 const prefixes = /^(error: |Error from server( \(\w+\))?: |error when \w+ "[^"]*": )+/;
@@ -60,18 +65,21 @@ const linesShownMax = 5;
  * rejected the call, `data.reason` contains its reason, such as NotFound.
  */
 export function kubectlError(stderr: string, how: string): ThawError {
-  const lines = stderr.split('\n').filter((line) => isNews(line));
+  const lines = stderr.split('\n').filter((line) => isErrorLine(line));
   const words = lines
     .slice(-linesShownMax)
     .map((line) => line.replace(prefixes, '').trim())
     .join('\n');
-  const { code, remedy } = complaints.find(({ said }) => said.test(stderr)) ?? { code: 'ClusterFailed', remedy: '' };
+  const { code, remedy } = knownErrors.find(({ pattern }) => pattern.test(stderr)) ?? {
+    code: 'ClusterFailed',
+    remedy: '',
+  };
   const message = `kubectl: ${words || `failed with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
   const [, reason] = /^Error from server \((\w+)\)/m.exec(stderr) ?? [];
   return new ThawError(code, message, { data: { reason } });
 }
 
 /** Filters out warnings and kubectl's client log lines, which only repeat its final error. */
-function isNews(line: string): boolean {
+function isErrorLine(line: string): boolean {
   return line.trim() !== '' && !/^[EIW]\d{4} |^Warning: /.test(line);
 }

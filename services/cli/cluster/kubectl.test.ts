@@ -95,7 +95,7 @@ it('passes through the stderr of a slow call, such as a login, but not of a fast
     context.mock.timers.tick(milliseconds);
     await running;
   }
-  assert.equal(world.complaints(), 'log in for 2000\n');
+  assert.equal(world.stderrText(), 'log in for 2000\n');
 });
 
 it('recognizes every wording of each known error', () => {
@@ -186,7 +186,7 @@ it('shows what a login has asked so far once it takes its time', async (context)
   for (const text of ['Pass', 'word: ']) started[0]?.child.stderr.emit('data', Buffer.from(text));
   timer.mock.calls[0]?.arguments[0]?.();
   await Promise.all([running, started[0]?.child.end(0)]);
-  assert.equal(world.complaints(), 'Password: ');
+  assert.equal(world.stderrText(), 'Password: ');
 });
 
 it('reports why a long-running call ended, including by a signal', async (context) => {

@@ -8,7 +8,7 @@ import { shellWord } from '@thaw/common/text/shell-word.ts';
 import type { World } from '../world.ts';
 import { kubectlError } from './kubectl-error.ts';
 
-export interface ClusterPlace {
+export interface ClusterTarget {
   /** Defaults to the context's namespace. */
   readonly namespace?: string | undefined;
   /** Defaults to the current context. */
@@ -21,7 +21,7 @@ export interface Kubectl {
   /** Runs kubectl and returns its stdout. Throws AccessDenied, ClusterFailed, JobInvalid or SetupMissing. */
   run(args: readonly string[], options?: CallOptions): Promise<string>;
   /** Starts a kubectl process that runs until it is stopped. */
-  start(args: readonly string[]): Started;
+  start(args: readonly string[]): KubectlProcess;
   /** Stops all calls when the user interrupts. Only cleanup calls may start afterwards. */
   close(): void;
 }
@@ -33,7 +33,7 @@ export interface CallOptions {
   readonly isLast?: boolean;
 }
 
-export interface Started {
+export interface KubectlProcess {
   readonly input: Writable;
   readonly output: Readable;
   /** Resolves to null after a successful exit or `stop`, otherwise to the error. */
@@ -45,15 +45,15 @@ export interface Started {
 const quietMilliseconds = 2000;
 const errorCharactersMax = 64 * 1024;
 
-export function createKubectl(world: Pick<World, 'env' | 'stderr'>, place: ClusterPlace): Kubectl {
-  const { namespace, context } = place;
+export function createKubectl(world: Pick<World, 'env' | 'stderr'>, target: ClusterTarget): Kubectl {
+  const { namespace, context } = target;
   const chosen = [
     ...(namespace === undefined ? [] : [`--namespace=${namespace}`]),
     ...(context === undefined ? [] : [`--context=${context}`]),
   ];
   const startIn = (args: readonly string[], options: StartOptions): ChildProcess =>
     spawn('kubectl', [...chosen, ...args], { env: world.env, ...options });
-  const started = new Set<Started>();
+  const started = new Set<KubectlProcess>();
   let isClosed = false;
   const requireOpen = (): void => {
     if (isClosed) throw new ThawError('Cancelled', 'interrupted by the user');
@@ -70,7 +70,7 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, place: Clust
       const printed: Buffer[] = [];
       child.stdout?.on('data', (chunk: Buffer) => printed.push(chunk));
       child.stdin?.on('error', () => undefined).end(input);
-      const error = await endOf(child, world.stderr);
+      const error = await waitForExit(child, world.stderr);
       if (error) throw error;
       return Buffer.concat(printed).toString('utf8');
     },
@@ -88,13 +88,13 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, place: Clust
   };
 }
 
-function startedChild(child: ChildProcess, gone: () => void): Started {
+function startedChild(child: ChildProcess, gone: () => void): KubectlProcess {
   const { stdin, stdout } = child as ChildProcess & { readonly stdin: Writable; readonly stdout: Readable };
   stdin.on('error', () => undefined);
   let isStopped = false;
   const kill = (): void => void child.kill();
   process.once('exit', kill);
-  const ended = endOf(child, null).then((error) => {
+  const ended = waitForExit(child, null).then((error) => {
     process.off('exit', kill);
     gone();
     return isStopped ? null : error;
@@ -115,17 +115,17 @@ interface StartOptions {
   readonly detached: boolean;
 }
 
-/** Waits for a process to exit. `asking` receives its stderr if the process is slow. */
-function endOf(child: ChildProcess, asking: NodeJS.WriteStream | null): Promise<ThawError | null> {
-  let said = '';
+/** Waits for a process to exit. `promptStream` receives its stderr if the process is slow. */
+function waitForExit(child: ChildProcess, promptStream: NodeJS.WriteStream | null): Promise<ThawError | null> {
+  let stderrText = '';
   let isShown = false;
   const show = setTimeout(() => {
     isShown = true;
-    asking?.write(said);
+    promptStream?.write(stderrText);
   }, quietMilliseconds);
   child.stderr?.on('data', (chunk: Buffer) => {
-    said = (said + chunk.toString('utf8')).slice(-errorCharactersMax);
-    if (isShown) asking?.write(chunk);
+    stderrText = (stderrText + chunk.toString('utf8')).slice(-errorCharactersMax);
+    if (isShown) promptStream?.write(chunk);
   });
   return new Promise((resolve) => {
     child.once('error', (cause: NodeJS.ErrnoException) => {
@@ -134,7 +134,7 @@ function endOf(child: ChildProcess, asking: NodeJS.WriteStream | null): Promise<
     });
     child.once('close', (code, signal) => {
       clearTimeout(show);
-      resolve(code === 0 ? null : kubectlError(said, signal ?? `exit code ${code}`));
+      resolve(code === 0 ? null : kubectlError(stderrText, signal ?? `exit code ${code}`));
     });
   });
 }

@@ -7,13 +7,13 @@ import { logsCommand } from '../commands/logs.ts';
 import type { TimedLine } from '../logs/log-files.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, LastWords, playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
+import { FinalOutput, fakeKubectl, type KubectlResponses, workspaceResponses } from '../testing/played-kubectl.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { type ClusterObject, resource } from './cluster-job.ts';
 import { printPodLogs } from './logs-on-cluster.ts';
 import { followPodLogs, podsOf, readPodLogs } from './pod-logs.ts';
-import { aPlayedCluster } from './testing/played-cluster.ts';
+import { aFakeCluster } from './testing/played-cluster.ts';
 
 const job = 'get finetunejobs.thaw.dev digits';
 const pod = (role: string, name: string, restartCount = 0) => ({
@@ -26,22 +26,22 @@ const line = (time: string, name: string, msg: string): string => {
   const at = `2026-01-05T12:00:${time}Z`;
   return `${at} ${JSON.stringify({ level: 30, time: at, name, msg })}\n`;
 };
-const pods: Answers = {
+const pods: KubectlResponses = {
   [`${job} --watch`]: { type: 'ADDED', object: aFineTuneJob() },
   [job]: aFineTuneJob(),
   'get pods': { items: [pod('coordinator', 'digits-0123a-coordinator-5d-abc'), pod('trainer', trainer, 1)] },
-  'logs pod/digits-0123a-coordinator': new LastWords(line('01.000', 'coordinator', 'ready')),
+  'logs pod/digits-0123a-coordinator': new FinalOutput(line('01.000', 'coordinator', 'ready')),
   [`logs pod/${trainer} --container=trainer --timestamps --previous`]:
     '2026-01-05T12:00:00.500000000Z Segmentation fault\n',
-  [`logs pod/${trainer}`]: new LastWords(line('00.900', `${trainer}/comms`, 'directive')),
+  [`logs pod/${trainer}`]: new FinalOutput(line('00.900', `${trainer}/comms`, 'directive')),
 };
 
-async function logs(context: TestContext, script: Answers, ...args: readonly string[]) {
-  const { world } = await aPlayedCluster(context, script);
+async function logs(context: TestContext, script: KubectlResponses, ...args: readonly string[]) {
+  const { world } = await aFakeCluster(context, script);
   await logsCommand(world)
     .exitOverride()
     .parseAsync(['digits', '--kube', ...args], { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 it('merges the logs of all pods by time, of containers before the last one too', async (context) => {
@@ -76,7 +76,7 @@ it('leaves out what the node says of a container that is gone', async (context) 
   const script = {
     ...pods,
     [`${job} --watch`]: { type: 'MODIFIED', object: over },
-    'logs pod/digits-0123a-coordinator': new LastWords(`${gone}\n${line('01.000', 'coordinator', 'ready')}${gone}`),
+    'logs pod/digits-0123a-coordinator': new FinalOutput(`${gone}\n${line('01.000', 'coordinator', 'ready')}${gone}`),
   };
   for (const flags of [[], ['--follow']]) {
     const said = await logs(context, script, ...flags);
@@ -89,9 +89,9 @@ it('leaves out what the node says of a container that is gone', async (context) 
 it('streams the logs of a running job until the reader closes', async (context) => {
   const coordinator = line('01.000', 'coordinator', 'ready');
   const script = { ...pods, 'logs pod/digits-0123a-coordinator': coordinator };
-  const { world } = await aPlayedCluster(context, script);
+  const { world } = await aFakeCluster(context, script);
   const followed = logsCommand(world).exitOverride().parseAsync(['digits', '--kube', '--follow'], { from: 'user' });
-  while (!/coordinator +info +ready/.test(world.written())) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!/coordinator +info +ready/.test(world.stdoutText())) await new Promise((resolve) => setTimeout(resolve, 5));
   process.emit('SIGINT');
   await followed;
   assert.equal(world.status(), 130);
@@ -101,7 +101,7 @@ it('streams the logs of a running job until the reader closes', async (context) 
 async function keptLogs(context: TestContext, found: ClusterObject | null, files = {}, only?: string) {
   const root = await temporaryFolder(context);
   await writeFiles(`${root}/jobs/team/digits/logs`, files);
-  const { kubectl } = playedKubectl({ ...workspaceAnswers, 'get pods': { items: [] } }, root);
+  const { kubectl } = fakeKubectl({ ...workspaceResponses, 'get pods': { items: [] } }, root);
   const printed: TimedLine[] = [];
   const world = capturedWorld({ cwd: root, cacheDirectory: root });
   const named = { name: 'digits', resource, kubectl };
@@ -133,7 +133,7 @@ it('reports where logs were looked for, and for a sweep how those of a trial are
 
 it('asks a pod for its lines from the last one on, and shows none twice', async () => {
   const [first, second] = [line('01.000', 'a', 'first'), line('02.000', 'a', 'second')];
-  const { kubectl, calls } = playedKubectl({ logs: [first, first + second] });
+  const { kubectl, calls } = fakeKubectl({ logs: [first, first + second] });
   const followed = followPodLogs(kubectl);
   for (const expected of ['first', 'second']) {
     await followed.catchUp([{ pod: 'a', container: 'trainer', process: 'trainer-a', hasEarlier: false }]);
@@ -149,7 +149,7 @@ it('follows one trainer until its job is deleted, and only reads the logs of a j
   withoutPauses(context);
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   for (const found of [aFineTuneJob(), over]) {
-    const { kubectl, calls } = playedKubectl({
+    const { kubectl, calls } = fakeKubectl({
       [`${job} --watch`]: { type: 'DELETED' },
       'get pods': { items: [pod('trainer', 'digits-a'), pod('trainer', 'digits-b')] },
       'logs pod/digits-a': line('01.000', 'digits-a', 'of a'),
@@ -169,7 +169,7 @@ it('follows one trainer until its job is deleted, and only reads the logs of a j
 });
 
 it('reads a pod once at a time, and again after its reader has ended', async () => {
-  const { kubectl, calls } = playedKubectl({ logs: [new ThawError('ClusterFailed', 'not started'), ''] });
+  const { kubectl, calls } = fakeKubectl({ logs: [new ThawError('ClusterFailed', 'not started'), ''] });
   const followed = followPodLogs(kubectl);
   for (let i = 0; i < 3; i++) {
     followed.take([{ pod: 'a', container: 'trainer', process: 'trainer-a', hasEarlier: false }]);
@@ -180,7 +180,7 @@ it('reads a pod once at a time, and again after its reader has ended', async () 
 
 it("puts the number of its trial before each writer, and takes a line's own time where it has one", async () => {
   const own = (name: string) => line('01.000', name, 'ready').replace('01.000Z', '09.000Z');
-  const { kubectl } = playedKubectl({ logs: `${own('pod-a/comms')}${own('engine')}2026-01-05T12:00:02Z crashed\n` });
+  const { kubectl } = fakeKubectl({ logs: `${own('pod-a/comms')}${own('engine')}2026-01-05T12:00:02Z crashed\n` });
   const lines = await readPodLogs(kubectl, [
     { pod: 'pod-a', container: 'trainer', process: '12/trainer-a', hasEarlier: false },
   ]);
@@ -192,11 +192,11 @@ it("puts the number of its trial before each writer, and takes a line's own time
 
 it('looks for no pods if a sweep has no running trial', async () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
-  assert.deepEqual(await podsOf(playedKubectl({}).kubectl, sweep), []);
+  assert.deepEqual(await podsOf(fakeKubectl({}).kubectl, sweep), []);
 });
 
 it('keeps the last line of each pod apart, so that a pod that is behind loses none', async () => {
-  const { kubectl } = playedKubectl({
+  const { kubectl } = fakeKubectl({
     'logs pod/a': line('02.000', 'a', 'later'),
     'logs pod/b': line('01.000', 'b', 'earlier'),
   });

@@ -9,14 +9,14 @@ import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { WantedLogs } from '../job-control/steered-run.ts';
+import type { LogSelection } from '../job-control/steered-run.ts';
 import { unlessStopped } from '../job-control/unless-stopped.ts';
 import { openLogFiles, processesIn, requireLog, type TimedLine } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { World } from '../world.ts';
-import { type ClusterObject, endOfJob, isSweep, type Named } from './cluster-job.ts';
-import { followPodLogs, isAskedFor, type LoggedPod, podsOf, readPodLogs } from './pod-logs.ts';
+import { type ClusterObject, isSweep, type ObjectRef, terminalCondition } from './cluster-job.ts';
+import { followPodLogs, isSelectedPod, type LoggedPod, podsOf, readPodLogs } from './pod-logs.ts';
 import { watchObject } from './watch-object.ts';
 import { withWorkspace } from './workspace/with-workspace.ts';
 
@@ -27,31 +27,31 @@ const linesMilliseconds = 300;
 /** `found`: null for a job that was deleted. */
 export async function printPodLogs(
   world: World,
-  { named, found }: { readonly named: Named; readonly found: ClusterObject | null },
-  { trainer, follow }: WantedLogs,
+  { named, found }: { readonly named: ObjectRef; readonly found: ClusterObject | null },
+  { trainer, follow }: LogSelection,
   print: Printer,
 ): Promise<void> {
   const { kubectl } = named;
   const pods = found ? await podsOf(kubectl, found) : [];
-  if (found && follow && endOfJob(found) === null) {
+  if (found && follow && terminalCondition(found) === null) {
     await unlessStopped(world, (stopping) => followPods(named, found, { trainer, stopping }, print), kubectl.close);
   } else if (pods.length > 0) print(await readPodLogs(kubectl, ofTrainer(pods, trainer)));
   else if (found && isSweep(found)) {
     const next = `\`${world.command} logs ${named.name}-1 --kube${kubectl.flags}\` shows the stored logs of the first trial`;
     throw new ThawError('SourceNotFound', `no trial of ${named.name} has pods now; ${next}`);
-  } else print(await keptLogs(world, named, found ? claimOf(found) : defaultClaim, trainer));
+  } else print(await storedLogs(world, named, found ? claimOf(found) : defaultClaim, trainer));
 }
 
 /** The pods of one trainer, or all. Throws SourceNotFound for a trainer that does not exist. */
 function ofTrainer(pods: readonly LoggedPod[], trainer: string | undefined): readonly LoggedPod[] {
-  const found = pods.filter((one) => isAskedFor(one, trainer));
+  const found = pods.filter((one) => isSelectedPod(one, trainer));
   if (found.length > 0) return found;
   const there = pods.map(({ process }) => process).join(', ');
   throw new ThawError('SourceNotFound', `found no pod for ${trainer}; available: ${there}`);
 }
 
 async function followPods(
-  named: Named,
+  named: ObjectRef,
   first: ClusterObject,
   { trainer, stopping }: { readonly trainer: string | undefined; readonly stopping: Stopping },
   print: Printer,
@@ -62,10 +62,10 @@ async function followPods(
   let pods: readonly LoggedPod[] = [];
   try {
     while (!stopping.asked) {
-      const isOver = watched.now === null || endOfJob(watched.now) !== null;
+      const isOver = watched.now === null || terminalCondition(watched.now) !== null;
       if (isOver || performance.now() - askedAt > podsMilliseconds) {
         askedAt = performance.now();
-        pods = (await podsOf(named.kubectl, watched.now ?? first)).filter((one) => isAskedFor(one, trainer));
+        pods = (await podsOf(named.kubectl, watched.now ?? first)).filter((one) => isSelectedPod(one, trainer));
         if (isOver) await followed.catchUp(pods);
         else followed.take(pods);
       }
@@ -79,7 +79,12 @@ async function followPods(
   }
 }
 
-async function keptLogs(world: World, { kubectl, name }: Named, claim: string, trainer?: string): Promise<TimedLine[]> {
+async function storedLogs(
+  world: World,
+  { kubectl, name }: ObjectRef,
+  claim: string,
+  trainer?: string,
+): Promise<TimedLine[]> {
   const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-logs-'));
   try {
     await withWorkspace(world, kubectl, { claim }, async (workspace) => {

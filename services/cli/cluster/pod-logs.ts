@@ -6,7 +6,7 @@ import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { labels } from '@thaw/common/cluster/names.ts';
 import { containerOf } from '@thaw/operator/core/pod-facts.ts';
 import type { Pod } from '@thaw/operator/objects/kubernetes.ts';
-import { isOf, type TimedLine } from '../logs/log-files.ts';
+import { matchesProcess, type TimedLine } from '../logs/log-files.ts';
 import { readLogLine } from '../logs/log-line.ts';
 import { type ClusterObject, isSweep } from './cluster-job.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -31,7 +31,7 @@ export async function readPods(kubectl: Kubectl, selector: string): Promise<read
  */
 export async function podsOf(kubectl: Kubectl, object: ClusterObject): Promise<LoggedPod[]> {
   const { name, uid } = object.metadata;
-  const trials = isSweep(object) ? trialsUnderWay(object).map((number) => `${name}-${number}`) : null;
+  const trials = isSweep(object) ? activeTrials(object).map((number) => `${name}-${number}`) : null;
   if (trials?.length === 0) return [];
   const owner = trials ? `${labels.job} in (${trials.join(',')})` : `${labels.uid}=${uid}`;
   return (await readPods(kubectl, `${owner},${labels.role}`)).map((pod) => {
@@ -46,7 +46,7 @@ export async function podsOf(kubectl: Kubectl, object: ClusterObject): Promise<L
   });
 }
 
-function trialsUnderWay({ status }: FineTuneSweep): number[] {
+function activeTrials({ status }: FineTuneSweep): number[] {
   const { trials = [], winner } = status ?? {};
   return trials.filter(({ number, state }) => state === 'running' || number === winner).map(({ number }) => number);
 }
@@ -58,8 +58,8 @@ function processOf(role: string, name: string): string {
 }
 
 /** Whether the user selected this pod by pod name, process name or trial number. */
-export function isAskedFor({ pod, process }: LoggedPod, asked: string | undefined): boolean {
-  return asked === undefined || asked === pod || isOf(process, asked);
+export function isSelectedPod({ pod, process }: LoggedPod, asked: string | undefined): boolean {
+  return asked === undefined || asked === pod || matchesProcess(process, asked);
 }
 
 /** Returns all log lines sorted by time. A container that has not started has none. */
@@ -86,13 +86,13 @@ export function followPodLogs(kubectl: Kubectl): FollowedPods {
   const followed = new Set<string>();
   /** The time of each pod's last line, as kubectl writes it. */
   const newest = new Map<string, string>();
-  let come: TimedLine[] = [];
+  let received: TimedLine[] = [];
   const takeLine = (text: string, one: LoggedPod): void => {
     const line = timedLine(text, one);
     const stamp = text.slice(0, text.indexOf(' '));
     if (line === null || stamp <= (newest.get(one.pod) ?? '')) return;
     newest.set(one.pod, stamp);
-    come.push(line);
+    received.push(line);
   };
   const rest = (one: LoggedPod): string[] => {
     const since = newest.get(one.pod);
@@ -119,8 +119,8 @@ export function followPodLogs(kubectl: Kubectl): FollowedPods {
       }
     },
     lines() {
-      const lines = byTime(come);
-      come = [];
+      const lines = byTime(received);
+      received = [];
       return lines;
     },
   };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FineTuneJob, RepeatStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { playedKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/played-kubectl.ts';
 import { resource } from './cluster-job.ts';
 import { lastRunOf, runNow } from './repeated-runs.ts';
 
@@ -13,7 +13,7 @@ const begun = repeating({ isUnderWay: true, lastRun: 'digits-2' });
 
 /** A cluster whose job has this change when it is watched. */
 function aCluster(type: string, object: FineTuneJob) {
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type, object },
     [`get ${resource} digits-2`]: { metadata: { name: 'digits-2' } },
     [`annotate ${resource} digits thaw.dev/run-now=`]: '',
@@ -66,7 +66,7 @@ test('a job that has failed has no run, and reports why none begins', async () =
 });
 
 test('each request for a run has a new value, which replaces that of the one before', async () => {
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: begun },
     get: begun,
     annotate: '',

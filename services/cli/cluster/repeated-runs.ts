@@ -4,38 +4,38 @@ import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-jo
 import { annotations } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { ulid } from 'ulid';
-import { endOfJob, type Named, readJob, refuseMissing } from './cluster-job.ts';
+import { type ObjectRef, readJob, refuseMissing, terminalCondition } from './cluster-job.ts';
 import { untilObject } from './watch-object.ts';
 
 export interface RepeatedRun {
-  readonly named: Named;
+  readonly named: ObjectRef;
   /** The run's object, or null if it was deleted. */
   readonly found: FineTuneJob | null;
 }
 
 /** The newest run; null before the first one. */
-export async function lastRunOf(named: Named, { status }: FineTuneJob): Promise<RepeatedRun | null> {
+export async function lastRunOf(named: ObjectRef, { status }: FineTuneJob): Promise<RepeatedRun | null> {
   const name = status?.repeat?.lastRun;
   return name === undefined ? null : { named: { ...named, name }, found: await readJob({ ...named, name }) };
 }
 
 /** Returns the active run, starting one if necessary. Throws JobInvalid if no run can start. */
-export async function runNow(named: Named, job: FineTuneJob): Promise<{ named: Named; found: FineTuneJob }> {
+export async function runNow(named: ObjectRef, job: FineTuneJob): Promise<{ named: ObjectRef; found: FineTuneJob }> {
   const { kubectl, name, resource } = named;
   const { isUnderWay = false, lastRun: before } = job.status?.repeat ?? {};
   if (!isUnderWay && before !== undefined && !job.spec.suspend) {
     await kubectl.run(['annotate', resource, name, `${annotations.runNow}=${ulid()}`, '--overwrite']);
   }
   const hasRun = ({ status }: FineTuneJob): boolean => isUnderWay || status?.repeat?.lastRun !== before;
-  const now = await untilObject(named, job, (one) => hasRun(one) || hindranceOf(one) !== null);
+  const now = await untilObject(named, job, (one) => hasRun(one) || blockingReason(one) !== null);
   const run = hasRun(now) ? await lastRunOf(named, now) : null;
-  if (!run) throw new ThawError('JobInvalid', `${name} cannot start a run: ${hindranceOf(now)}`);
+  if (!run) throw new ThawError('JobInvalid', `${name} cannot start a run: ${blockingReason(now)}`);
   return { named: run.named, found: run.found ?? (await refuseMissing(run.named)) };
 }
 
 /** Explains why no run can start, or returns null if nothing is known to block it. */
-function hindranceOf(job: FineTuneJob): string | null {
-  const { reason, message = '', observedGeneration } = endOfJob(job) ?? conditionOf(job, 'Running') ?? {};
+function blockingReason(job: FineTuneJob): string | null {
+  const { reason, message = '', observedGeneration } = terminalCondition(job) ?? conditionOf(job, 'Running') ?? {};
   const isKnown = observedGeneration === job.metadata.generation;
   return isKnown && reason !== 'Scheduled' ? message : null;
 }

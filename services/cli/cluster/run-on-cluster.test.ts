@@ -15,16 +15,16 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { runCommand } from '../commands/run.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, LastWords } from '../testing/played-kubectl.ts';
+import { FinalOutput, type KubectlResponses } from '../testing/played-kubectl.ts';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
-import { playRun } from '../view/testing/played-run.ts';
+import { simulateRun } from '../view/testing/played-run.ts';
 import type { World } from '../world.ts';
 import { trainOnCluster } from './run-on-cluster.ts';
-import { aPlayedCluster, playCluster } from './testing/played-cluster.ts';
+import { aFakeCluster, fakeCluster } from './testing/played-cluster.ts';
 
-const { updates, report } = playRun();
+const { updates, report } = simulateRun();
 const lines = updates.flatMap(({ update }) => update.events);
 const last = updates.at(-1)?.update.status as JobStatus;
 
@@ -45,8 +45,8 @@ const event = (object: FineTuneJob) => ({ type: 'ADDED', object });
 const pod = { metadata: { name: 'digits-0123a-coordinator-x' }, status: { phase: 'Running' } };
 const job = 'finetunejobs.thaw.dev';
 
-async function aCluster(context: TestContext, answers: Answers) {
-  const cluster = await aPlayedCluster(context, {
+async function aCluster(context: TestContext, answers: KubectlResponses) {
+  const cluster = await aFakeCluster(context, {
     [`get ${job} digits --watch`]: event(aFineTuneJob()),
     [`get ${job} digits`]: '',
     apply: aFineTuneJob(),
@@ -70,10 +70,10 @@ it('shows every event once, though another coordinator takes over, and how it en
   const second = await aCoordinator(context, lines.length, true);
   const { world, run, calls } = await aCluster(context, { 'port-forward': [forwards(first), forwards(second)] });
   const ran = run('--json', '-n', 'team', '--trainers', '2');
-  while (world.written().split('\n').length <= 5) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (world.stdoutText().split('\n').length <= 5) await new Promise((resolve) => setTimeout(resolve, 5));
   await first.close();
   await ran;
-  const written = world.written().split('\n').slice(0, -1);
+  const written = world.stdoutText().split('\n').slice(0, -1);
   assert.deepEqual(written.slice(0, -1), lines);
   const end = JSON.parse(written.at(-1) as string) as Record<string, unknown>;
   assert.deepEqual(
@@ -103,14 +103,14 @@ it('Ctrl-C leaves the job running and no child process behind', async (context) 
   });
   const run = await runOfDigits(world);
   const ran = run('--context', 'test');
-  while (!world.complaints().includes('trainers')) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!world.stderrText().includes('trainers')) await new Promise((resolve) => setTimeout(resolve, 5));
   process.emit('SIGINT');
   await ran;
   const forward = 'kubectl --context test port-forward deploy/digits-0123a-coordinator 7003';
-  const page = /live page: http:\/\/127\.0\.0\.1:7003\/.*\n.*?(kubectl .*)\n/.exec(world.complaints());
+  const page = /live page: http:\/\/127\.0\.0\.1:7003\/.*\n.*?(kubectl .*)\n/.exec(world.stderrText());
   assert.equal(page?.[1], forward);
   assert.match(
-    world.complaints(),
+    world.stderrText(),
     /digits keeps running.*\nwatch +thaw status digits --kube --watch --context test\nstop +thaw cancel digits --kube --context test\ndownload +thaw results digits --context test\n$/,
   );
   assert.equal(world.status(), 130);
@@ -132,13 +132,13 @@ it('reports why a job does not begin, and why it failed', async (context) => {
   ];
   const { world, run } = await aCluster(context, {
     'get pods': { items: [] },
-    [`get ${job} digits --watch`]: [new LastWords(`${events[0]}\n`), `${events[1]}\n`],
+    [`get ${job} digits --watch`]: [new FinalOutput(`${events[0]}\n`), `${events[1]}\n`],
     [`get ${job} digits`]: ['', aFineTuneJob({ conditions: [waiting] })],
   });
   await run();
-  assert.match(world.complaints(), /Unschedulable: 0\/3 nodes are free\n/);
+  assert.match(world.stderrText(), /Unschedulable: 0\/3 nodes are free\n/);
   assert.match(
-    world.complaints(),
+    world.stderrText(),
     /error \[SourceNotFound\] digits\.yaml:19:13: spec\.data\.source: data\/x is not there\nNothing was written\. `thaw upload digits\.yaml`/,
   );
   assert.equal(world.status(), 1);
@@ -149,7 +149,7 @@ it('keeps the output of a finished job of the same name without --overwrite', as
   const { world, run, calls } = await aCluster(context, { [`get ${job} digits`]: over });
   Object.assign(world, { command: './thaw' });
   await run();
-  assert.match(world.complaints(), /^error \[OutputConflict\] job digits .*\(Trained\); `\.\/thaw results digits` /);
+  assert.match(world.stderrText(), /^error \[OutputConflict\] job digits .*\(Trained\); `\.\/thaw results digits` /);
   assert.deepEqual(
     calls.map(({ args }) => args[0]),
     ['get'],
@@ -170,7 +170,7 @@ async function endingWith(context: TestContext, view: Partial<RunView> = {}) {
 
 it('shows the run of a recurring job, in place of the job', async (context) => {
   const repeat = { isUnderWay: true, lastRun: 'digits-2' };
-  playCluster(context, {
+  fakeCluster(context, {
     [`get ${job} digits-2`]: aFineTuneJob({
       conditions: [{ type: 'Failed', reason: 'Cancelled' }],
       status: { startTime: undefined } as object,
@@ -191,7 +191,7 @@ it('reports how to find out whether the cluster has the job, after Ctrl-C before
 });
 
 it('reports that the job is on the cluster where it can no longer be shown', async (context) => {
-  playCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
+  fakeCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
   const starting = (): never => {
     throw new ThawError('StorageFailed', 'no room');
   };
@@ -204,7 +204,7 @@ it('reports that the job is on the cluster where it can no longer be shown', asy
 it('sends the fields that were set, and nothing of a job whose data no workspace can have', async (context) => {
   const { world, run, calls } = await aCluster(context, { apply: new ThawError('ClusterFailed', 'no room') });
   await run('--set', 'data.source=file:../pictures');
-  assert.match(world.complaints(), /\[JobInvalid\] .*file:\.\.\/pictures is outside.*\nNothing was started/s);
+  assert.match(world.stderrText(), /\[JobInvalid\] .*file:\.\.\/pictures is outside.*\nNothing was started/s);
   assert.equal(calls.length, 0);
   await run('--set', 'train.seed=3');
   assert.equal(JSON.parse(calls.at(-1)?.input ?? '').spec.train.seed, 3);

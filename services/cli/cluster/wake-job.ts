@@ -4,12 +4,12 @@
 import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels } from '@thaw/common/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { type Named, readJob } from './cluster-job.ts';
+import { type ObjectRef, readJob } from './cluster-job.ts';
 
 const notUploaded: ErrorCode = 'NotUploaded';
 
 /** Returns whether a waiting job was woken. Without permission to delete pods, the job starts at its next poll. */
-export async function wakeJob(named: Named): Promise<boolean> {
+export async function wakeJob(named: ObjectRef): Promise<boolean> {
   try {
     const job = await readJob(named);
     if (!job || conditionOf(job, 'Running')?.reason !== notUploaded) return false;

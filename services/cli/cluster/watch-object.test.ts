@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { playedKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/played-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { resource } from './cluster-job.ts';
 import { untilObject, watchObject } from './watch-object.ts';
@@ -14,21 +14,21 @@ const away = new ThawError('ClusterFailed', 'the cluster is away');
 test('a watch that breaks off is opened again after a second, for as long as the cluster is away', async (context) => {
   const pauses = withoutPauses(context);
   const suspended = { type: 'ADDED', object: aFineTuneJob({ spec: { suspend: true } }) };
-  const { kubectl } = playedKubectl({ [watch]: [away, away, suspended], get: away });
+  const { kubectl } = fakeKubectl({ [watch]: [away, away, suspended], get: away });
   await untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), ({ spec }) => spec.suspend === true);
   assert.deepEqual(pauses, [1000, 1000]);
 });
 
 test('a job that was deleted between two watches is not waited for', async (context) => {
   withoutPauses(context);
-  const { kubectl } = playedKubectl({ [watch]: away, get: '' });
+  const { kubectl } = fakeKubectl({ [watch]: away, get: '' });
   const waiting = untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), () => false);
   await assert.rejects(waiting, { code: 'NotRunning' });
 });
 
 test('watching ends quietly once the user has asked to stop', async (context) => {
   const pauses = withoutPauses(context);
-  const { kubectl, calls } = playedKubectl({ [watch]: away, get: new ThawError('Cancelled', 'asked to stop') });
+  const { kubectl, calls } = fakeKubectl({ [watch]: away, get: new ThawError('Cancelled', 'asked to stop') });
   context.after(watchObject({ name: 'digits', resource, kubectl }, aFineTuneJob()).stop);
   await turn();
   assert.deepEqual([calls.length, pauses], [2, []]);
@@ -40,7 +40,7 @@ test('the watch ends with the wait, and its bookmarks and errors are no states o
     { type: 'MODIFIED', object: suspended },
     ...['BOOKMARK', 'ERROR'].map((type) => ({ type, object: { metadata: {} } })),
   ];
-  const { kubectl, calls } = playedKubectl({ [watch]: events.map((event) => `${JSON.stringify(event)}\n`).join('') });
+  const { kubectl, calls } = fakeKubectl({ [watch]: events.map((event) => `${JSON.stringify(event)}\n`).join('') });
   const start = context.mock.method(kubectl, 'start');
   const found = await untilObject(
     { name: 'digits', resource, kubectl },

@@ -4,8 +4,8 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ClusterObject, type Named, readObject } from './cluster-job.ts';
-import type { Started } from './kubectl.ts';
+import { type ClusterObject, type ObjectRef, readObject } from './cluster-job.ts';
+import type { KubectlProcess } from './kubectl.ts';
 
 export interface WatchedObject<T> {
   /** The newest state; null once the object is deleted. */
@@ -22,12 +22,12 @@ interface WatchEvent<T> {
 
 const reopenMilliseconds = 1000;
 
-export function watchObject<T extends ClusterObject>(named: Named, first: T): WatchedObject<T> {
+export function watchObject<T extends ClusterObject>(named: ObjectRef, first: T): WatchedObject<T> {
   const { kubectl, name, resource } = named;
   let now: T | null = first;
   const stopping = new AbortController();
   const { signal } = stopping;
-  let running: Started | null = null;
+  let running: KubectlProcess | null = null;
   let waiting: (() => void)[] = [];
   const take = (found: T | null): void => {
     // A different UID means that the object was deleted and recreated.
@@ -75,7 +75,7 @@ export function watchObject<T extends ClusterObject>(named: Named, first: T): Wa
 
 /** The first state for which `is` returns true. Throws NotRunning when the object is deleted. */
 export async function untilObject<T extends ClusterObject>(
-  named: Named,
+  named: ObjectRef,
   first: T,
   is: (now: T) => boolean,
 ): Promise<T> {

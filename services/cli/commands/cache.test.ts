@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
-import { keptStages } from '@thaw/coordinator/adapters/stage-cache/kept-stages.ts';
+import { createStageCache } from '@thaw/coordinator/adapters/stage-cache/kept-stages.ts';
 import { resultFile, stageFolder } from '@thaw/coordinator/adapters/stage-cache/stage-folder.ts';
-import { aPlan, aStage, Play } from '@thaw/coordinator/testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { ageOf, ageText, byteCount } from '../cache/amounts.ts';
+import { ageText, byteCount, parseAge } from '../cache/amounts.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { cacheCommand } from './cache.ts';
 
@@ -24,7 +24,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 async function run(...args: string[]) {
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await cacheCommand(world).parseAsync(args, { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 interface Item {
@@ -50,8 +50,12 @@ async function fill(): Promise<void> {
   const blobs = diskBlobStore(path.join(folder, 'job'));
   const log = { info: () => undefined, warn: (about: object) => assert.fail(JSON.stringify(about)) };
   const options = { cacheDirectory, bytesMax: 1e9, since: 0, blobs, log, wall: () => Date.now() };
-  const kept = keptStages(options as Parameters<typeof keptStages>[0]);
-  for (const [i, result] of new Play(aPlan({ stages })).gather(2).playOn([5, 6, 7, 8]).kept().entries()) {
+  const kept = createStageCache(options as Parameters<typeof createStageCache>[0]);
+  for (const [i, result] of new JobDriver(aPlan({ stages }))
+    .gather(2)
+    .runToEnd([5, 6, 7, 8])
+    .cachedStages()
+    .entries()) {
     const digest = await blobs.put(`state ${i}`.padEnd(5000));
     const held = { ...result.held, digest };
     const best = result.record.best && { ...result.record.best, stored: held };
@@ -110,7 +114,7 @@ describe('thaw cache', () => {
       text === undefined ? [] : [[text, defaultValue]],
     );
     assert.deepEqual(said, [
-      ['30d', ageOf('30d')],
+      ['30d', parseAge('30d')],
       ['20Gi', byteCount('20Gi')],
     ]);
   });
@@ -221,7 +225,7 @@ describe('amounts', () => {
     ['12h', 43_200_000],
     ['30d', 2_592_000_000],
   ] as const) {
-    it(`reads the age ${text}`, () => assert.equal(ageOf(text), milliseconds));
+    it(`reads the age ${text}`, () => assert.equal(parseAge(text), milliseconds));
   }
   for (const [text, bytes] of [
     ['1000', 1000],
@@ -232,7 +236,7 @@ describe('amounts', () => {
   }
   for (const text of ['', '30', '-1d', '1.5h', '3w']) {
     it(`refuses the age "${text}"`, () =>
-      assert.throws(() => ageOf(text), {
+      assert.throws(() => parseAge(text), {
         message: new RegExp(`^found "${text}"; .*minutes`),
       }));
   }

@@ -4,8 +4,8 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/stage-cache/kept-stages.ts';
 import { Command, Option } from 'commander';
-import { ageOf, ageText, byteCount } from '../cache/amounts.ts';
-import { allOfThaw, broughtFolders, type CacheEntry, readCache, toRemove } from '../cache/cache-contents.ts';
+import { ageText, byteCount, parseAge } from '../cache/amounts.ts';
+import { type CacheEntry, installedFolders, ownedEntries, readCache, toRemove } from '../cache/cache-contents.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
@@ -22,7 +22,7 @@ export function cacheCommand(world: World): Command {
       .description('remove the least recently used cache entries, except installed components and example downloads')
       .addOption(
         new Option('--max-age <age>', 'remove entries unused for longer than this: 90m, 12h, 30d')
-          .argParser(ageOf)
+          .argParser(parseAge)
           .default(stageMillisecondsMax, '30d'),
       )
       .addOption(
@@ -42,18 +42,18 @@ async function list(world: World, { json }: { readonly json: boolean }): Promise
   const { entries } = await readCache(world.cacheDirectory, systemClock.wall());
   const folder = world.cacheDirectory;
   const total = sumOf(entries);
-  if (json) return writeJson(world, { folder, bytes: total, entries: entries.map(plain) });
+  if (json) return writeJson(world, { folder, bytes: total, entries: entries.map(entryJson) });
   const kinds = [...new Set(entries.map(({ kind }) => kind))];
   const lines = kinds.flatMap((kind) => {
     const own = entries.filter((entry) => entry.kind === kind);
-    const note = own.some(({ isRemovable }) => isRemovable) ? '' : keptText(kind);
+    const note = own.some(({ isRemovable }) => isRemovable) ? '' : retentionNote(kind);
     return [`${kind}: ${bytesText(sumOf(own))}${note}`, ...own.map(entryLine)];
   });
   writeText(world.stdout, `${[...lines, `${bytesText(total)} in ${folder}`].join('\n')}\n`);
 }
 
-function keptText(kind: string): string {
-  return broughtFolders.has(kind) ? ', removed only by gc --all' : ', not removed by gc';
+function retentionNote(kind: string): string {
+  return installedFolders.has(kind) ? ', removed only by gc --all' : ', not removed by gc';
 }
 
 interface GcOptions {
@@ -68,12 +68,12 @@ async function collect(world: World, { maxAge, maxBytes, all, dryRun, json }: Gc
   const now = systemClock.wall();
   const contents = await readCache(world.cacheDirectory, now);
   const limits = { millisecondsMax: maxAge, bytesMax: maxBytes, now };
-  const going = all ? allOfThaw(contents) : toRemove(contents, limits);
-  if (!dryRun) await contents.remove(going);
-  const bytes = sumOf(going);
-  if (json) return writeJson(world, { dryRun, bytes, removed: going.map(plain) });
-  const done = `${dryRun ? 'would remove' : 'removed'} ${plural(going.length, 'item')}, ${bytesText(bytes)}`;
-  writeText(world.stdout, `${[...going.map(entryLine), done].join('\n')}\n`);
+  const evicted = all ? ownedEntries(contents) : toRemove(contents, limits);
+  if (!dryRun) await contents.remove(evicted);
+  const bytes = sumOf(evicted);
+  if (json) return writeJson(world, { dryRun, bytes, removed: evicted.map(entryJson) });
+  const done = `${dryRun ? 'would remove' : 'removed'} ${plural(evicted.length, 'item')}, ${bytesText(bytes)}`;
+  writeText(world.stdout, `${[...evicted.map(entryLine), done].join('\n')}\n`);
 }
 
 function sumOf(entries: readonly CacheEntry[]): number {
@@ -86,7 +86,7 @@ function entryLine({ name, bytes, usedAt }: CacheEntry): string {
 }
 
 /** Converts an entry for JSON output, with `usedAt` in ISO 8601. */
-function plain({ kind, name, bytes, usedAt, isRemovable }: CacheEntry) {
+function entryJson({ kind, name, bytes, usedAt, isRemovable }: CacheEntry) {
   return { kind, name, bytes, usedAt: new Date(usedAt).toISOString(), isRemovable };
 }
 

@@ -63,8 +63,8 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
       .exitOverride()
       .parseAsync(['out', ...args], { from: 'user' });
     assert.deepEqual(told, [asked]);
-    assert.match(world.written(), written);
-    assert.match(world.complaints(), complaints);
+    assert.match(world.stdoutText(), written);
+    assert.match(world.stderrText(), complaints);
     assert.equal(world.status(), status);
   });
 }
@@ -76,6 +76,6 @@ it('calls a run cancelled that was killed while it ended', async (context) => {
     view: { cancel: () => void setImmediate(() => void run.kill()) },
   });
   await cancelCommand(world).exitOverride().parseAsync(['out'], { from: 'user' });
-  assert.match(world.written(), /^digits: cancelled; /);
-  assert.deepEqual([world.complaints(), world.status()], ['', 0]);
+  assert.match(world.stdoutText(), /^digits: cancelled; /);
+  assert.deepEqual([world.stderrText(), world.status()], ['', 0]);
 });

@@ -12,7 +12,7 @@ import { certsCommand } from './certs.ts';
 async function certs(cwd: string, ...args: string[]) {
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await certsCommand(world).parseAsync(['--json', ...args], { from: 'user' });
-  return JSON.parse(world.written()) as { made: string[]; kept: string[] };
+  return JSON.parse(world.stdoutText()) as { made: string[]; kept: string[] };
 }
 
 const all = ['ca', ...roles];
@@ -79,7 +79,7 @@ it('reports what it made and left, and which files each role needs', async (cont
   const said = async (): Promise<string> => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await certsCommand(world).parseAsync(['my certs'], { from: 'user' });
-    return world.written();
+    return world.stdoutText();
   };
   const first = await said();
   assert.ok(first.startsWith(`created in my certs: ${all.join(', ')}\n\n`), first);

@@ -6,7 +6,7 @@ import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts
 import { roles } from '@thaw/common/certificates/role.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { wholeNumber } from '../arguments/options.ts';
+import { positiveInteger } from '../arguments/options.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -25,7 +25,7 @@ export function certsCommand(world: World): Command {
     .description('create a CA and a mutual TLS certificate for each role')
     .argument('<folder>', 'destination folder; existing files are kept')
     .option('--job <uid>', 'make the certificates valid for this job only', jobUid)
-    .option('--days <n>', 'validity period of the role certificates', wholeNumber, daysDefault)
+    .option('--days <n>', 'validity period of the role certificates', positiveInteger, daysDefault)
     .option('--renew', 'reissue the role certificates with the existing CA', false)
     .option('--json', 'print JSON', false)
     .action((folder: string, options: CertsOptions) => certs(world, folder, options));
@@ -35,18 +35,18 @@ async function certs(world: World, folder: string, options: CertsOptions): Promi
   const { job = null, days, renew, json } = options;
   // Imported lazily, so that other commands start faster.
   const { writeCertificates } = await import('../certificates/write-certificates.ts');
-  const place = path.resolve(world.cwd, folder);
+  const location = path.resolve(world.cwd, folder);
   const now = new Date(systemClock.wall());
-  const { made, kept } = await writeCertificates(place, { job, days, renew, now });
+  const { made, kept } = await writeCertificates(location, { job, days, renew, now });
   if (json) {
-    writeText(world.stdout, `${JSON.stringify({ folder: place, made, kept }, null, 2)}\n`);
+    writeText(world.stdout, `${JSON.stringify({ folder: location, made, kept }, null, 2)}\n`);
     return;
   }
   const needed = roles.map((role) => {
     const { ca, cert, key } = certificateFiles('', role);
     return `${role.padEnd(12)}${[ca, cert, key].join(', ')}`;
   });
-  const shown = shownPath(world, place);
+  const shown = shownPath(world, location);
   const lines = [
     ...(made.length > 0 ? [`created in ${shown}: ${made.join(', ')}`] : []),
     ...(kept.length > 0 ? [`unchanged: ${kept.join(', ')}`] : []),
@@ -55,7 +55,7 @@ async function certs(world: World, folder: string, options: CertsOptions): Promi
     ...needed,
     '',
     `${certificateFiles('', 'ca').key} signs new certificates: keep it here and do not share it`,
-    `next: ${world.command} run JOB --certs ${typedPath(world, place)}`,
+    `next: ${world.command} run JOB --certs ${typedPath(world, location)}`,
   ];
   writeText(world.stdout, `${lines.join('\n')}\n`);
 }

@@ -13,7 +13,7 @@ async function scriptFor(shell: string): Promise<string> {
   program.addCommand(new Command('workspace'), { hidden: true });
   program.addCommand(completionCommand(world, program));
   await program.parseAsync(['completion', shell], { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 it('completes in bash what has been typed', async () => {

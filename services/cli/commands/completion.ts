@@ -6,7 +6,7 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
 /** The subcommands and options that may follow a command. */
-interface Words {
+interface Completions {
   /** The command path without the program name, such as `k8s install`. Empty for the root command. */
   readonly after: string;
   readonly words: readonly string[];
@@ -18,16 +18,16 @@ export function completionCommand(world: World, program: Command): Command {
     .description('print a shell completion script')
     .addArgument(new Argument('<shell>').choices(Object.keys(scripts)))
     .addHelpText('after', "\nTo enable it in bash: echo 'source <(thaw completion bash)' >> ~/.bashrc")
-    .action((shell: keyof typeof scripts) => writeText(world.stdout, scripts[shell](wordsOf(program))));
+    .action((shell: keyof typeof scripts) => writeText(world.stdout, scripts[shell](completionsOf(program))));
 }
 
 /** Returns the completions of every command, subcommands before their parents. */
-function wordsOf(command: Command, after = ''): Words[] {
+function completionsOf(command: Command, after = ''): Completions[] {
   const help = new Help();
   const inner = help.visibleCommands(command).filter((one) => one.name() !== 'help');
   const options = help.visibleOptions(command).flatMap(({ long }) => long ?? []);
   return [
-    ...inner.flatMap((one) => wordsOf(one, `${after} ${one.name()}`.trim())),
+    ...inner.flatMap((one) => completionsOf(one, `${after} ${one.name()}`.trim())),
     { after, words: [...inner.map((one) => one.name()), ...options] },
   ];
 }
@@ -35,7 +35,7 @@ function wordsOf(command: Command, after = ''): Words[] {
 const scripts = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
 /** Options are offered only after a dash, so that file names are completed everywhere else. */
-function bashScript(all: readonly Words[]): string {
+function bashScript(all: readonly Completions[]): string {
   return `_thaw() {
   local line=\${COMP_LINE:0:$COMP_POINT} words=
   local typed=\${line##* }
@@ -50,11 +50,11 @@ complete -o default -F _thaw thaw
 `;
 }
 
-function zshScript(all: readonly Words[]): string {
+function zshScript(all: readonly Completions[]): string {
   return `autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n${bashScript(all)}`;
 }
 
-function fishScript(all: readonly Words[]): string {
+function fishScript(all: readonly Completions[]): string {
   const lines = all.flatMap(({ after, words }) => {
     const seen = after.split(' ').map((name) => `__fish_seen_subcommand_from ${name}`);
     const when = after === '' ? '__fish_use_subcommand' : seen.join('; and ');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CheckedData } from '@thaw/datasets/check-data.ts';
-import { checkedText, listText } from './data.ts';
+import { checkSummary, findingsCsv } from './data.ts';
 
 const whole: CheckedData = {
   samples: 40,
@@ -15,7 +15,7 @@ const whole: CheckedData = {
 };
 const found = (id: string) => ({ id, set: null, reason: 'is bad' });
 const linesOf = (changes: Partial<CheckedData>): string[] =>
-  checkedText('job.yaml', { ...whole, ...changes }, { maxBadSamples: 0.1, noun: 'video' })
+  checkSummary('job.yaml', { ...whole, ...changes }, { maxBadSamples: 0.1, noun: 'video' })
     .split('\n')
     .slice(0, -1);
 const skipped = 'training skips them (data.maxBadSamples: 0.1)';
@@ -63,7 +63,7 @@ test('names twenty samples, and counts the others', () => {
 });
 
 test('lists every kind of finding for a spreadsheet', () => {
-  const text = listText({
+  const text = findingsCsv({
     ...{ ...whole, missing: [found('a')], moments: { listed: 1, unusable: [found('b')] } },
     unreadable: [{ id: 'c', set: 'test', reason: 'is torn', label: 'jump', line: 7 }],
     ...{ doubtful: [found('d')], copies: [found('e')] },

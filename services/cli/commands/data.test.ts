@@ -58,7 +58,7 @@ async function check(folder: string, ...args: string[]): Promise<CapturedWorld> 
 test('lists missing, empty, truncated, too short and duplicate samples', async (context) => {
   const folder = await aSet(context);
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
-  const lines = world.written().trimEnd().split('\n');
+  const lines = world.stdoutText().trimEnd().split('\n');
   assert.match(lines[0] ?? '', /^job\.yaml: 5 of 18 samples .*skips them .*; 1 .*duplicate/);
   const said = lines.slice(1).sort().join('\n');
   const expected = [
@@ -79,7 +79,7 @@ test('lists missing, empty, truncated, too short and duplicate samples', async (
 
 test('reports the split with too many unreadable samples, and missing files that empty a class', async (context) => {
   const folder = await aSet(context);
-  const strict = (await check(folder, 'strict.yaml')).written();
+  const strict = (await check(folder, 'strict.yaml')).stdoutText();
   assert.match(
     strict,
     /too many .*\(data\.maxBadSamples: 0\): 1 of 18 listed samples \(0 allowed\); \d of \d validation samples/,
@@ -88,36 +88,36 @@ test('reports the split with too many unreadable samples, and missing files that
   await writeFiles(folder, { 'list.csv': rows('1.mp4') });
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
   assert.match(
-    world.written(),
+    world.stdoutText(),
     /^job\.yaml: 2 of 4 samples are missing.*\n {2}gone\/1\.mp4: is missing\n {2}gone\/2\.mp4: is/,
   );
-  assert.match(world.written(), /not read: .*one class \("run"\)/);
+  assert.match(world.stdoutText(), /not read: .*one class \("run"\)/);
   assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /gone\/2\.mp4/);
   assert.equal(world.status(), 1);
   await writeFiles(folder, { 'list.csv': 'path,label\ngone/1.mp4,run\ngone/2.mp4,jump\n' });
   assert.match(
-    (await check(folder, 'job.yaml')).written(),
+    (await check(folder, 'job.yaml')).stdoutText(),
     /^job\.yaml: 2 of 2 samples are missing .*: 2 of 2 listed samples/,
   );
 });
 
 test('fails where a job would', async (context) => {
   const world = await check(await aSet(context), 'strict.yaml', '--json');
-  const { isEnough, missing, samples } = JSON.parse(world.written()) as Record<string, unknown>;
+  const { isEnough, missing, samples } = JSON.parse(world.stdoutText()) as Record<string, unknown>;
   assert.deepEqual([isEnough, missing, samples], [false, [{ id: 'gone.mp4', set: null, reason: 'is missing' }], 18]);
   assert.equal(world.status(), 1);
 });
 
 test('accepts field overrides', async (context) => {
   const world = await check(await aSet(context), 'job.yaml', '--set', 'data.maxBadSamples=0');
-  assert.match(world.written(), /too many .*\(data\.maxBadSamples: 0\)/);
+  assert.match(world.stdoutText(), /too many .*\(data\.maxBadSamples: 0\)/);
 });
 
 test('a name stays text in a terminal and in a spreadsheet', async (context) => {
   const folder = await aSet(context);
   await appendFile(path.join(folder, 'list.csv'), '\n=1+1.mp4,run\nred\u001b[31m.mp4,run\n');
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
-  assert.match(world.written(), /^ {2}red\.mp4: is missing$/m);
+  assert.match(world.stdoutText(), /^ {2}red\.mp4: is missing$/m);
   assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /^"'=1\+1\.mp4",,"is missing",,$/m);
 });
 
@@ -142,7 +142,7 @@ test('lists suspect conversations by line, and shows which tokens are trained on
   );
   const world = await check(folder, 'job.yaml', '--set', 'data.maxBadSamples=0.2', '--preview', 'page.html');
   const [first = '', ...named] = world
-    .written()
+    .stdoutText()
     .replaceAll(/ \((train|validation|test)\)/g, '')
     .trimEnd()
     .split('\n');
@@ -153,6 +153,6 @@ test('lists suspect conversations by line, and shows which tokens are trained on
   const page = await readFile(path.join(folder, 'page.html'), 'utf8');
   assert.match(page, /<blockquote>u:[A-E]+a:<mark>yes&lt;\|endoftext\|&gt;<\/mark><\/blockquote>/);
   const strict = await check(folder, 'job.yaml', '--set', 'data.maxBadSamples=0');
-  assert.match(strict.written(), /too many .*\n {2}chat\.jsonl:121: has no answer\n/s);
+  assert.match(strict.stdoutText(), /too many .*\n {2}chat\.jsonl:121: has no answer\n/s);
   assert.equal(strict.status(), 1);
 });

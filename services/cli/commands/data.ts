@@ -8,13 +8,13 @@ import { nounOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type CheckedData, checkData, type FoundSample } from '@thaw/datasets/check-data.ts';
-import { allowing } from '@thaw/datasets/formats/tables/missing.ts';
+import { maxBadSamplesSetting } from '@thaw/datasets/formats/tables/missing.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { Command } from 'commander';
-import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../arguments/options.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../arguments/options.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
-import { sayFetching } from '../view/download-progress.ts';
+import { downloadReporter } from '../view/download-progress.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
@@ -41,37 +41,37 @@ export function dataCommand(world: World): Command {
 
 async function check(world: World, job: string, options: CheckOptions): Promise<void> {
   const { list, preview, json } = options;
-  const set = fieldsOf(options);
+  const set = fieldOverrides(options);
   const file = path.resolve(world.cwd, job);
   const parsed = parseJobFile(await readJobText(file), job, set);
   const { spec } = parsed.job;
   const { cacheDirectory, s3, hub } = world;
-  const places = { baseDirectory: path.dirname(file), cacheDirectory, s3, fetching: sayFetching(world) };
+  const locations = { baseDirectory: path.dirname(file), cacheDirectory, s3, fetching: downloadReporter(world) };
   // Checking a conversation's length and format requires the model's tokenizer and chat template.
   const isChat = objectiveOf(spec.task).labels === 'replies';
-  const model = isChat ? await openPretrained({ parsed, spec }, { ...places, hub }) : undefined;
+  const model = isChat ? await openPretrained({ parsed, spec }, { ...locations, hub }) : undefined;
   const line = progressLine(world.stderr, systemClock);
-  const tell = (done: number, total: number): void => line.show('read', done, total);
-  const checked = await checkData(spec, { ...places, model }, tell).finally(() => line.clear());
-  if (list !== undefined) await writeFile(path.resolve(world.cwd, list), listText(checked));
+  const onProgress = (done: number, total: number): void => line.show('read', done, total);
+  const checked = await checkData(spec, { ...locations, model }, onProgress).finally(() => line.clear());
+  if (list !== undefined) await writeFile(path.resolve(world.cwd, list), findingsCsv(checked));
   writeText(
     world.stdout,
     json
       ? `${JSON.stringify(checked, null, 2)}\n`
-      : checkedText(job, checked, { ...spec.data, noun: isChat ? 'conversation' : nounOf(spec.task) }),
+      : checkSummary(job, checked, { ...spec.data, noun: isChat ? 'conversation' : nounOf(spec.task) }),
   );
   if (!checked.isEnough) world.exitWith(1);
   else if (preview !== undefined) await writePreview(world, { job, set }, path.resolve(world.cwd, preview));
 }
 
-interface AskedJob {
+interface JobArguments {
   readonly job: string;
   /** Field overrides from the command line. */
   readonly set: readonly string[];
 }
 
 /** Writes an HTML page of preprocessed samples. Also opens the model, which determines the preprocessing. */
-async function writePreview(world: World, { job, set }: AskedJob, file: string): Promise<void> {
+async function writePreview(world: World, { job, set }: JobArguments, file: string): Promise<void> {
   const { previewPage } = await import('../inference/preview-page.ts');
   const prepared = await prepareFile(world, job, { set });
   requireLocalData(job, prepared, 'the preview is rendered');
@@ -79,22 +79,22 @@ async function writePreview(world: World, { job, set }: AskedJob, file: string):
   writeText(world.stderr, `wrote a preview of the preprocessed samples to ${file}\n`);
 }
 
-const namedMax = 20;
+const findingsShownMax = 20;
 
-interface Words {
+interface SummaryOptions {
   readonly maxBadSamples: number;
   /** The noun for one sample, such as `image`. */
   readonly noun: string;
 }
 
-export function checkedText(job: string, checked: CheckedData, { maxBadSamples, noun }: Words): string {
+export function checkSummary(job: string, checked: CheckedData, { maxBadSamples, noun }: SummaryOptions): string {
   const { samples, missing, moments, unreadable, copies, doubtful = [], over, problem, warnings } = checked;
   const left = missing.length + unreadable.length;
   const unusable = moments?.unusable ?? [];
   const allowed = `data.maxBadSamples: ${maxBadSamples}`;
   const part = Math.max(...over.map(({ bad, samples }) => bad / samples));
-  const remedy = over.length > 0 && part < 1 ? `; \`--set ${allowing(part)}\` skips them` : '';
-  const isOver = `too many to skip (${allowed}): ${over.map(overText).join('; ')}${remedy}`;
+  const remedy = over.length > 0 && part < 1 ? `; \`--set ${maxBadSamplesSetting(part)}\` skips them` : '';
+  const isOver = `too many to skip (${allowed}): ${over.map(overLimitText).join('; ')}${remedy}`;
   const isEnough = problem === undefined ? `training skips them (${allowed})` : 'training needs some of them';
   const bad = [
     ...(left > 0 ? [`${left} of ${plural(samples, noun)} ${left === 1 ? 'is' : 'are'} missing or unreadable`] : []),
@@ -106,34 +106,37 @@ export function checkedText(job: string, checked: CheckedData, { maxBadSamples, 
     bad.length === 0
       ? `all ${plural(samples, noun)} can be read`
       : `${bad.join(', and ')}: ${over.length > 0 ? isOver : isEnough}`;
-  const twice =
+  const duplicatesText =
     copies.length === 0 ? '' : `; ${copies.length} ${copies.length === 1 ? 'is a duplicate' : 'are duplicates'}`;
-  const amiss = new Set(doubtful.map(({ id }) => id)).size;
-  const doubted = amiss === 0 ? '' : `; ${amiss} ${amiss === 1 ? 'needs' : 'need'} review`;
+  const suspectCount = new Set(doubtful.map(({ id }) => id)).size;
+  const suspectText = suspectCount === 0 ? '' : `; ${suspectCount} ${suspectCount === 1 ? 'needs' : 'need'} review`;
   const found = [...missing, ...unusable, ...unreadable, ...doubtful, ...copies];
-  const more = found.length > namedMax ? [`and ${found.length - namedMax} more: --list FILE writes all findings`] : [];
+  const more =
+    found.length > findingsShownMax
+      ? [`and ${found.length - findingsShownMax} more: --list FILE writes all findings`]
+      : [];
   const unread = problem === undefined ? [] : [plainText(`the remaining samples were not read: ${problem}`)];
-  const said = warnings.map((warning) => plainText(`warning: ${warning}`));
+  const warningLines = warnings.map((warning) => plainText(`warning: ${warning}`));
   const lines = [
-    `${job}: ${first}${doubted}${twice}`,
-    ...found.slice(0, namedMax).map(sentence),
+    `${job}: ${first}${suspectText}${duplicatesText}`,
+    ...found.slice(0, findingsShownMax).map(findingLine),
     ...more,
     ...unread,
-    ...said,
+    ...warningLines,
   ];
   return `${lines.join('\n')}\n`;
 }
 
 /** Describes a split with too many bad samples: "2 of 4 validation samples (0 allowed)". */
-function overText({ of, bad, samples, allowed }: CheckedData['over'][number]): string {
+function overLimitText({ of, bad, samples, allowed }: CheckedData['over'][number]): string {
   return `${bad} of ${samples} ${of === 'moments' ? 'action segments' : `${of} samples`} (${allowed} allowed)`;
 }
 
-function sentence({ id, set, reason }: FoundSample): string {
+function findingLine({ id, set, reason }: FoundSample): string {
   return plainText(`  ${id}${set === null ? '' : ` (${set})`}: ${reason}`);
 }
 
-export function listText({ missing, moments, unreadable, doubtful = [], copies }: CheckedData): string {
+export function findingsCsv({ missing, moments, unreadable, doubtful = [], copies }: CheckedData): string {
   const found = [...missing, ...(moments?.unusable ?? []), ...unreadable, ...doubtful, ...copies];
   const rows = found.map(({ id, set, reason, label, line }) => [id, set, reason, label ?? null, line ?? null]);
   return csvText(['id', 'set', 'reason', 'label', 'line'], rows);

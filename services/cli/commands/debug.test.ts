@@ -4,7 +4,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import yauzl from 'yauzl';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveMetrics } from '../debug/testing/metrics-server.ts';
@@ -58,7 +58,7 @@ it("bundles a failed run's files without secrets, and lists the missing ones", a
   const out = path.join(world.cwd, 'out');
   const mark = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Failed' };
   await mkdir(path.join(out, '.thaw'), { recursive: true });
-  await writeMark(out, mark);
+  await writeJobMarker(out, mark);
   const hangingUp = await serveMetrics(context);
   await leaveFiles(out, hangingUp);
   await writeFile(path.join(world.cwd, 'elsewhere'), 'not of the run');
@@ -77,10 +77,10 @@ it("bundles a failed run's files without secrets, and lists the missing ones", a
   assert.match(why.get('report.json') ?? '', /no such file/);
   assert.match(why.get('logs/trainer-0.jsonl') ?? '', /symlink.*not followed/);
   assert.ok(why.get('metrics/coordinator.txt')?.endsWith(`${hangingUp}: fetch failed`));
-  assert.match(world.complaints(), /^skipped report\.json: /m);
+  assert.match(world.stderrText(), /^skipped report\.json: /m);
   const names = 'doctor.json events.jsonl generations.jsonl job-resolved.json job.yaml logs/coordinator.jsonl';
   assert.equal([...files.keys()].sort().join(' '), `${names} missing.json status.json versions.json`);
-  assert.equal(world.written(), 'it.zip: 9 files\n');
+  assert.equal(world.stdoutText(), 'it.zip: 9 files\n');
 });
 
 it('has the status of a run in progress, and replaces no file', async (context) => {
@@ -97,7 +97,7 @@ it('has the status of a run in progress, and replaces no file', async (context) 
 it('names the archive after the job, as far as a name may go, and reports why it cannot be written', async (context) => {
   const world = await aWorld(context);
   const mark = { uid: '01TEST', name: 'n'.repeat(253), jobDigest: 'sha256:0', pid: null, state: 'Failed' };
-  await writeMark(path.join(world.cwd, 'out'), mark);
+  await writeJobMarker(path.join(world.cwd, 'out'), mark);
   const write = (...args: string[]) => debugCommand(world).parseAsync(['bundle', 'out', ...args], { from: 'user' });
   await write();
   assert.deepEqual((await readdir(world.cwd)).sort(), [`${'n'.repeat(200)}-debug.zip`, 'out']);

@@ -31,12 +31,12 @@ async function doctor(env: NodeJS.ProcessEnv, cacheDirectory: string, ...args: s
 
 async function examine(env: NodeJS.ProcessEnv, cacheDirectory: string): Promise<Findings & { status: number }> {
   const world = await doctor(env, cacheDirectory, '--json');
-  return { ...(JSON.parse(world.written()) as Findings), status: world.status() };
+  return { ...(JSON.parse(world.stdoutText()) as Findings), status: world.status() };
 }
 
 it('lists every part with its version where all is set up', { skip }, async () => {
   const { ok, parts, status } = await examine(process.env, folder);
-  const text = (await doctor(process.env, folder)).written();
+  const text = (await doctor(process.env, folder)).stdoutText();
   assert.deepEqual([ok, status, parts.filter(({ state }) => state === 'missing')], [true, 0, []]);
   const expected: readonly (readonly [string, RegExp])[] = [
     ['Node', /^2\d\.\d+/],
@@ -71,7 +71,7 @@ it('reports what to do about what is missing, and ends with status 1', async () 
   const empty = path.join(folder, 'not', 'there');
   const env = { THAW_CACHE: empty, PATH: folder };
   const { ok, parts, status } = await examine(env, empty);
-  const text = (await doctor(env, empty)).written();
+  const text = (await doctor(env, empty)).stdoutText();
   assert.deepEqual([ok, status], [false, 1]);
   const missing = parts.filter(({ state }) => state === 'missing').map(({ part }) => part);
   assert.deepEqual(missing, ['npm', 'python3 with pip']);

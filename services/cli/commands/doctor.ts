@@ -17,7 +17,7 @@ import {
   checkSharp,
   checkTools,
 } from '../doctor/installed-parts.ts';
-import { checkCacheFolder, checkMemory, checkProcessors, checkWorkingFolder } from '../doctor/machine-checks.ts';
+import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from '../doctor/machine-checks.ts';
 import { checkS3 } from '../doctor/s3-check.ts';
 import { chooseGpus } from '../doctor/self-test/choose-gpus.ts';
 import { reportName, selfTest } from '../doctor/self-test/self-test.ts';
@@ -60,7 +60,7 @@ export async function checkAll({ env, cwd, cacheDirectory, s3 }: World): Promise
     checkFfmpeg(env),
     ...(await checkTools(env, isSetUp)),
     checkMemory(),
-    checkProcessors(),
+    checkCpu(),
     await checkCacheFolder(cacheDirectory),
     await checkWorkingFolder(cwd),
     checkS3(s3),

@@ -6,7 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openVectorSet } from '../embeddings/vector-files.ts';
+import { openEmbeddingSet } from '../embeddings/vector-files.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { embedCommand } from './embed.ts';
 import { nearestCommand } from './nearest.ts';
@@ -21,7 +21,7 @@ async function thaw(cwd: string, name: keyof typeof commands, ...args: string[])
 }
 
 async function vectorsIn(folder: string, name: string): Promise<Float32Array[]> {
-  const set = await openVectorSet(folder, name);
+  const set = await openEmbeddingSet(folder, name);
   return set.vectorsAt(Array.from({ length: set.count }, (_, row) => row));
 }
 
@@ -31,8 +31,8 @@ it("embeds with the classifier's input features, and searches only with the same
   await writeFiles(folder, { 'broken.png': 'no picture' });
   await cp(path.join(folder, 'images/circle/003.png'), path.join(folder, 'copy.png'));
   const embedded = await thaw(folder, 'embed', 'out', 'images', 'broken.png', 'gone.png', '--out', 'sets/all.npy');
-  assert.match(embedded.written(), /^30 embeddings .* \d+ in sets\/all\.npy, .* sets\/all\.ids\.jsonl\n$/);
-  assert.match(embedded.complaints(), /^gone\.png does not exist\nbroken\.png cannot be decoded.*\n2 of 32 could not/);
+  assert.match(embedded.stdoutText(), /^30 embeddings .* \d+ in sets\/all\.npy, .* sets\/all\.ids\.jsonl\n$/);
+  assert.match(embedded.stderrText(), /^gone\.png does not exist\nbroken\.png cannot be decoded.*\n2 of 32 could not/);
   assert.equal(embedded.status(), 1);
 
   const [vector = new Float32Array()] = await vectorsIn(folder, 'sets/all.npy');
@@ -40,24 +40,24 @@ it("embeds with the classifier's input features, and searches only with the same
   const logitOf = (unit: number): number =>
     vector.reduce((sum, value, i) => sum + value * (kernel?.[3 * i + unit] as number), bias?.[unit] as number);
   const predicted = await thaw(folder, 'predict', 'out', 'images/circle/000.png', '--json');
-  const { circle, square } = JSON.parse(predicted.written()).probabilities;
+  const { circle, square } = JSON.parse(predicted.stdoutText()).probabilities;
   assert.ok(Math.abs(Math.log(circle / square) - (logitOf(0) - logitOf(1))) < 1e-3);
 
   const found = await thaw(folder, 'nearest', 'sets/all.npy', 'copy.png', './images/circle/003.png', '--top', '2');
-  const [, second] = /^copy\.png\n {3}1\.000 {2}images\/circle\/003\.png\n(.*)\n\n/.exec(found.written()) ?? [];
-  assert.ok(found.written().includes(`\n\nimages/circle/003.png\n${second}\n`), found.written());
+  const [, second] = /^copy\.png\n {3}1\.000 {2}images\/circle\/003\.png\n(.*)\n\n/.exec(found.stdoutText()) ?? [];
+  assert.ok(found.stdoutText().includes(`\n\nimages/circle/003.png\n${second}\n`), found.stdoutText());
 
   await rename(path.join(folder, 'out'), path.join(folder, 'moved'));
   const ask = (...more: string[]) => thaw(folder, 'nearest', 'sets/all.npy', 'copy.png', ...more);
   await assert.rejects(ask(), /all\.npy: .*: out: does not exist; .*--model/);
-  assert.match((await ask('--model', 'moved')).written(), /1\.000/);
+  assert.match((await ask('--model', 'moved')).stdoutText(), /1\.000/);
   await writeTinyResult(folder, {
     write: async (place) => void (await writeTinyModel(path.join(place, 'model'), { seed: 2 })),
   });
   await assert.rejects(ask(), /all\.npy: out has changed/);
   const ofSet = await thaw(folder, 'nearest', 'sets/all.npy', 'images/circle/003.png', 'a circle');
-  assert.match(ofSet.complaints(), /^a circle .* sets\/all\.npy; image .*text/);
-  assert.match(ofSet.written(), /^images\/circle\/003\.png\n/);
+  assert.match(ofSet.stderrText(), /^a circle .* sets\/all\.npy; image .*text/);
+  assert.match(ofSet.stdoutText(), /^images\/circle\/003\.png\n/);
 });
 
 it('pools texts without their padding, and shows them as text', async (context) => {
@@ -74,7 +74,7 @@ it('pools texts without their padding, and shows them as text', async (context) 
     'bert/sentence_bert_config.json': '{"max_seq_length": 24}',
   });
   const embedded = await thaw(folder, 'embed', 'bert', 'a.jsonl', 'texts/calm/0.txt', '--out', 'a.parquet');
-  assert.match(embedded.complaints(), /^t2 has 44 tokens.* first 24; 1 more/);
+  assert.match(embedded.stderrText(), /^t2 has 44 tokens.* first 24; 1 more/);
   await thaw(folder, 'embed', 'bert', 'a.jsonl', '--out', 'short.npy', '--set', 'model.input.tokens=8');
   const [[padded = []], [short = []]] = [await vectorsIn(folder, 'a.parquet'), await vectorsIn(folder, 'short.npy')];
   assert.ok(Math.abs(Math.hypot(...padded) - 1) < 1e-6);
@@ -82,7 +82,7 @@ it('pools texts without their padding, and shows them as text', async (context) 
 
   const found = await thaw(folder, 'nearest', 'a.parquet', ' Short.', 't1', 'b.txt', '--json', '--page', 'near.html');
   const [typed, ofSet] = found
-    .written()
+    .stdoutText()
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line));
@@ -90,7 +90,7 @@ it('pools texts without their padding, and shows them as text', async (context) 
   assert.deepEqual([ofSet.query, ofSet.nearest.length, found.status()], ['t1', 3, 1]);
   const page = await readFile(path.join(folder, 'near.html'), 'utf8');
   assert.ok(page.includes('&lt;img src=x&gt;') && !page.includes('<img') && page.includes('This is text 0.'));
-  assert.ok(!(await thaw(folder, 'nearest', 'a.parquet', 't0')).written().includes('\u001b'));
+  assert.ok(!(await thaw(folder, 'nearest', 'a.parquet', 't0')).stdoutText().includes('\u001b'));
 });
 
 it('reports what is wrong before it computes, and writes nothing', async (context) => {

@@ -2,7 +2,7 @@
 // and vector databases read. Similar samples have embeddings with high cosine similarity.
 
 import { Command } from 'commander';
-import { setOption, wholeNumber } from '../arguments/options.ts';
+import { positiveInteger, setOption } from '../arguments/options.ts';
 import type { EmbedOptions } from '../embeddings/embed-samples.ts';
 import { engineOption } from '../inference/engine-choice.ts';
 import { writeText } from '../view/write-text.ts';
@@ -19,7 +19,7 @@ export function embedCommand(world: World): Command {
     .option(
       '--processes <n>',
       'maximum number of worker processes (default: as many as fit on this machine)',
-      wholeNumber,
+      positiveInteger,
     )
     .addOption(set)
     .addOption(engineOption())

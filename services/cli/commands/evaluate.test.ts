@@ -39,7 +39,7 @@ async function run(command: typeof evaluateCommand, ...args: string[]): Promise<
 const evaluate = (...args: string[]) => run(evaluateCommand, ...args);
 
 async function figuresOf(data: string): Promise<Evaluation> {
-  return JSON.parse((await evaluate('job/out', data, '--json')).written()) as Evaluation;
+  return JSON.parse((await evaluate('job/out', data, '--json')).stdoutText()) as Evaluation;
 }
 
 it('counts just what `thaw predict` predicts, file by file', async () => {
@@ -47,7 +47,7 @@ it('counts just what `thaw predict` predicts, file by file', async () => {
   const world = await run(predictCommand, 'job/out', 'job/images', '--json');
   const expected = classes.map(() => classes.map(() => 0));
   let logs = 0;
-  for (const line of world.written().trimEnd().split('\n')) {
+  for (const line of world.stdoutText().trimEnd().split('\n')) {
     const { file, label, probabilities } = JSON.parse(line) as {
       file: string;
       label: string;
@@ -68,7 +68,7 @@ it('counts just what `thaw predict` predicts, file by file', async () => {
 });
 
 it('prints metrics, classes and the confusion matrix within 80 columns', async () => {
-  const text = (await evaluate('job/out', 'file:job/images')).written();
+  const text = (await evaluate('job/out', 'file:job/images')).stdoutText();
   assert.match(
     text,
     /^samples +72\nloss +\d+\.\d{4}\naccuracy +\d+\.\d %\nbalanced accuracy +\d+\.\d %\nmacro-F1 +0\.\d{4}\nAUC +0\.\d{4}\n\nclass +precision/,
@@ -79,7 +79,7 @@ it('prints metrics, classes and the confusion matrix within 80 columns', async (
 
 it('leaves out what cannot be decoded, counts it and names it', async () => {
   const world = await evaluate('job/out', 'torn', '--json');
-  const { badSamples, ...figures } = JSON.parse(world.written()) as Evaluation & { data: string };
+  const { badSamples, ...figures } = JSON.parse(world.stdoutText()) as Evaluation & { data: string };
   const whole = await figuresOf('job/images');
   assert.deepEqual(
     badSamples.map(({ id }) => id),
@@ -88,8 +88,8 @@ it('leaves out what cannot be decoded, counts it and names it', async () => {
   // Each part lists its own worst errors, and now contains different samples.
   const same = { data: '', badSamples: [], worstMistakes: [] };
   assert.deepEqual({ ...figures, ...same }, { ...whole, ...same });
-  assert.match(world.complaints(), /^circle\/100\.png cannot be decoded: .+\nsquare\/100\.png cannot be decoded/);
-  assert.match((await evaluate('job/out', 'torn')).written(), /^samples +72, 2 unreadable/);
+  assert.match(world.stderrText(), /^circle\/100\.png cannot be decoded: .+\nsquare\/100\.png cannot be decoded/);
+  assert.match((await evaluate('job/out', 'torn')).stdoutText(), /^samples +72, 2 unreadable/);
 });
 
 describe('refuses', () => {
@@ -126,7 +126,7 @@ it('names twenty samples that cannot be decoded in the order of their names, and
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   const evaluating = evaluateCommand(world).parseAsync(['job/out', 'all-torn', '--engine', 'cpu'], { from: 'user' });
   await assert.rejects(evaluating, { code: 'DataInvalid' });
-  const [warning = '', ...others] = world.complaints().split('\n').slice(0, -1);
+  const [warning = '', ...others] = world.stderrText().split('\n').slice(0, -1);
   assert.match(warning, /^warning: 1 of 3 texts .*first 48/);
   assert.deepEqual(others, [...ids.slice(0, 20).map((id) => `${id} cannot be decoded: torn`), 'and 3 more']);
 });

@@ -36,14 +36,14 @@ function aProcess(name: string): { readonly child: Child; exit(): void } {
     name,
     pid: 7,
     onLine: noop,
-    tell: noop,
+    writeLine: noop,
     exited,
     get exit() {
       return exit;
     },
     copyStderr: () => undefined,
     lastLines: () => [],
-    lastWords: () => '',
+    errorSummary: () => '',
     stop: async () => undefined,
   };
   return {

@@ -13,20 +13,20 @@ import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { ReportExitRequest } from '@thaw/proto/gen/thaw/v1/ReportExitRequest.ts';
 import { watchJob } from '../job-control/watch-job.ts';
-import { lossOf } from '../processes/child.ts';
-import { followAdvice } from '../processes/follow-advice.ts';
-import { keepProcess } from '../processes/keep-process.ts';
-import type { LocalRun, Lost } from '../processes/local-run.ts';
+import { processLostError } from '../processes/child.ts';
+import { createAutoscaler } from '../processes/follow-advice.ts';
+import { superviseProcess } from '../processes/keep-process.ts';
+import type { LocalRun, LostProcess } from '../processes/local-run.ts';
 import type { Stopping } from '../processes/signals.ts';
-import { keepTrainers, type TrainersOptions } from '../processes/trainers.ts';
+import { superviseTrainers, type TrainersOptions } from '../processes/trainers.ts';
 import type { RunView } from '../view/run-view.ts';
 import { trackRefusals } from './refusals.ts';
 
-export interface Followed {
+export interface FollowOutcome {
   /** How the job ended, or null if the coordinator did not report it. */
   readonly jobEnd: JobEnd | null;
   /** The lost process that ended the run. For a rejected trainer, it includes the reason for the rejection. */
-  readonly lost: Lost | null;
+  readonly lost: LostProcess | null;
 }
 
 export interface FollowOptions {
@@ -47,38 +47,40 @@ const stopMilliseconds = 20_000;
 /** Deadline for reporting a process exit. If the report fails, the coordinator detects the loss itself. */
 const reportMilliseconds = 30_000;
 
-export async function followJob(local: LocalRun, options: FollowOptions): Promise<Followed> {
+export async function followJob(local: LocalRun, options: FollowOptions): Promise<FollowOutcome> {
   const { eventsFile, view, stopping } = options;
   const jobs = connectJobs(local.address, local.access);
   const refusals = trackRefusals();
-  let lost: Lost | null = null;
+  let lost: LostProcess | null = null;
   let isDecided = false;
   let over = false;
-  let lose = (_lost: Lost): void => undefined;
-  const trainerLost = new Promise<Lost>((resolve) => {
+  let lose = (_lost: LostProcess): void => undefined;
+  const trainerLost = new Promise<LostProcess>((resolve) => {
     lose = resolve;
   });
   const warn = (message: string): void => view.warn(message);
-  const keeping = {
+  const supervision = {
     isOver: () => over || stopping.asked || lost !== null,
     warn,
     monotonic: realTime.monotonic,
     wait: (milliseconds: number) => delay(milliseconds, undefined, { ref: false }),
   };
-  const coordinator = keepProcess({
-    ...keeping,
+  const coordinator = superviseProcess({
+    ...supervision,
     first: local.coordinator,
-    startAgain: local.startCoordinator,
+    restart: local.startCoordinator,
     gaveReason: () => local.jobEnd() !== null,
   });
-  const broker = keepProcess({
-    ...keeping,
+  const broker = superviseProcess({
+    ...supervision,
     first: local.broker,
-    startAgain: local.startBroker,
+    restart: local.startBroker,
     gaveReason: () => false,
   });
-  const brokerLost = broker.gone.then(({ child, how }): Lost => ({ child, ...lossOf(child.exit, 'BrokerLost', how) }));
-  const trainers = keepTrainers({
+  const brokerLost = broker.gone.then(
+    ({ child, how }): LostProcess => ({ child, ...processLostError(child.exit, 'BrokerLost', how) }),
+  );
+  const trainers = superviseTrainers({
     ...options.trainers,
     start: local.startTrainer,
     isOver: () => over || stopping.asked || coordinator.isGone,
@@ -89,7 +91,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
   });
   const { isAutoscaled, trainers: usual } = options;
   const follow =
-    isAutoscaled && followAdvice((replicas) => scale(jobs, replicas), { isAutoscaled, usual: usual.wanted });
+    isAutoscaled && createAutoscaler((replicas) => scale(jobs, replicas), { isAutoscaled, usual: usual.wanted });
   const show = (update: JobUpdate__Output): void => {
     if (update.status) isDecided = isTerminalPhase(update.status.state);
     view.update(update);
@@ -118,9 +120,9 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     await Promise.race([coordinator.gone, loss, cancelled]);
     if (coordinator.isGone) {
       await watching.ended;
-      view.update({ status: null, events: await wholeLines(eventsFile) });
+      view.update({ status: null, events: await readCompleteLines(eventsFile) });
       const { child, how } = await coordinator.gone;
-      if (!local.jobEnd()) lost ??= { child, ...lossOf(child.exit, 'CoordinatorLost', how) };
+      if (!local.jobEnd()) lost ??= { child, ...processLostError(child.exit, 'CoordinatorLost', how) };
     }
     return { jobEnd: local.jobEnd(), lost };
   } finally {
@@ -151,7 +153,7 @@ const realTime: Pick<TrainersOptions, 'monotonic' | 'after'> = {
 };
 
 /** Returns the complete lines of a file, or none if the file does not exist. */
-async function wholeLines(file: string): Promise<string[]> {
+async function readCompleteLines(file: string): Promise<string[]> {
   const text = await readFile(file, 'utf8').catch(() => '');
   return text.split('\n').slice(0, -1);
 }

@@ -33,7 +33,7 @@ async function generate(args: readonly string[], stdin?: string): Promise<Captur
 }
 
 async function written(args: readonly string[], stdin?: string): Promise<Record<string, unknown>> {
-  const { seconds, ...found } = JSON.parse((await generate([...args, '--json'], stdin)).written());
+  const { seconds, ...found } = JSON.parse((await generate([...args, '--json'], stdin)).stdoutText());
   assert.equal(typeof seconds, 'number');
   return found;
 }
@@ -51,8 +51,8 @@ it('generates the same text for the same seed', async () => {
 
 it('prints the prompt and its continuation', async () => {
   const world = await generate(['This']);
-  assert.match(world.written(), /^This.+\n$/s);
-  assert.equal(world.complaints(), '');
+  assert.match(world.stdoutText(), /^This.+\n$/s);
+  assert.equal(world.stderrText(), '');
 });
 
 it('takes the text from stdin where none is named', async () => {
@@ -68,7 +68,7 @@ it('stops even if the model source defines no EOS token, and accepts an empty pr
 
 it('warns about a prompt beyond the context length, and uses its end', async () => {
   const world = await generate(['Many words '.repeat(9)]);
-  assert.match(world.complaints(), /^.* 99 tokens, .* last 24\n$/);
+  assert.match(world.stderrText(), /^.* 99 tokens, .* last 24\n$/);
 });
 
 it('is what thaw predict names for a language model', async () => {
@@ -91,7 +91,7 @@ it('is evaluated by thaw evaluate on a folder, a table or a single text', async 
     // biome-ignore format: a table
     const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
     await evaluateCommand(world).parseAsync(['out', data, '--json', '--engine', 'cpu'], { from: 'user' });
-    const { count, perplexity } = JSON.parse(world.written());
+    const { count, perplexity } = JSON.parse(world.stdoutText());
     assert.ok(Math.abs(count - letters / 16) < 8, `${data}: ${count} rows of 16 letters`);
     assert.ok(perplexity > 20 && perplexity < 5000, `${data}: ${perplexity}`);
   }
@@ -136,7 +136,7 @@ it('sends a chat model the system prompt and a higher token limit, and prints on
     { role: 'system', content: 'Be kind.' },
     { role: 'user', content: 'Who?' },
   ];
-  assert.deepEqual([asked, world.written()], [[{ text, tokens: 1000, temperature: 0, topP: 1, seed: 0 }], 'Ada\n']);
+  assert.deepEqual([asked, world.stdoutText()], [[{ text, tokens: 1000, temperature: 0, topP: 1, seed: 0 }], 'Ada\n']);
   await assert.rejects(generate(['This', '--system', 'Be kind.']), {
     code: 'ModelInvalid',
     message: /languageModeling.*--system/,
@@ -160,7 +160,7 @@ for (const [what, args, said, tokens] of [
     const world = capturedWorld({ cwd: folder, cacheDirectory: folder, stdin: tokens.length > 0 ? 'Who?' : '' });
     Object.assign(world.stdin, { isTTY: true });
     await generateCommand(world).parseAsync([...args, '--engine', 'cpu'], { from: 'user' });
-    assert.match(world.complaints(), said);
+    assert.match(world.stderrText(), said);
     assert.deepEqual(wanted, tokens);
   });
 }

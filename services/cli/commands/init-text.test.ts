@@ -50,7 +50,7 @@ for (const [data, files, file, job, offered] of [
   test(`the job for ${job.task} has no more lines than it needs, and offers the next ones`, async (context) => {
     const { world, init, read } = await aFolder(context, files);
     await init(data);
-    assert.match(world.written(), new RegExp(`^${file}: .*\`thaw run ${file}\`\n$`));
+    assert.match(world.stdoutText(), new RegExp(`^${file}: .*\`thaw run ${file}\`\n$`));
     const text = await read(file);
     assert.deepEqual(parse(text), job);
     assert.deepEqual(parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, '')).train, offered);
@@ -62,14 +62,14 @@ test('reports what it has found, replaces no file, and names a folder that may b
   await init('My pets');
   await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: .*exists/ });
   await assert.rejects(init('My pet'), { code: 'SourceNotFound', message: /^My pet: .*My pets/ });
-  assert.equal(world.complaints(), `found 3 images in 2 classes: imageClassification with ${resnet}\n`);
+  assert.equal(world.stderrText(), `found 3 images in 2 classes: imageClassification with ${resnet}\n`);
 });
 
 test('suggests keypoint and mask tasks if objects have those annotations, also in the file', async (context) => {
   const { world, init, read } = await aFolder(context, {});
   await writeShapes(world.cwd, 1);
   await init('shapes');
-  for (const text of [world.complaints(), await read('shapes.yaml')]) {
+  for (const text of [world.stderrText(), await read('shapes.yaml')]) {
     assert.match(text, /task: keypointDetection /);
     assert.match(text, /task: instanceSegmentation /);
   }
@@ -80,7 +80,7 @@ test('suggests action detection for a table with several rows per video', async 
   const list = 'path,start,end,label\na.mp4,1,2,run\na.mp4,3,4,jump\nb.mp4,1,2,run\nb.mp4,3,4,jump\n';
   const { world, init } = await aFolder(context, { 'list.csv': list, 'a.mp4': '', 'b.mp4': '' });
   await init('list.csv');
-  assert.match(world.complaints(), /task: actionDetection /);
+  assert.match(world.stderrText(), /task: actionDetection /);
 });
 
 test('thaw run creates a job for a folder or a tar brace pattern, but not for a missing table', async (context) => {

@@ -43,10 +43,10 @@ test('a table becomes a job that names its columns', async (context) => {
   assert.deepEqual(spec.data.columns, { text: 'what it says', label: 'kind' });
   await writeImages(path.join(cwd, 'photos'), { perClass: 3 });
   const files = await readdir(path.join(cwd, 'photos'), { recursive: true });
-  const pictures = files
+  const images = files
     .filter((file) => file.endsWith('.png'))
     .map((file, i) => `${i},photos/${file},${path.dirname(file)}`);
-  await writeFile(path.join(cwd, 'taken.csv'), `nr,picture,what\n${pictures.join('\n')}\n`);
+  await writeFile(path.join(cwd, 'taken.csv'), `nr,picture,what\n${images.join('\n')}\n`);
   assert.equal((await runThaw(['init', 'taken.csv'], { cwd })).status, 0);
   const taken = parseJobFile(await readFile(path.join(cwd, 'taken.yaml'), 'utf8'), 'taken.yaml').job.spec;
   assert.deepEqual([taken.task, taken.data.columns], ['imageClassification', { path: 'picture', label: 'what' }]);

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { jobFileFor, namesTrainers, parsedJob } from './job-to-run.ts';
+import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
 import type { RunOptions } from './run-options.ts';
 
 async function worldWith(context: TestContext, files: Readonly<Record<string, string>>) {
@@ -23,20 +23,20 @@ it('creates a job for a table once, with commented-out settings that are valid',
   const world = await worldWith(context, { 'talks.jsonl': lines.join('\n') });
   for (const given of ['talks.jsonl', 'talks.jsonl', 'talks.yaml'])
     assert.equal(await jobFileFor(world, given), 'talks.yaml');
-  assert.match(world.complaints(), /: chat with .*\nwrote talks\.yaml, .*\nfound talks\.yaml, .*\n$/);
+  assert.match(world.stderrText(), /: chat with .*\nwrote talks\.yaml, .*\nfound talks\.yaml, .*\n$/);
   const text = await readFile(path.join(world.cwd, 'talks.yaml'), 'utf8');
   const { train } = parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, ''));
   assert.deepEqual([train.schedule, train.seed], [{ preset: 'full', epochs: 5 }, 1]);
-  assert.equal(namesTrainers(await parsedJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)), false);
+  assert.equal(hasExplicitReplicas(await parsedJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)), false);
 });
 
 it('resumes a run with its overrides, and allows --finish only after a validation', async (context) => {
   const world = await worldWith(context, { 'out/events.jsonl': '{"kind":"epochTrained"}\n' });
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: '/', set: ['train.seed=2'] };
-  await writeGivenJob(path.join(world.cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
+  await writeSavedJob(path.join(world.cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
   const resumed = (finish: boolean) => parsedJob(world, null, { resume: 'out', finish } as RunOptions);
   const parsed = await resumed(false);
-  assert.deepEqual([parsed.job.spec.train.seed, namesTrainers(parsed)], [2, true]);
+  assert.deepEqual([parsed.job.spec.train.seed, hasExplicitReplicas(parsed)], [2, true]);
   await assert.rejects(resumed(true), { code: 'OutputConflict', message: /^out: no epoch .*--finish/ });
   await writeFiles(world.cwd, { 'out/events.jsonl': '{"kind":"epochEvaluated"}\n' });
   assert.deepEqual((await resumed(true)).job, parsed.job);

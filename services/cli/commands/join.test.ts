@@ -5,7 +5,7 @@ import os from 'node:os';
 import type { TestContext } from 'node:test';
 import { it } from 'node:test';
 import { status } from '@grpc/grpc-js';
-import { apartText } from '@thaw/common/results/event-text.ts';
+import { unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
@@ -70,7 +70,7 @@ it('starts a guest with the address, the token and the data, and takes it out ag
     THAW_LOG_LEVEL: 'warn',
     THAW_CACHE: world.cacheDirectory,
   });
-  assert.match(world.written(), new RegExp(`^${name} .*digits at ${address}; .*\n${name} has left; .*\n$`));
+  assert.match(world.stdoutText(), new RegExp(`^${name} .*digits at ${address}; .*\n${name} has left; .*\n$`));
   assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
@@ -78,7 +78,7 @@ it('starts a guest with the address, the token and the data, and takes it out ag
 const ready = (trainer: string, computesApart: boolean) => ({ kind: 'trainerReady', trainer, computesApart });
 
 for (const [what, events, said] of [
-  ['once that it computes apart', [ready(name, true), ready(name, true)], [`${name} ${apartText}`]],
+  ['once that it computes apart', [ready(name, true), ready(name, true)], [`${name} ${unsharedFeaturesText}`]],
   ['nothing of others that compute apart', [ready('trainer-0', true), ready(name, false)], []],
 ] as const) {
   it(`ends its trainer with the run, and reports ${what}`, async (context) => {
@@ -91,7 +91,7 @@ for (const [what, events, said] of [
     });
     await join(address);
     const end = `${name} is no longer training digits: succeeded, all done`;
-    assert.deepEqual(world.written().split('\n').slice(1, -1), [...said, end]);
+    assert.deepEqual(world.stdoutText().split('\n').slice(1, -1), [...said, end]);
     assert.deepEqual(pauses, [3000, 3000], 'it gets time to end by itself, and then to heed the signal');
     assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
   });
@@ -101,8 +101,8 @@ it('does not restart a released trainer', async (context) => {
   const { world, join, address } = await aRun(context);
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
   await join(address);
-  assert.deepEqual([started.length, world.status(), world.complaints()], [1, 0, '']);
-  assert.match(world.written(), /no longer training digits/);
+  assert.deepEqual([started.length, world.status(), world.stderrText()], [1, 0, '']);
+  assert.match(world.stdoutText(), /no longer training digits/);
 });
 
 it('fails with the reason that its trainer gives', async (context) => {
@@ -118,7 +118,7 @@ it('restarts a crashing trainer with backoff, and gives up after five restarts',
   const started = scriptedPrograms(context, ({ child }) => child.end(3));
   await assert.rejects(join(address), { code: 'TrainerLost', message: /code 3, after 5 / });
   assert.deepEqual([started.length, pauses.slice(0, 4)], [6, [1000, 2000, 4000, 8000]]);
-  assert.equal(world.complaints().match(/^warning: .* restarting it/gm)?.length, 5);
+  assert.equal(world.stderrText().match(/^warning: .* restarting it/gm)?.length, 5);
 });
 
 it('starts no trainer for a run that is over, or without its token', async (context) => {
@@ -171,7 +171,7 @@ it('ends its trainer once the coordinator has been away for more than half a min
   const { world, join, address } = await aRun(context, {}, { Watch });
   const started = scriptedPrograms(context, () => undefined);
   await join(address);
-  assert.equal(world.written().split('\n').at(-2), `${name} is no longer training digits: no status was received`);
+  assert.equal(world.stdoutText().split('\n').at(-2), `${name} is no longer training digits: no status was received`);
   // It is first missed at 110 seconds.
   assert.deepEqual([seconds, started.map(({ child }) => child.signal)], [150, ['SIGTERM']]);
 });

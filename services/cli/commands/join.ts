@@ -10,7 +10,7 @@ import { readCertificates } from '@thaw/common/certificates/read-certificates.ts
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { apartText } from '@thaw/common/results/event-text.ts';
+import { unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
 import { newEvents } from '@thaw/common/results/job-event.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -19,14 +19,14 @@ import { type ClientAccess, connectJobs } from '@thaw/common/wire/client/connect
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { Command } from 'commander';
-import { dialledAddress } from '../arguments/options.ts';
-import { ask } from '../job-control/running-job.ts';
+import { connectAddress } from '../arguments/options.ts';
+import { callCoordinator } from '../job-control/running-job.ts';
 import { watchJob } from '../job-control/watch-job.ts';
-import { type Child, lossOf, startChild } from '../processes/child.ts';
-import { keepProcess, type Started } from '../processes/keep-process.ts';
+import { type Child, processLostError, startChild } from '../processes/child.ts';
+import { type Started, superviseProcess } from '../processes/keep-process.ts';
 import { withLargePages } from '../processes/large-pages.ts';
-import { needParts } from '../processes/needed-parts.ts';
-import { ownReason } from '../processes/own-reason.ts';
+import { ensureComponents } from '../processes/needed-parts.ts';
+import { reportedExitReason } from '../processes/own-reason.ts';
 import { type Stopping, watchSignals } from '../processes/signals.ts';
 import { availableGpu } from '../processes/trainer-gpus.ts';
 import { writeText } from '../view/write-text.ts';
@@ -45,14 +45,14 @@ interface JoinOptions {
 /** Grace period for the trainer to leave: slightly longer than it waits for the coordinator to release it. */
 const leaveMilliseconds = 20_000;
 /** How long the coordinator may be unreachable before the run counts as ended. A restart takes less time. */
-const awayMilliseconds = 30_000;
+const unreachableMilliseconds = 30_000;
 /** How long the trainer may take to exit after the job's last message. */
 const endMilliseconds = 3000;
 
 export function joinCommand(world: World): Command {
   return new Command('join')
     .description("add this machine's CPU or GPU to a run")
-    .argument('<address>', "host:port of the run's coordinator (see thaw run --listen)", dialledAddress)
+    .argument('<address>', "host:port of the run's coordinator (see thaw run --listen)", connectAddress)
     .option('--token <file>', "the job's token, copied from .thaw/token in the run's output folder")
     .option('--certs <folder>', 'TLS certificates for the trainer role (from thaw certs)')
     .option('--data <folder>', "local copy of the job's dataset, to avoid downloading it")
@@ -64,7 +64,7 @@ async function join(world: World, address: string, options: JoinOptions): Promis
   if (options.data) await requireFolder(world, options.data);
   const certificates = options.certs ?? world.env.THAW_CERTS;
   const folder = certificates ? path.resolve(world.cwd, certificates) : null;
-  requireSafeDialling(address, folder !== null || options.insecurePlaintext);
+  requireSecureConnection(address, folder !== null || options.insecurePlaintext);
   const token = options.token ? await readTokenFile(world, options.token) : (world.env.THAW_TOKEN?.trim() ?? null);
   const access: ClientAccess = { certificates: await readCertificates(folder, 'trainer'), token };
   const jobs = connectJobs(address, access);
@@ -72,18 +72,18 @@ async function join(world: World, address: string, options: JoinOptions): Promis
   try {
     const { name: job, state } = await statusOf(jobs, address);
     if (isTerminalPhase(state)) throw new ThawError('NotRunning', `${job} at ${address} has already ended: ${state}`);
-    await needParts([availableGpu(world.env) ? 'tensorflowGpu' : 'tensorflow'], world.env);
+    await ensureComponents([availableGpu(world.env) ? 'tensorflowGpu' : 'tensorflow'], world.env);
     const name = `${os.hostname()}-${process.pid}`;
     writeText(world.stdout, `${name} is joining ${job} at ${address}; press Ctrl-C to leave\n`);
     const start = (): Child => startTrainer(world, { address, name, token, folder, options });
-    return await keepTrainer(world, { jobs, job, name, start, stopping });
+    return await superviseTrainer(world, { jobs, job, name, start, stopping });
   } finally {
     stopping.release();
     jobs.close();
   }
 }
 
-function requireSafeDialling(address: string, isAllowed: boolean): void {
+function requireSecureConnection(address: string, isAllowed: boolean): void {
   if (isAllowed || isLoopback(hostOf(address))) return;
   throw new ThawError(
     'AccessDenied',
@@ -94,10 +94,10 @@ function requireSafeDialling(address: string, isAllowed: boolean): void {
 
 /** Throws if the folder does not exist. The trainer would otherwise silently download the dataset. */
 async function requireFolder({ cwd }: World, folder: string): Promise<void> {
-  const place = path.resolve(cwd, folder);
-  if ((await stat(place).catch(() => null))?.isDirectory()) return;
+  const location = path.resolve(cwd, folder);
+  if ((await stat(location).catch(() => null))?.isDirectory()) return;
   const expected = "expected a copy of the job's dataset; omit --data to download it from the run's machine";
-  throw new ThawError('SourceNotFound', `--data ${folder}: found no folder ${place}; ${expected}`);
+  throw new ThawError('SourceNotFound', `--data ${folder}: found no folder ${location}; ${expected}`);
 }
 
 async function readTokenFile({ cwd }: World, file: string): Promise<string> {
@@ -111,7 +111,7 @@ async function readTokenFile({ cwd }: World, file: string): Promise<string> {
 /** The status of the run. Throws NotRunning or AccessDenied. */
 async function statusOf(jobs: JobsClient, address: string): Promise<JobStatus__Output> {
   try {
-    return await ask<JobStatus__Output>((options, done) => jobs.get({}, options, done));
+    return await callCoordinator<JobStatus__Output>((options, done) => jobs.get({}, options, done));
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotRunning') throw thrown;
     throw new ThawError(
@@ -124,7 +124,7 @@ async function statusOf(jobs: JobsClient, address: string): Promise<JobStatus__O
   }
 }
 
-interface TrainerPlace {
+interface TrainerConnection {
   readonly address: string;
   readonly name: string;
   readonly token: string | null;
@@ -133,7 +133,7 @@ interface TrainerPlace {
   readonly options: JoinOptions;
 }
 
-function startTrainer(world: World, { address, name, token, folder, options }: TrainerPlace): Child {
+function startTrainer(world: World, { address, name, token, folder, options }: TrainerConnection): Child {
   const file = fileURLToPath(programFile('trainer'));
   const env = {
     ...withoutSourceSecrets(withLargePages(world.env)),
@@ -154,7 +154,7 @@ function startTrainer(world: World, { address, name, token, folder, options }: T
   return startChild({ name, command: process.execPath, args: [...process.execArgv, file], env });
 }
 
-interface Keeping {
+interface Supervision {
   readonly jobs: JobsClient;
   readonly job: string;
   /** The trainer's name in the run. */
@@ -164,41 +164,41 @@ interface Keeping {
 }
 
 /** Supervises the trainer. Resolves with the exit status of the command. */
-async function keepTrainer(world: World, { jobs, job, name, start, stopping }: Keeping): Promise<number> {
-  const heard = hearOut(jobs, name, () => void writeText(world.stdout, `${name} ${apartText}\n`));
+async function superviseTrainer(world: World, { jobs, job, name, start, stopping }: Supervision): Promise<number> {
+  const watcher = watchRun(jobs, name, () => void writeText(world.stdout, `${name} ${unsharedFeaturesText}\n`));
   const started = (): Started => ({ child: start(), ready: Promise.resolve() });
-  const kept = keepProcess({
+  const supervised = superviseProcess({
     first: started(),
-    startAgain: async () => started(),
+    restart: async () => started(),
     // Exit status 0 means that the coordinator released the trainer because it is no longer needed.
-    gaveReason: (child) => child.exit?.code === 0 || ownReason(child) !== null,
-    isOver: () => stopping.asked || heard.isOver,
+    gaveReason: (child) => child.exit?.code === 0 || reportedExitReason(child) !== null,
+    isOver: () => stopping.asked || watcher.isOver,
     warn: (message) => void writeText(world.stderr, `warning: ${message}\n`),
     monotonic: () => systemClock.monotonic(),
     wait: (milliseconds) => delay(milliseconds),
   });
-  void stopping.requested.then(() => kept.child.stop(leaveMilliseconds));
+  void stopping.requested.then(() => supervised.child.stop(leaveMilliseconds));
   // The trainer exits by itself when the coordinator ends the job, unless it was still joining.
-  void heard.over.then(async () => {
-    await Promise.race([kept.gone, delay(endMilliseconds)]);
-    await kept.child.stop(endMilliseconds);
+  void watcher.over.then(async () => {
+    await Promise.race([supervised.gone, delay(endMilliseconds)]);
+    await supervised.child.stop(endMilliseconds);
   });
-  const { child, how } = await kept.gone;
-  const wasOver = heard.isOver;
-  heard.cancel();
+  const { child, how } = await supervised.gone;
+  const wasOver = watcher.isOver;
+  watcher.cancel();
   if (stopping.asked) {
     writeText(world.stdout, `${child.name} has left; ${job} continues without it\n`);
     return 0;
   }
   if (!wasOver && child.exit?.code !== 0) {
-    const { code, message } = ownReason(child) ?? lossOf(child.exit, 'TrainerLost', how);
+    const { code, message } = reportedExitReason(child) ?? processLostError(child.exit, 'TrainerLost', how);
     throw new ThawError(code, message);
   }
-  writeText(world.stdout, `${child.name} is no longer training ${job}: ${heard.last}\n`);
+  writeText(world.stdout, `${child.name} is no longer training ${job}: ${watcher.last}\n`);
   return 0;
 }
 
-interface Hearing {
+interface RunWatcher {
   /** Resolves when the job has ended or its coordinator has been unreachable for too long. */
   readonly over: Promise<void>;
   readonly isOver: boolean;
@@ -207,28 +207,28 @@ interface Hearing {
   cancel(): void;
 }
 
-/** Watches the run. Calls `sayApart` once if the named trainer cannot use features computed by other trainers. */
-function hearOut(jobs: JobsClient, name: string, sayApart: () => void): Hearing {
+/** Watches the run. Calls `onUnsharedFeatures` once if the named trainer cannot use features computed by other trainers. */
+function watchRun(jobs: JobsClient, name: string, onUnsharedFeatures: () => void): RunWatcher {
   let last = 'no status was received';
-  let isSaid = false;
-  let heardUntil = 0;
-  let awaySince: number | null = null;
+  let isReported = false;
+  let lastSequence = 0;
+  let unreachableSince: number | null = null;
   let isOver = false;
   const watching = watchJob(jobs, {
     show({ status, events }) {
-      awaySince = null;
+      unreachableSince = null;
       if (status) last = `${status.state.toLowerCase()}, ${status.message}`;
-      for (const { event } of newEvents(events, heardUntil)) {
-        heardUntil = event.sequence;
-        if (isSaid || event.kind !== 'trainerReady' || event.trainer !== name || !event.computesApart) continue;
-        isSaid = true;
-        sayApart();
+      for (const { event } of newEvents(events, lastSequence)) {
+        lastSequence = event.sequence;
+        if (isReported || event.kind !== 'trainerReady' || event.trainer !== name || !event.computesApart) continue;
+        isReported = true;
+        onUnsharedFeatures();
       }
     },
     isOver() {
       const now = systemClock.monotonic();
-      awaySince ??= now;
-      return isOver || now - awaySince > awayMilliseconds;
+      unreachableSince ??= now;
+      return isOver || now - unreachableSince > unreachableMilliseconds;
     },
   });
   const over = watching.ended.then(() => {

@@ -5,9 +5,9 @@ import { it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import {
-  nameChanges,
+  entityChanges,
   textClassChanges,
-  writeTinyNames,
+  writeTinyEntities,
   writeTinyTexts,
 } from '../../../test/support/fixtures/tiny-texts.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
@@ -25,12 +25,12 @@ it('writes entities in the format of the training data', async (context) => {
   const folder = await temporaryFolder(context);
   const write = async (place: string): Promise<void> => {
     await writeTinyTexts(place);
-    await writeTinyNames(place);
+    await writeTinyEntities(place);
   };
-  await writeTinyResult(folder, { formats, changes: { spec: nameChanges }, write });
+  await writeTinyResult(folder, { formats, changes: { spec: entityChanges }, write });
   await writeFile(path.join(folder, 'new.txt'), '🦊 ABC is\r\nin ab7.');
   const world = await label(folder, 'new.txt', '--to', 'todo');
-  assert.equal(world.written(), '1 text in todo.jsonl as doccano\n');
+  assert.equal(world.stdoutText(), '1 text in todo.jsonl as doccano\n');
   const written = JSON.parse(await readFile(path.join(folder, 'todo.jsonl'), 'utf8'));
   assert.equal(written.text, '🦊 ABC is\r\nin ab7.');
   for (const [start, end, name] of written.label as [number, number, string][]) {
@@ -45,7 +45,7 @@ it('writes the texts of a table with their classes, and escapes formulas', async
   await writeTinyResult(folder, { formats, changes: { spec: textClassChanges }, write: writeTinyTexts });
   await writeFile(path.join(folder, 'new.csv'), 'text\n"=1+1, he said"\nThis is text 3!\nThis is text 3!\n');
   const world = await label(folder, 'new.csv', '--to', 'todo.csv', '--as', 'csv', '--limit', '3');
-  assert.match(world.written(), /^2 texts in todo\.csv as csv, .*; 1 near-duplicate /);
+  assert.match(world.stdoutText(), /^2 texts in todo\.csv as csv, .*; 1 near-duplicate /);
   const lines = (await readFile(path.join(folder, 'todo.csv'), 'utf8')).trimEnd().split('\n');
   assert.equal(lines[0], '"text","label","probability"');
   assert.match(lines.find((line) => line.includes('1+1')) ?? '', /^"'=1\+1, he said","(calm|loud)",0\.\d+$/);

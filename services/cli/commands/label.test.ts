@@ -4,8 +4,8 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { before, describe, it } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { listPlace } from '@thaw/datasets/list-samples.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { labelCommand } from './label.ts';
@@ -38,7 +38,7 @@ interface Predicted {
 /** The model's predictions, with the smallest margin between two classes first. */
 async function predictedInOrder(): Promise<Predicted[]> {
   const said = await run(predictCommand, 'job/out', 'job/images', '--json');
-  const lines = said.written().trimEnd().split('\n').map((line) => JSON.parse(line) as Predicted); // biome-ignore format: one chain
+  const lines = said.stdoutText().trimEnd().split('\n').map((line) => JSON.parse(line) as Predicted); // biome-ignore format: one chain
   const marginOf = ({ probabilities }: Predicted): number => {
     const [first = 0, second = 0] = Object.values(probabilities).sort((a, b) => b - a);
     return first - second;
@@ -48,9 +48,9 @@ async function predictedInOrder(): Promise<Predicted[]> {
 
 it('writes a CSV file that a job can read, with the smallest margins first', async () => {
   const world = await label('job/out', 'job/images', '--to', 'lists/todo', '--as', 'csv');
-  assert.match(world.written(), /^30 images in lists\/todo\.csv as csv, .* first\n$/);
+  assert.match(world.stdoutText(), /^30 images in lists\/todo\.csv as csv, .* first\n$/);
   const place = path.join(folder, 'lists/todo.csv');
-  const { samples } = await listPlace(place, 'DATA', { of: pictures });
+  const { samples } = await listSamplesAt(place, 'DATA', { of: imageModality });
   const read = samples.map(({ file, label }) => `${path.relative(folder, file)} ${label}`);
   assert.deepEqual(
     read,
@@ -74,8 +74,8 @@ it("defaults to the training data's format: copies in class folders", async () =
 
 it('lists unreadable files, and creates no folder if all are unreadable', async () => {
   const world = await label('job/out', 'torn.png', '--to', 'none');
-  assert.deepEqual([world.status(), world.written()], [1, '']);
-  assert.match(world.complaints(), /torn\.png cannot be decoded/);
+  assert.deepEqual([world.status(), world.stdoutText()], [1, '']);
+  assert.match(world.stderrText(), /torn\.png cannot be decoded/);
   assert.equal(
     (await readdir(folder)).some((name) => name.startsWith('none')),
     false,

@@ -11,19 +11,19 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { Command } from 'commander';
-import { scoreNumber, wholeNumber } from '../arguments/options.ts';
+import { positiveInteger, scoreNumber } from '../arguments/options.ts';
 import { typedPath } from '../arguments/paths.ts';
-import { answerSamples } from '../inference/answer-samples.ts';
-import { type AskedModel, askModel } from '../inference/ask-model.ts';
+import { predictSamples } from '../inference/answer-samples.ts';
+import { type InferenceSession, withInferenceSession } from '../inference/ask-model.ts';
 import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
-import { foundRegions } from '../inference/found-regions.ts';
+import { createLocalizer } from '../inference/found-regions.ts';
 import { listFiles } from '../inference/list-files.ts';
-import { openResult, type Result, readsPairs } from '../inference/open-result.ts';
+import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-result.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { chooseSamples } from '../labelling/choose-samples.ts';
 import { chosenWriter } from '../labelling/chosen-writer.ts';
-import { namesBelow } from '../labelling/names-below.ts';
-import { placeNamed, requireNew } from '../labelling/new-place.ts';
+import { relativeNames } from '../labelling/names-below.ts';
+import { destinationPath, requireNew } from '../labelling/new-place.ts';
 import { writeLabels } from '../labelling/write-labels.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
@@ -44,7 +44,7 @@ export function labelCommand(world: World): Command {
     .argument('<file...>', 'files, folders, or CSV/JSONL files of texts')
     .requiredOption('--to <path>', 'new folder or file for the labels, ordered least confident first')
     .option('--as <format>', 'annotation format, such as cvat or csv (default: the format of the training data)')
-    .option('--limit <n>', 'keep only the first n samples, skipping near-duplicates', wholeNumber)
+    .option('--limit <n>', 'keep only the first n samples, skipping near-duplicates', positiveInteger)
     .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
     .addOption(engineOption())
     .action((out: string, names: string[], options: LabelOptions) => label(world, { out, names, options }));
@@ -57,22 +57,22 @@ interface Request {
 }
 
 async function label(world: World, { out, names, options }: Request): Promise<void> {
-  const result = await openResult(path.resolve(world.cwd, out), world);
+  const result = await openTrainedModel(path.resolve(world.cwd, out), world);
   const { task, columns } = result;
-  if (!objectiveOf(task).answers.suggest) {
+  if (!objectiveOf(task).predictions.suggest) {
     const found = `found a model trained for ${task}`;
     const expected = 'expected a classification, object detection, semantic segmentation or NER model';
-    throw new ThawError('ModelInvalid', `${out}: ${found}; ${expected}${otherWay(world, out, task)}`);
+    throw new ThawError('ModelInvalid', `${out}: ${found}; ${expected}${predictHint(world, out, task)}`);
   }
   const writer = await chosenWriter(result, options.as);
-  const to = placeNamed(options.to, writer);
+  const to = destinationPath(options.to, writer);
   await requireNew(path.resolve(world.cwd, to), to, writer);
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-label-'));
   try {
     const modality = modalityOf(task);
-    const place = { cwd: world.cwd, cacheDirectory: folder, columns, hasPairs: readsPairs(result) };
-    const listed = await listFiles([...new Set(names)], place, modality);
-    await askModel(world, { result, engine: options.engine, ...listed, folder }, (asked) =>
+    const listOptions = { cwd: world.cwd, cacheDirectory: folder, columns, hasPairs: readsPairs(result) };
+    const listed = await listFiles([...new Set(names)], listOptions, modality);
+    await withInferenceSession(world, { result, engine: options.engine, ...listed, folder }, (asked) =>
       suggest(world, { ...asked, result, options, writer, to }),
     );
   } finally {
@@ -81,27 +81,27 @@ async function label(world: World, { out, names, options }: Request): Promise<vo
 }
 
 /** Suggests `thaw predict` for tasks that do not support pre-labeling. */
-function otherWay(world: World, out: string, task: TaskName): string {
-  if (objectiveOf(task).answers.areTexts) return '';
+function predictHint(world: World, out: string, task: TaskName): string {
+  if (objectiveOf(task).predictions.isGenerative) return '';
   const result = typedPath(world, path.resolve(world.cwd, out));
   return `; \`${world.command} predict ${result} FILE… --csv predictions.csv\` writes its predictions`;
 }
 
-interface Work extends AskedModel {
-  readonly result: Result;
+interface LabelContext extends InferenceSession {
+  readonly result: TrainedModel;
   readonly options: LabelOptions;
   readonly writer: LabelWriter;
   /** The new folder or file, formatted for display. */
   readonly to: string;
 }
 
-async function suggest(world: World, { inference, samples, refuse, result, options, writer, to }: Work) {
+async function suggest(world: World, { inference, samples, refuse, result, options, writer, to }: LabelContext) {
   const progress = progressLine(world.stderr, systemClock);
-  const { answers } = objectiveOf(result.task);
-  const regions = await foundRegions(result, { score: options.score }, world.cwd);
+  const { predictions: answers } = objectiveOf(result.task);
+  const regions = await createLocalizer(result, { score: options.score }, world.cwd);
   const suggested = [];
-  const tell = (done: number, total: number): void => progress.show('predicted', done, total);
-  for await (const found of answerSamples(samples, { result, inference, regions }, tell)) {
+  const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
+  for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
     const { sample, answer } = found;
     const suggestion = answer && answers.suggest?.(found.outputs, result.labels, found.seen);
     if (suggestion) suggested.push({ ...sample, ...suggestion, size: found.seen?.size });
@@ -112,10 +112,10 @@ async function suggest(world: World, { inference, samples, refuse, result, optio
   }
   progress.clear();
   if (suggested.length === 0) return;
-  const names = namesBelow(suggested);
+  const names = relativeNames(suggested);
   const named = suggested.map((sample, i) => ({ ...sample, below: names[i] as string }));
   const { chosen, copies } = await chooseSamples(named, { limit: options.limit, task: result.task });
-  await writeLabels(chosen, { result, writer, place: path.resolve(world.cwd, to) });
+  await writeLabels(chosen, { result, writer, destination: path.resolve(world.cwd, to) });
   const left = copies > 0 ? `; ${plural(copies, 'near-duplicate')} skipped` : '';
   const order = chosen.length > 1 ? ', least confident first' : '';
   const labelled = `${plural(chosen.length, modalityOf(result.task).noun)} in ${plainText(to)} as ${writer.name}`;

@@ -3,7 +3,7 @@ import { appendFile, mkdir, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { logsCommand } from './logs.ts';
@@ -17,7 +17,7 @@ async function aRun(context: TestContext, pid: number | null) {
   const out = path.join(folder, 'out');
   const { logs } = resultFiles(out);
   const mark = (now: number | null) =>
-    writeMark(out, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: now, state: 'Cancelled' });
+    writeJobMarker(out, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: now, state: 'Cancelled' });
   await mark(pid);
   await mkdir(logs, { recursive: true });
   const write = (file: string, text: string) => appendFile(path.join(logs, file), text);
@@ -44,7 +44,7 @@ it('merges the logs of all processes by time', async (context) => {
   const { world, show } = await aRun(context, null);
   await show();
   assert.equal(
-    world.written(),
+    world.stdoutText(),
     [
       '2026-01-05 UTC',
       '23:59:58.000 coordinator     info   ready',
@@ -62,7 +62,7 @@ it('merges the logs of all processes by time', async (context) => {
 it('shows one trainer, as JSON', async (context) => {
   const { world, show } = await aRun(context, null);
   await show('--trainer', 'trainer-1', '--json');
-  assert.deepEqual(JSON.parse(world.written()), {
+  assert.deepEqual(JSON.parse(world.stdoutText()), {
     time: '2026-01-05T23:59:59.000Z',
     process: 'trainer-1',
     level: 'info',
@@ -80,7 +80,7 @@ it('names the processes that have a log where one has none', async (context) => 
 
 it('follows files that grow and files that come, until the run is over', async (context) => {
   const { world, show, write, mark } = await aRun(context, process.pid);
-  const lines = (): string[] => world.written().split('\n').slice(0, -1);
+  const lines = (): string[] => world.stdoutText().split('\n').slice(0, -1);
   const until = async (condition: () => boolean): Promise<void> => {
     while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
   };

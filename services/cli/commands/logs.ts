@@ -2,13 +2,13 @@
 
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
-import { steeredRun } from '../job-control/find-run.ts';
+import { openRunHandle } from '../job-control/find-run.ts';
 import { jobArgument } from '../job-control/running-job.ts';
-import type { WantedLogs } from '../job-control/steered-run.ts';
+import type { LogSelection } from '../job-control/steered-run.ts';
 import { logPrinter } from '../logs/print-logs.ts';
 import type { World } from '../world.ts';
 
-interface LogsOptions extends ClusterOptions, WantedLogs {
+interface LogsOptions extends ClusterOptions, LogSelection {
   readonly json: boolean;
 }
 
@@ -20,7 +20,7 @@ export function logsCommand(world: World): Command {
     .option('--trainer <name>', 'show only this trainer, such as trainer-0')
     .option('--json', 'print one JSON object per log line', false)
     .action(async (job: string, options: LogsOptions) => {
-      const run = await steeredRun(world, job, options);
+      const run = await openRunHandle(world, job, options);
       await run.logs(options, logPrinter(world, options));
     });
   return addClusterOptions(command);

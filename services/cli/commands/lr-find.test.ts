@@ -66,11 +66,11 @@ it('thaw lr-find tests the range on the first stage, and suggests where the loss
   });
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   await lrFindCommand(world).parseAsync('job.yaml --from 1e-3 --to 2 --steps 20 --json'.split(' '), { from: 'user' });
-  assert.deepEqual(JSON.parse(world.written()), {
+  assert.deepEqual(JSON.parse(world.stdoutText()), {
     ...{ name: 'tiny', stage: 'head', optimizer: 'adam', engine: 'cpu', batch: 4 * 8, learningRate: 0.02 },
     ...{ range, points, ended: 'notFinite', suggestion: 0.08 },
   });
-  assert.match(world.complaints(), /^warning: 2 samples .* are skipped$/m);
+  assert.match(world.stderrText(), /^warning: 2 samples .* are skipped$/m);
 });
 
 it('thaw lr-find speaks of one sample that cannot be decoded in the singular', async (context) => {
@@ -84,7 +84,7 @@ it('thaw lr-find speaks of one sample that cannot be decoded in the singular', a
   });
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   await lrFindCommand(world).parseAsync(['job.yaml'], { from: 'user' });
-  assert.match(world.complaints(), /^warning: 1 sample .* is skipped$/m);
+  assert.match(world.stderrText(), /^warning: 1 sample .* is skipped$/m);
 });
 
 it('thaw lr-find shows its steps in a terminal, and then its findings as text', async (context) => {
@@ -102,6 +102,6 @@ it('thaw lr-find shows its steps in a terminal, and then its findings as text', 
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   Object.assign(world.stderr, { isTTY: true });
   await lrFindCommand(world).parseAsync(['job.yaml', '--steps', '20'], { from: 'user' });
-  assert.match(world.written(), /^tiny {2}stage "head", adam on cpu, 1 of 20 steps of 32 samples\n/);
-  assert.ok(world.complaints().endsWith('\rstep 0 of 20\u001b[K\r\u001b[K'), world.complaints());
+  assert.match(world.stdoutText(), /^tiny {2}stage "head", adam on cpu, 1 of 20 steps of 32 samples\n/);
+  assert.ok(world.stderrText().endsWith('\rstep 0 of 20\u001b[K\r\u001b[K'), world.stderrText());
 });

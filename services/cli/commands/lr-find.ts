@@ -16,9 +16,9 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { testRange } from '@thaw/trainer/inference/inference-process.ts';
 import type { Notice, RangeResult } from '@thaw/trainer/inference/messages.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { type FoundRate, foundRateJson, foundRateText } from '../inference/found-rate.ts';
+import { type RangeTestResult, rangeTestJson, rangeTestText } from '../inference/found-rate.ts';
 import { progressLine } from '../inference/progress-line.ts';
-import { needEngine } from '../processes/needed-parts.ts';
+import { ensureEngine } from '../processes/needed-parts.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
@@ -41,11 +41,11 @@ export function lrFindCommand(world: World): Command {
         command.error(`error: option '--to <rate>': found ${options.to}; expected more than --from, ${options.from}`);
       }
       const found = await findRate(world, job, options);
-      writeText(world.stdout, options.json ? foundRateJson(found) : foundRateText(found));
+      writeText(world.stdout, options.json ? rangeTestJson(found) : rangeTestText(found));
     });
 }
 
-async function findRate(world: World, job: string, { from, to, steps }: RateRange): Promise<FoundRate> {
+async function findRate(world: World, job: string, { from, to, steps }: RateRange): Promise<RangeTestResult> {
   const prepared = await prepareFile(world, job, { keepsDigests: false });
   requireLocalData(job, prepared, 'the range test runs');
   const { points, ended, engineClass } = await trainWithRange(world, prepared, { from, to, steps });
@@ -66,10 +66,10 @@ async function findRate(world: World, job: string, { from, to, steps }: RateRang
 
 async function trainWithRange(world: World, prepared: PreparedJob, range: RateRange): Promise<RangeResult> {
   const { job, graph, weights, manifest, dataRoot } = prepared;
-  await needEngine(job.trainers, world.env);
+  await ensureEngine(job.trainers, world.env);
   const progress = progressLine(world.stderr, systemClock);
   const bad = new Set<string>();
-  const tell = (notice: Notice): void => {
+  const onNotice = (notice: Notice): void => {
     if (notice.kind === 'badSample') bad.add(notice.id);
     else if (notice.kind === 'progress')
       progress.show(notice.phase === 'step' ? 'step' : 'computed', notice.done, notice.total);
@@ -78,7 +78,7 @@ async function trainWithRange(world: World, prepared: PreparedJob, range: RateRa
     return await testRange(
       { job, graph, weights, manifest: writeManifest(manifest), dataRoot, range },
       world.env,
-      tell,
+      onNotice,
     );
   } finally {
     progress.clear();

@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { madeDecoders, writeMadeResult } from '../../../test/support/fixtures/made-decoders.ts';
+import { syntheticDecoders, writeSyntheticOutput } from '../../../test/support/fixtures/made-decoders.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { checkText } from '../export-check/check-text.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import type { RunView } from '../view/run-view.ts';
-import { checkCommand, checkedEnding } from './model-check.ts';
+import { checkCommand, withExportChecks } from './model-check.ts';
 import { exportCommand } from './model-export.ts';
 import { successOf } from './run-ending.ts';
 
 let folder = '';
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
-  await writeMadeResult(folder, madeDecoders.Qwen3, ['gguf']);
+  await writeSyntheticOutput(folder, syntheticDecoders.Qwen3, ['gguf']);
   await writeFiles(folder, { 'broken/llama-server': '#!/bin/sh\necho "error loading model: too old" >&2\nexit 1\n' });
   await chmod(path.join(folder, 'broken/llama-server'), 0o755);
 });
@@ -40,14 +40,14 @@ it('keeps questions of the test set up to their last answer, with the text and t
 it('reports after an export that nothing was checked, and how to do it later', async () => {
   const world = worldWith('none');
   await exportCommand(world).parseAsync(['out', '--format', 'gguf'], { from: 'user' });
-  assert.equal(world.written(), 'out/model/model.gguf\n');
-  assert.match(world.complaints(), /gguf .*not checked: .*llama-server.*`thaw model check out`\n$/);
+  assert.equal(world.stdoutText(), 'out/model/model.gguf\n');
+  assert.match(world.stderrText(), /gguf .*not checked: .*llama-server.*`thaw model check out`\n$/);
 });
 
 it('fails where it is asked for a check and finds no program', async () => {
   const world = worldWith('none');
   await assert.rejects(checkCommand(world).parseAsync(['out', '--json'], { from: 'user' }), { code: 'SetupMissing' });
-  const { checks } = JSON.parse(world.written()) as { checks: { program: string; outcome: string }[] };
+  const { checks } = JSON.parse(world.stdoutText()) as { checks: { program: string; outcome: string }[] };
   const outcomes = checks.map(({ program, outcome }) => `${program} ${outcome}`);
   assert.deepEqual(outcomes, ['transformers unchecked', 'llama.cpp unchecked']);
 });
@@ -55,7 +55,7 @@ it('fails where it is asked for a check and finds no program', async () => {
 it('lets a run succeed without the programs, and fail where one does not open the export', async () => {
   const out = path.join(folder, 'out');
   const view = { starting: () => undefined } as unknown as RunView;
-  const ended = async (world: CapturedWorld) => checkedEnding(world, out, await successOf(world, out), view);
+  const ended = async (world: CapturedWorld) => withExportChecks(world, out, await successOf(world, out), view);
   const without = await ended(worldWith('none'));
   assert.equal(without.kind === 'succeeded' && without.checked?.checks.length, 2);
   const failed = await ended(worldWith('broken'));
@@ -66,8 +66,8 @@ it('lets a run succeed without the programs, and fail where one does not open th
 });
 
 it('refuses gguf before training for a setting that llama.cpp lacks, and for other models', async () => {
-  const biased = { ...madeDecoders.Qwen3, config: { model_type: 'qwen3', head_dim: 8, attention_bias: true } };
-  await assert.rejects(writeMadeResult(path.join(folder, 'biased'), biased, ['gguf']), {
+  const biased = { ...syntheticDecoders.Qwen3, config: { model_type: 'qwen3', head_dim: 8, attention_bias: true } };
+  await assert.rejects(writeSyntheticOutput(path.join(folder, 'biased'), biased, ['gguf']), {
     code: 'NotSupported',
     message: /spec\.output\.formats: gguf .*attention_bias.*Qwen3/,
   });
@@ -90,7 +90,7 @@ it('does not fail a run whose check cannot be run', async (context) => {
   context.after(() => writeFiles(out, { 'questions.json': questions }));
   await writeFiles(out, { 'questions.json': '{' });
   const world = worldWith('none');
-  const ending = await checkedEnding(world, out, await successOf(world, out), {} as RunView);
+  const ending = await withExportChecks(world, out, await successOf(world, out), {} as RunView);
   assert.ok(ending.kind === 'succeeded');
   const said = ending.checked?.checks.map((check) => checkText(check, 'later')).join('\n');
   assert.match(
@@ -107,5 +107,5 @@ it('checks nothing of a run that has not succeeded, though its folder has export
   const out = await temporaryFolder(context);
   await writeFiles('/', { [resultFiles(out).questions]: '', [resultFiles(out).gguf]: '' });
   const ending = { kind: 'cancelled', kept: '' } as const;
-  assert.deepEqual(await checkedEnding(worldWith('none'), out, ending, {} as RunView), ending);
+  assert.deepEqual(await withExportChecks(worldWith('none'), out, ending, {} as RunView), ending);
 });

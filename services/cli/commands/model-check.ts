@@ -8,13 +8,13 @@ import type { Format } from '@thaw/common/results/formats.ts';
 import { questionsMax } from '@thaw/common/results/held-out-questions.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { Command, Option } from 'commander';
-import { wholeNumber } from '../arguments/options.ts';
+import { positiveInteger } from '../arguments/options.ts';
 import { typedPath } from '../arguments/paths.ts';
-import { checkExports, programsOf, questionsAfterWriting } from '../export-check/check-exports.ts';
+import { checkExports, programsOf, promptsAfterExport } from '../export-check/check-exports.ts';
 import { checkText, faultOf, isFault } from '../export-check/check-text.ts';
-import { exportPrograms } from '../export-check/programs.ts';
+import { exportRuntimes } from '../export-check/programs.ts';
 import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
-import { openResult } from '../inference/open-result.ts';
+import { openTrainedModel } from '../inference/open-result.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -26,14 +26,14 @@ interface CheckOptions {
   readonly json: boolean;
 }
 
-const checkedFormats = exportPrograms.map(({ format }) => format);
+const checkedFormats = exportRuntimes.map(({ format }) => format);
 
 export function checkCommand(world: World): Command {
   return new Command('check')
     .description("run a language model's exports on held-out prompts in their target runtimes, and compare with Thaw")
     .argument('<out>', 'output folder of a finished run')
     .addOption(new Option('--format <name>', 'check only this format instead of all exports').choices(checkedFormats))
-    .option('--questions <count>', 'maximum number of prompts', wholeNumber, questionsMax)
+    .option('--questions <count>', 'maximum number of prompts', positiveInteger, questionsMax)
     .option('--json', 'print one JSON object, with an entry in `checks` for each export', false)
     .addOption(engineOption())
     .action((out: string, options: CheckOptions) => check(world, out, options));
@@ -43,10 +43,10 @@ async function check(world: World, given: string, { format, json, ...options }: 
   const out = path.resolve(world.cwd, given);
   const formats = format && [format];
   if (programsOf(out, formats).length === 0) throw await nothingToCheck(world, out, format);
-  const tell = (what: string): void => writeText(world.stderr, `${what}\n`);
+  const tell = (message: string): void => writeText(world.stderr, `${message}\n`);
   const checks = await checkExports(world, out, { ...options, formats, tell });
   if (json) writeText(world.stdout, `${JSON.stringify({ checks }, null, 2)}\n`);
-  else sayChecks(world, out, checks, world.stdout);
+  else printChecks(world, out, checks, world.stdout);
   const fault = faultOf(checks);
   if (fault) throw fault;
   if (checks.some(({ outcome }) => outcome === 'same')) return;
@@ -55,9 +55,9 @@ async function check(world: World, given: string, { format, json, ...options }: 
 }
 
 async function nothingToCheck(world: World, out: string, format: Format | undefined): Promise<ThawError> {
-  const { task } = await openResult(out, world);
+  const { task } = await openTrainedModel(out, world);
   const shown = typedPath(world, out);
-  if (!objectiveOf(task).answers.areTexts) {
+  if (!objectiveOf(task).predictions.isGenerative) {
     const found = `found a model trained for ${task}, which cannot generate text`;
     return new ThawError('NotSupported', `${shown}: ${found}; expected languageModeling or chat`);
   }
@@ -71,32 +71,37 @@ async function nothingToCheck(world: World, out: string, format: Format | undefi
 }
 
 /** Prints a line for each check that did not fail. Failures are reported by the thrown error. */
-function sayChecks(world: World, out: string, checks: readonly ExportCheck[], stream: NodeJS.WriteStream): void {
-  for (const one of checks) if (!isFault(one)) writeText(stream, `${checkText(one, laterCommand(world, out))}\n`);
+function printChecks(world: World, out: string, checks: readonly ExportCheck[], stream: NodeJS.WriteStream): void {
+  for (const one of checks) if (!isFault(one)) writeText(stream, `${checkText(one, recheckCommand(world, out))}\n`);
 }
 
-function laterCommand(world: World, out: string): string {
+function recheckCommand(world: World, out: string): string {
   return `${world.command} model check ${typedPath(world, out)}`;
 }
 
 /** Checks newly exported formats and reports to stderr. Throws ExportDiffers. */
-export async function checkWritten(world: World, out: string, formats: readonly Format[]): Promise<void> {
-  const tell = (what: string): void => writeText(world.stderr, `${what}\n`);
-  const checks = await checkExports(world, out, { formats, questions: questionsAfterWriting, tell });
-  sayChecks(world, out, checks, world.stderr);
+export async function checkNewExports(world: World, out: string, formats: readonly Format[]): Promise<void> {
+  const tell = (message: string): void => writeText(world.stderr, `${message}\n`);
+  const checks = await checkExports(world, out, { formats, questions: promptsAfterExport, tell });
+  printChecks(world, out, checks, world.stderr);
   const fault = faultOf(checks);
   if (fault) throw fault;
 }
 
 /** Adds the export checks to a run's outcome. A check that cannot be run does not fail the run. */
-export async function checkedEnding(world: World, out: string, ending: RunEnding, view: RunView): Promise<RunEnding> {
+export async function withExportChecks(
+  world: World,
+  out: string,
+  ending: RunEnding,
+  view: RunView,
+): Promise<RunEnding> {
   if (ending.kind !== 'succeeded') return ending;
-  const tell = (what: string): void => view.starting(what);
-  const checks = await checkExports(world, out, { questions: questionsAfterWriting, tell }).catch((thrown: unknown) => {
+  const tell = (message: string): void => view.starting(message);
+  const checks = await checkExports(world, out, { questions: promptsAfterExport, tell }).catch((thrown: unknown) => {
     const about = { outcome: 'unchecked', reason: toThawError(thrown).message } as const;
     return programsOf(out).map(({ format, name }) => ({ format, program: name, ...about }));
   });
-  const command = laterCommand(world, out);
+  const command = recheckCommand(world, out);
   const fault = faultOf(checks);
   if (!fault) return checks.length > 0 ? { ...ending, checked: { checks, command } } : ending;
   const kept = `Training succeeded, and the complete output is in ${ending.out}; \`${command}\` repeats the check.`;

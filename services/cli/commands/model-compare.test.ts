@@ -80,11 +80,11 @@ it('thaw model compare fits its findings into the terminal, and has none after C
     await compareCommand(world).parseAsync(['job.yaml', 'model', '--folds', '2'], { from: 'user' });
     return world;
   };
-  const text = (await compare()).written();
+  const text = (await compare()).stdoutText();
   assert.match(text, /\n {2}thaw run job\.yaml\n$/);
   assert.doesNotMatch(text, /.{67}/);
   isStopped = true;
   const world = await compare();
-  assert.match(world.complaints(), /\nstopped; .*resume.*\n$/);
-  assert.deepEqual([world.written(), world.status()], ['', 130]);
+  assert.match(world.stderrText(), /\nstopped; .*resume.*\n$/);
+  assert.deepEqual([world.stdoutText(), world.status()], ['', 130]);
 });

@@ -2,9 +2,9 @@
 // fine-tuning them. Their frozen features are cached for the following run.
 
 import { Command, InvalidArgumentError } from 'commander';
-import { setOption, wholeNumber } from '../arguments/options.ts';
-import { usualComparisons } from '../comparing/candidates.ts';
-import { compareNetworks } from '../comparing/compare-networks.ts';
+import { positiveInteger, setOption } from '../arguments/options.ts';
+import { defaultComparisons } from '../comparing/candidates.ts';
+import { compareModels } from '../comparing/compare-networks.ts';
 import { comparisonText } from '../comparing/comparison-text.ts';
 import { defaultColumns } from '../inference/text-columns.ts';
 import { unlessStopped } from '../job-control/unless-stopped.ts';
@@ -20,10 +20,10 @@ interface CompareOptions {
   readonly json: boolean;
 }
 
-const [foldsMin, usualFolds, foldsMax] = [2, 5, 20];
+const [foldsMin, foldsDefault, foldsMax] = [2, 5, 20];
 
 export function compareCommand(world: World): Command {
-  const { pictures, clips } = usualComparisons;
+  const { pictures: images, clips } = defaultComparisons;
   return new Command('compare')
     .description('compare pretrained backbones on your dataset by fitting a head to their frozen features')
     .argument('<job>', 'job file (YAML), or a dataset (folder or CSV/JSONL file) to create one for')
@@ -33,24 +33,24 @@ export function compareCommand(world: World): Command {
     )
     .option(
       '--samples <n>',
-      `maximum samples per model (default: ${pictures.samplesMax}, or ${clips.samplesMax} for clips)`,
-      wholeNumber,
+      `maximum samples per model (default: ${images.samplesMax}, or ${clips.samplesMax} for clips)`,
+      positiveInteger,
     )
-    .option('--folds <n>', `number of cross-validation folds, ${foldsMin} to ${foldsMax}`, foldCount, usualFolds)
+    .option('--folds <n>', `number of cross-validation folds, ${foldsMin} to ${foldsMax}`, foldCount, foldsDefault)
     .option(
       '--processes <n>',
       'maximum number of worker processes (default: as many as fit on this machine)',
-      wholeNumber,
+      positiveInteger,
     )
     .addOption(setOption())
     .option('--json', 'print JSON, including the metric of every fold', false)
     .action(async (given: string, sources: string[], { set, folds, samples, processes, json }: CompareOptions) => {
       const job = await jobFileFor(world, given, { use: 'comparing models on its dataset' });
       const ending = new AbortController();
-      const wishes = { sources, set, folds, samplesMax: samples, processesMax: processes, ending: ending.signal };
+      const settings = { sources, set, folds, samplesMax: samples, processesMax: processes, ending: ending.signal };
       const comparison = await unlessStopped(
         world,
-        () => compareNetworks(world, job, wishes),
+        () => compareModels(world, job, settings),
         () => ending.abort(),
       );
       if (comparison === null) {

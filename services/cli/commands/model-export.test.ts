@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openResult } from '../inference/open-result.ts';
+import { openTrainedModel } from '../inference/open-result.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { exportCommand } from './model-export.ts';
 
@@ -21,17 +21,17 @@ after(() => rm(folder, { recursive: true, force: true }));
 async function exported(...args: string[]): Promise<string[]> {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await exportCommand(world).exitOverride().parseAsync(args, { from: 'user' });
-  return world.written().trim().split('\n');
+  return world.stdoutText().trim().split('\n');
 }
 
 it('exports a trained model to other formats, and prints the path to load for each', async () => {
-  const before = await openResult(path.join(folder, 'pictures', 'out'));
+  const before = await openTrainedModel(path.join(folder, 'pictures', 'out'));
   const written = await exported('pictures/out', '--format', 'onnx,keras', '--format', 'savedModel, onnx');
   assert.deepEqual(written, ['model.onnx', 'model.keras', 'saved_model'].map((name) => `pictures/out/model/${name}`)); // biome-ignore format: one line
   for (const file of written) await access(path.join(folder, file));
   const config = JSON.parse(await readFile(path.join(folder, 'pictures/out/model/config.json'), 'utf8'));
   assert.deepEqual(config.id2label, { 0: 'circle', 1: 'square', 2: 'stripes' });
-  assert.deepEqual(await openResult(path.join(folder, 'pictures', 'out')), before);
+  assert.deepEqual(await openTrainedModel(path.join(folder, 'pictures', 'out')), before);
 });
 
 it('refuses a format that cannot hold the model, as a job would be', async () => {

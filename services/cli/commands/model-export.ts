@@ -6,16 +6,16 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Format, formatNames } from '@thaw/common/results/formats.ts';
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import type { FinishedNetwork } from '@thaw/models/finished-network.ts';
+import type { ExportableModel } from '@thaw/models/finished-network.ts';
 import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
 import { writeFormats } from '@thaw/models/write-model.ts';
 import { Command, InvalidArgumentError } from 'commander';
 import { shownPath } from '../arguments/paths.ts';
-import { openNetwork } from '../inference/open-network.ts';
+import { openForExport } from '../inference/open-network.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { checkWritten } from './model-check.ts';
+import { checkNewExports } from './model-check.ts';
 
 export function exportCommand(world: World): Command {
   return new Command('export')
@@ -40,15 +40,15 @@ function collectedFormats(text: string, before: readonly Format[] = []): readonl
 
 async function exportModel(world: World, out: string, formats: readonly Format[]): Promise<void> {
   const folder = path.resolve(world.cwd, out);
-  const network: FinishedNetwork = await openNetwork(folder);
-  inCommandWords(() => requireFormats(network, formats));
-  await writeFormats(folder, network, { formats, endedAt: systemClock.wall() });
+  const model: ExportableModel = await openForExport(folder);
+  withFlagNames(() => requireFormats(model, formats));
+  await writeFormats(folder, model, { formats, endedAt: systemClock.wall() });
   const files = resultFiles(folder);
   const written = [...new Set(formats)].flatMap((format) =>
-    format === 'onnx' ? onnxFilesOf(folder, network) : fileOf(files, format),
+    format === 'onnx' ? onnxFilesOf(folder, model) : fileOf(files, format),
   );
   for (const file of written) writeText(world.stdout, `${shownPath(world, file)}\n`);
-  await checkWritten(world, folder, formats);
+  await checkNewExports(world, folder, formats);
 }
 
 /** Returns the file or folder that users load for a format. */
@@ -67,7 +67,7 @@ function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
 }
 
 /** Replaces job field names in error messages with the corresponding flags. */
-function inCommandWords(work: () => void): void {
+function withFlagNames(work: () => void): void {
   try {
     work();
   } catch (thrown) {

@@ -29,7 +29,7 @@ after(() => rm(folder, { recursive: true, force: true }));
 async function inspect(...args: string[]): Promise<string> {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await modelCommand(world).parseAsync(['inspect', ...args], { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 const inspected = async (...args: string[]): Promise<ModelSummary> =>
@@ -113,12 +113,12 @@ describe('thaw model inspect', () => {
     try {
       const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
       await modelCommand(world).parseAsync(['inspect', address, '--json'], { from: 'user' });
-      const { origin, blocks } = JSON.parse(world.written()) as ModelSummary;
+      const { origin, blocks } = JSON.parse(world.stdoutText()) as ModelSummary;
       assert.equal(origin, `the Keras model served.keras, from ${address}`);
       assert.deepEqual(blocks, (await inspected('tiny')).blocks);
       const sha256 = createHash('sha256').update(bytes).digest('hex');
       assert.match(
-        world.complaints(),
+        world.stderrText(),
         new RegExp(`^downloading ${address}\nwarning: ${address} .*ETag is "1".*#sha256=${sha256} .*\n$`),
       );
     } finally {
@@ -141,7 +141,7 @@ describe('thaw model inspect', () => {
       const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
       Object.assign(world.stdout, { isTTY, columns: 40 });
       await modelCommand(world).parseAsync(['inspect', 'tiny'], { from: 'user' });
-      assert.equal(/^blocks up to .{28}/m.test(world.written()), !isTTY);
+      assert.equal(/^blocks up to .{28}/m.test(world.stdoutText()), !isTTY);
     }
   });
 

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import type { Embedded, PlacedSample } from '@thaw/trainer/inference/messages.ts';
+import type { Embedded, SampleInput } from '@thaw/trainer/inference/messages.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
-import { openVectorSet, vectorWriter } from '../embeddings/vector-files.ts';
-import type { About, Entry } from '../embeddings/vector-set.ts';
+import { embeddingWriter, openEmbeddingSet } from '../embeddings/vector-files.ts';
+import type { EmbeddingMetadata, Entry } from '../embeddings/vector-set.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { embedCommand } from './embed.ts';
@@ -25,10 +25,18 @@ async function run(cwd: string, command: typeof embedCommand, args: readonly str
 const directions = [[1, 0], [4, 3], [0, 1], [-2, 0]]; // biome-ignore format: a table
 
 /** Writes sets/a.npy for samples in its parent folder, and returns a search function. */
-async function aSet(context: TestContext, samples: About['samples'], entries: readonly Entry[]) {
+async function aSet(context: TestContext, samples: EmbeddingMetadata['samples'], entries: readonly Entry[]) {
   const cwd = await temporaryFolder(context);
-  const about: About = { version: 1, model: 'net', set: [], digest: 'sha256:1', samples, width: 2, folder: '..' };
-  const writer = await vectorWriter(path.join(cwd, 'sets/a.npy'), about, []);
+  const about: EmbeddingMetadata = {
+    version: 1,
+    model: 'net',
+    set: [],
+    digest: 'sha256:1',
+    samples,
+    width: 2,
+    folder: '..',
+  };
+  const writer = await embeddingWriter(path.join(cwd, 'sets/a.npy'), about, []);
   writer.add(
     entries,
     entries.map((_, i) => Float32Array.from(directions[i % 4] ?? [])),
@@ -38,7 +46,7 @@ async function aSet(context: TestContext, samples: About['samples'], entries: re
   return { cwd, nearest, page: () => readFile(path.join(cwd, 'near.html'), 'utf8') };
 }
 
-const aPicture = (width: number) =>
+const anImage = (width: number) =>
   sharp({ create: { width, height: 2, channels: 3, background: 'red' } })
     .png()
     .toBuffer();
@@ -52,20 +60,20 @@ it('finds embedded samples by ID and by file, without the model', async (context
   ]);
   await writeFiles(cwd, { 'x/b.png': '' });
   const world = await nearest('d', 'x/b.png', '--top', '2');
-  assert.equal(world.written(), 'd\n   0.000  c\n  -0.800  b\n\nb\n   0.800  a\n   0.600  c\n');
-  assert.deepEqual([world.complaints(), world.status()], ['', 0]);
+  assert.equal(world.stdoutText(), 'd\n   0.000  c\n  -0.800  b\n\nb\n   0.800  a\n   0.600  c\n');
+  assert.deepEqual([world.stderrText(), world.status()], ['', 0]);
 });
 
 it('reports invalid queries and answers the others', async (context) => {
-  const pictures = await aSet(context, 'picture', [{ id: 'a' }]);
-  const world = await pictures.nearest('a', 'a red car', 'sets');
-  assert.match(world.written(), /^a\n .*no other sample\n$/);
+  const images = await aSet(context, 'picture', [{ id: 'a' }]);
+  const world = await images.nearest('a', 'a red car', 'sets');
+  assert.match(world.stdoutText(), /^a\n .*no other sample\n$/);
   assert.equal(world.status(), 1);
-  assert.match(world.complaints(), /^sets .*no image.*\na red car .* by text\n2 of 3 .*\n$/);
+  assert.match(world.stderrText(), /^sets .*no image.*\na red car .* by text\n2 of 3 .*\n$/);
   const texts = await aSet(context, 'text', [{ id: 'a', text: 'One.' }]);
   await writeFiles(texts.cwd, { 'b.png': '' });
   assert.match(
-    (await texts.nearest('b.png', 'list.csv:7')).complaints(),
+    (await texts.nearest('b.png', 'list.csv:7')).stderrText(),
     /^b\.png .*text query\nlist\.csv:7 .*id of sets\/a\.npy\n/,
   );
   await assert.rejects(texts.nearest('a', '--page', 'b.png'), { code: 'NotSupported' });
@@ -81,7 +89,7 @@ it('shows texts in one line each beside their ids, within the width of a termina
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   Object.assign(world.stdout, { isTTY: true, columns: 30 });
   await nearestCommand(world).parseAsync(['sets/a.npy', 'a'], { from: 'user' });
-  assert.equal(world.written(), `a: One.\n   0.800  bb  Two lines.\n   0.000  c   ${'x'.repeat(15)}…\n`);
+  assert.equal(world.stdoutText(), `a: One.\n   0.800  bb  Two lines.\n   0.000  c   ${'x'.repeat(15)}…\n`);
 });
 
 it('quotes up to 2000 characters of each text from its file offset, and warns of missing texts', async (context) => {
@@ -96,19 +104,19 @@ it('quotes up to 2000 characters of each text from its file offset, and warns of
   const quoted = [...(await page()).matchAll(/<blockquote>(.*?)<\/blockquote>/g)].map(([, text]) => text);
   assert.deepEqual(quoted.slice(0, -1), [`${'🦊'.repeat(2000)}…`, 'two']);
   assert.match(quoted.at(-1) ?? '', /^\(.*no longer.*\)$/);
-  assert.match(world.complaints(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
+  assert.match(world.stderrText(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
 it('leaves queries out of its page from the 2000th sample on', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');
-  assert.match(world.complaints(), /^wrote near\.html, .* 2 of 3 queries\n$/);
+  assert.match(world.stderrText(), /^wrote near\.html, .* 2 of 3 queries\n$/);
   assert.match(await page(), /The first 2 of 3 queries are shown/);
 });
 
 /** A model whose embedding direction is a sample's byte count, and which cannot read an empty sample. */
-async function bySize(sample: PlacedSample): Promise<Embedded> {
+async function bySize(sample: SampleInput): Promise<Embedded> {
   const bytes = typeof sample === 'string' ? (await readFile(sample)).length : (sample as { bytes: number }).bytes;
   if (bytes === 0) return { kind: 'unreadable', reason: 'is empty' };
   const vector = new Float32Array(16);
@@ -134,13 +142,13 @@ it('embeds new queries with the original model, even if it has moved', async (co
     'empty.png': '',
   });
   const embedded = await embed('set', 'set/a.png', 'empty.png');
-  assert.match(embedded.written(), /^2 embeddings .* 16 in a\.npy, .* a\.ids\.jsonl\n$/);
+  assert.match(embedded.stdoutText(), /^2 embeddings .* 16 in a\.npy, .* a\.ids\.jsonl\n$/);
   assert.match(
-    embedded.complaints(),
+    embedded.stderrText(),
     /^empty\.png is empty\n1 of 3 could not be read\n1 of them was in the feature cache\n/m,
   );
   const nearest = async (...args: string[]) =>
-    (await run(cwd, nearestCommand, ['a.npy', '--top', '1', ...args], '4444')).written();
+    (await run(cwd, nearestCommand, ['a.npy', '--top', '1', ...args], '4444')).stdoutText();
   assert.equal(await nearest('new.png', 'empty.png', '-'), 'new.png\n   0.600  set/b.png\n\n-\n  -0.800  set/b.png\n');
   await rename(path.join(cwd, 'net'), path.join(cwd, 'moved'));
   await assert.rejects(nearest('new.png'), { code: 'SourceNotFound', message: /^a\.npy: .*--model$/ });
@@ -152,11 +160,11 @@ it('embeds new queries with the original model, even if it has moved', async (co
 });
 
 it("stores each image's offset in its tar, and reads it from there", async (context) => {
-  const [first, second] = [await aPicture(3), await aPicture(5)];
+  const [first, second] = [await anImage(3), await anImage(5)];
   const { cwd, embed } = await withNetwork(context, { 'all.tar': tarFile({ '1.png': first, '2.png': second }) });
   await embed('all.tar');
   const entries: Entry[] = [];
-  for await (const some of (await openVectorSet(cwd, 'a.npy')).entries()) entries.push(...some);
+  for await (const some of (await openEmbeddingSet(cwd, 'a.npy')).entries()) entries.push(...some);
   assert.deepEqual(entries, [
     { id: 'all.tar/1.png', file: 'all.tar', offset: 512, bytes: first.length },
     { id: 'all.tar/2.png', file: 'all.tar', offset: 3 * 512, bytes: second.length },
@@ -176,6 +184,6 @@ it('writes no embeddings after Ctrl-C, and explains how to resume', async (conte
     () => new Promise(() => process.emit('SIGINT', 'SIGINT')),
   );
   const world = await embed('a.png');
-  assert.match(world.complaints(), /\nstopped; .*resume.*\n$/);
-  assert.deepEqual([world.written(), world.status(), existsSync(path.join(cwd, 'a.npy'))], ['', 130, false]);
+  assert.match(world.stderrText(), /\nstopped; .*resume.*\n$/);
+  assert.deepEqual([world.stdoutText(), world.status(), existsSync(path.join(cwd, 'a.npy'))], ['', 130, false]);
 });

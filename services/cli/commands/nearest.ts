@@ -1,7 +1,7 @@
 // The command `thaw nearest EMBEDDINGS QUERY…`, a nearest-neighbor search over the output of `thaw embed`.
 
 import { Command } from 'commander';
-import { wholeNumber } from '../arguments/options.ts';
+import { positiveInteger } from '../arguments/options.ts';
 import type { NearestOptions } from '../embeddings/show-nearest.ts';
 import { engineOption } from '../inference/engine-choice.ts';
 import type { World } from '../world.ts';
@@ -11,14 +11,14 @@ export function nearestCommand(world: World): Command {
     .description('search embeddings for the nearest neighbors of a query')
     .argument('<embeddings>', '.npy or .parquet file written by `thaw embed`')
     .argument('<query...>', 'files, folders, IDs of embedded samples, texts, CSV/JSONL files of texts, or - for stdin')
-    .option('--top <k>', 'number of neighbors per query', wholeNumber, 5)
+    .option('--top <k>', 'number of neighbors per query', positiveInteger, 5)
     .option('--page <file>', 'write an HTML page that shows each query with its neighbors')
     .option('--json', 'print one JSON line per query', false)
     .option('--model <model>', 'model that computed the embeddings, if it has moved')
     .addOption(engineOption())
-    .action(async (vectors: string, names: string[], options: NearestOptions) => {
+    .action(async (embeddings: string, names: string[], options: NearestOptions) => {
       const { withScratch } = await import('../embeddings/named-samples.ts');
       const { showNearest } = await import('../embeddings/show-nearest.ts');
-      await withScratch(world, (work) => showNearest(work, vectors, names, options));
+      await withScratch(world, (work) => showNearest(work, embeddings, names, options));
     });
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -18,8 +18,8 @@ async function withRuns(context: TestContext, runs: Readonly<Record<string, numb
   const repeating = { ...prepared, job: { ...prepared.job, repeat: {} as never } };
   for (const [name, pid] of Object.entries(runs)) {
     const out = path.join(cwd, name);
-    await writeMark(out, { uid: name, name, jobDigest: 'sha256:0', pid, state: pid ? 'Running' : 'Succeeded' });
-    await writeGivenJob(out, { jobText: '', fileName: 'job.yaml', baseDir: '/' }, repeating);
+    await writeJobMarker(out, { uid: name, name, jobDigest: 'sha256:0', pid, state: pid ? 'Running' : 'Succeeded' });
+    await writeSavedJob(out, { jobText: '', fileName: 'job.yaml', baseDir: '/' }, repeating);
   }
   return { world: capturedWorld({ cwd, cacheDirectory: cwd }), link: path.join(cwd, 'films') };
 }

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { runName } from '@thaw/common/repeat/run-names.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { isUnderWay, readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { isRunAlive, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
 import type { World } from '../world.ts';
@@ -15,8 +15,8 @@ import type { World } from '../world.ts';
 export async function nextRunFolder(world: World, link: string, now: number): Promise<string> {
   const runs = (await runsOf(link)).map((run) => path.join(path.dirname(link), run));
   for (const out of [link, ...runs]) {
-    const mark = await readMark(resultFiles(out).jobMark);
-    if (!mark || !isUnderWay(mark)) continue;
+    const mark = await readJobMarker(resultFiles(out).jobMark);
+    if (!mark || !isRunAlive(mark)) continue;
     const remedy = `wait for it, or stop it with \`${world.command} cancel ${typedPath(world, out)}\``;
     throw new ThawError('OutputConflict', `${shownPath(world, out)} is still running (process ${mark.pid}); ${remedy}`);
   }

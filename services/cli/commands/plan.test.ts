@@ -27,7 +27,7 @@ async function plan(spec: object, ...flags: string[]): Promise<string> {
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { ...spec } }));
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await planCommand(world).parseAsync(['job.yaml', ...flags], { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 const all = ['head/**', 'backbone/**'];
@@ -82,7 +82,7 @@ it('reports about how long a sweep takes', async () => {
     await writeFile(path.join(folder, 'sweep.yaml'), sweep(trainers));
     const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
     await planCommand(world).parseAsync(['sweep.yaml', ...flags], { from: 'user' });
-    return world.written();
+    return world.stdoutText();
   };
   assert.match(await planned({}), /^time {7}about \d/m);
   const { seconds } = JSON.parse(await planned({}, '--json')) as { readonly seconds: number };

@@ -1,6 +1,6 @@
 // The command `thaw plan JOB`, which shows a job's stages and estimates their cost without training.
 
-import { classWords } from '@thaw/common/data/class-counts.ts';
+import { classSummary } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
@@ -9,19 +9,19 @@ import { bytesText, durationText, plural, secondsText, shortText } from '@thaw/c
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { paceOf } from '@thaw/plan/usual-times.ts';
+import { relativeSpeedOf } from '@thaw/plan/usual-times.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
-import { addFieldOptions, type FieldOptions, fieldsOf, wholeNumber } from '../arguments/options.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, positiveInteger } from '../arguments/options.ts';
 import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
-import { wayLines } from '../inference/way-lines.ts';
-import { needEngine } from '../processes/needed-parts.ts';
+import { strategyLines } from '../inference/way-lines.ts';
+import { ensureEngine } from '../processes/needed-parts.ts';
 import { availableGpu } from '../processes/trainer-gpus.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { groupedText } from '../view/number-text.ts';
-import { saidIfSlow } from '../view/said-if-slow.ts';
+import { announceIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
@@ -37,18 +37,18 @@ export function planCommand(world: World): Command {
   const command = new Command('plan')
     .description("estimate a job's time, memory and GPU memory by stage")
     .argument('<job>', 'job file (YAML)')
-    .option('--trainers <n>', 'plan for this many trainers', wholeNumber)
-    .option('--folds <n>', 'plan a cross-validation with this many folds', wholeNumber)
+    .option('--trainers <n>', 'plan for this many trainers', positiveInteger)
+    .option('--folds <n>', 'plan a cross-validation with this many folds', positiveInteger)
     .option('--measure', 'time a few samples and estimate the speedup from more trainers', false)
     .option('--json', 'print JSON', false)
     .action(async (job: string, options: PlanOptions) => {
       if (await isForSweep(world, job, options)) {
         const { text, ...plan } = await planSweep(world, job, {
-          ...{ set: fieldsOf(options), folds: options.folds },
+          ...{ set: fieldOverrides(options), folds: options.folds },
           ...(options.measure && {
             paceOf: async (prepared) => {
               requireLocalData(job, prepared, '--measure runs');
-              return paceOf(prepared, await measured(world, prepared));
+              return relativeSpeedOf(prepared, await measured(world, prepared));
             },
           }),
         });
@@ -56,11 +56,11 @@ export function planCommand(world: World): Command {
       }
       const prepared = await prepareFile(world, job, {
         overrides: { trainers: options.trainers },
-        set: fieldsOf(options),
+        set: fieldOverrides(options),
       });
       if (options.measure) requireLocalData(job, prepared, '--measure runs');
       const times = options.measure ? await measured(world, prepared) : null;
-      const plan = planSummary(prepared, times ? paceOf(prepared, times) : undefined);
+      const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined);
       const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
       const gpu = plan.gpuMemoryBytes === undefined ? null : availableGpu(world.env);
       const json = { ...plan, ...(scale && { scale }) };
@@ -72,9 +72,9 @@ export function planCommand(world: World): Command {
 
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
   const { job, graph, weights, manifest, dataRoot } = prepared;
-  await needEngine(job.trainers, world.env);
+  await ensureEngine(job.trainers, world.env);
   const measuring = 'measuring: timing a few samples in each stage';
-  return saidIfSlow(world, measuring, () =>
+  return announceIfSlow(world, measuring, () =>
     measureJob({ job, graph, weights, manifest: writeManifest(manifest), dataRoot }, world.env),
   );
 }
@@ -86,11 +86,11 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
   const { model, data, trainers, warnings } = plan;
   const { train, validation, test } = data.samples;
   const each = data.pace ? ` ${noun}s of ${groupedText(data.pace.ofSample)} ${data.pace.unit}` : '';
-  const sets = `${train} train / ${validation} validation / ${test} test${each}`;
+  const splits = `${train} train / ${validation} validation / ${test} test${each}`;
   const lines = [
     `${plan.name}  ${plan.jobDigest}`,
     `model   ${model.source}, ${groupedText(model.parameters)} parameters`,
-    `data    ${[data.source, ...classWords(data.classSamples), sets].join(', ')}, ${data.shards} shards`,
+    `data    ${[data.source, ...classSummary(data.classSamples), splits].join(', ')}, ${data.shards} shards`,
     ...(data.differentViews > 1
       ? [`views   ${data.differentViews} augmented views per training sample: ${viewsCost}`]
       : []),
@@ -98,8 +98,8 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     ...windowsRow(plan),
     ...clipsRow(plan),
     ...nextBlocksRow(plan),
-    ...oldTaskRow(plan),
-    `trainers ${trainers}, each with ${needsText(plan.trainer)}`,
+    ...previousTaskRow(plan),
+    `trainers ${trainers}, each with ${resourcesText(plan.trainer)}`,
     ...gpuRows(plan, gpu),
     ...(plan.seconds === null
       ? []
@@ -107,12 +107,12 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     ...(plan.seconds !== null && plan.clips ? [`        ${decodingCost}`] : []),
     ...warnings.map((warning) => `warning: ${warning}`),
     ...plan.stages.flatMap((stage, index) => ['', ...printedStage(stage, { index, trainers, noun })]),
-    ...wayLines(plan.ways, trainers),
+    ...strategyLines(plan.ways, trainers),
   ];
   return `${lines.join('\n')}\n`;
 }
 
-function needsText({ processors, memoryBytes, scratchBytes }: PlanSummary['trainer']): string {
+function resourcesText({ processors, memoryBytes, scratchBytes }: PlanSummary['trainer']): string {
   return `${plural(processors, 'CPU core')}, ${bytesText(memoryBytes)} of memory and ${bytesText(scratchBytes)} of disk`;
 }
 
@@ -167,7 +167,7 @@ function nextBlocksRow({ nextBlocks: next }: PlanSummary): string[] {
   return [`later   a job that also trains ${next.at(-1)} must decode all videos again, unless this job sets ${field}`];
 }
 
-function oldTaskRow({ oldTask }: PlanSummary): string[] {
+function previousTaskRow({ oldTask }: PlanSummary): string[] {
   if (!oldTask) return [];
   const { source, samples, classes, maxDrop, onExceed } = oldTask;
   const rule =
@@ -177,13 +177,13 @@ function oldTaskRow({ oldTask }: PlanSummary): string[] {
   return [`previous task ${source}, ${samples} samples of ${classes} classes${rule}`];
 }
 
-interface Planned {
+interface StageContext {
   readonly index: number;
   readonly trainers: number;
   readonly noun: string;
 }
 
-function printedStage(stage: StageSummary, { index, trainers, noun }: Planned): string[] {
+function printedStage(stage: StageSummary, { index, trainers, noun }: StageContext): string[] {
   const row = (name: string, value: string): string => `   ${name.padEnd(13)}${value}`;
   const { trainableLayers: layers } = stage;
   const shownLayers = layers.length > listedLayersMax ? layers.slice(-listedLayersMax) : layers;
@@ -240,8 +240,8 @@ function boundaryText({ ranked, boundary, boundaryBytesPerSample }: StageSummary
 }
 
 function featuresText({ cacheBytes, storedBefore, epochsMax, viewsMet }: StageSummary): string {
-  const kept = `${bytesText(cacheBytes)} in the cache`;
-  if (storedBefore) return `${kept}, stored by an earlier stage: no frozen layer runs`;
+  const cached = `${bytesText(cacheBytes)} in the cache`;
+  if (storedBefore) return `${cached}, stored by an earlier stage: no frozen layer runs`;
   const runs = viewsMet === 1 ? 'once' : `${viewsMet} times, once per view,`;
-  return `${kept}: frozen layers run ${runs} instead of in each of up to ${epochsMax} epochs`;
+  return `${cached}: frozen layers run ${runs} instead of in each of up to ${epochsMax} epochs`;
 }

@@ -4,8 +4,8 @@ import path from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { openResult } from '../inference/open-result.ts';
-import { openAnswerQueue } from '../serving/answer-queue.ts';
+import { openTrainedModel } from '../inference/open-result.ts';
+import { openPredictionQueue } from '../serving/answer-queue.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
@@ -52,14 +52,14 @@ it('answers a question for each text, also beyond the first window, and lists fi
   });
   const args = ['long.txt', 'bytes.txt', '-', '--question', 'Many?', '--context', 'All 3 came', '--json'];
   const world = await run(predictCommand, args, 'Only 1');
-  assert.deepEqual(answersIn(world.written()), ['--context 3 at 4', 'long.txt 7 at 80', '- 1 at 5']);
-  assert.match(world.complaints(), /^bytes\.txt cannot be read: .*\n1 of 4 could not be read\n$/);
+  assert.deepEqual(answersIn(world.stdoutText()), ['--context 3 at 4', 'long.txt 7 at 80', '- 1 at 5']);
+  assert.match(world.stderrText(), /^bytes\.txt cannot be read: .*\n1 of 4 could not be read\n$/);
 });
 
 it('marks the answer in its text for people', async (context) => {
   findsDigits(context);
   const world = await run(predictCommand, ['--question', 'Many?', '--context', 'All 3 came']);
-  assert.match(world.written(), /^Many\?\n {2}3 {2}.* %\n {2}All \[3\] came\n$/);
+  assert.match(world.stdoutText(), /^Many\?\n {2}3 {2}.* %\n {2}All \[3\] came\n$/);
 });
 
 it('takes a list of questions from a file or from stdin', async (context) => {
@@ -68,16 +68,16 @@ it('takes a list of questions from a file or from stdin', async (context) => {
   await writeFiles(cwd, { 'asked.jsonl': list });
   const world = await run(predictCommand, ['asked.jsonl', 'gone.jsonl', '-', '--json'], list);
   assert.deepEqual(
-    answersIn(world.written()).map((line) => line.replace(/^\S+ /, '')),
+    answersIn(world.stdoutText()).map((line) => line.replace(/^\S+ /, '')),
     ['3 at 4', '3 at 4'],
   );
-  assert.equal(world.complaints(), 'gone.jsonl does not exist\n1 of 3 could not be read\n');
+  assert.equal(world.stderrText(), 'gone.jsonl does not exist\n1 of 3 could not be read\n');
 });
 
 it('is served in the order of the questions, with a reason for one that has no text', async (context) => {
   findsDigits(context);
-  const result = await openResult(out);
-  const queue = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  const result = await openTrainedModel(out);
+  const queue = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => queue.close());
   const asking = queue.ask(
     ['All 3 came', ' ', 'Only 1'].map((text) => ({ name: 'a', bytes: Buffer.from(`Many?\n${text}`) })),

@@ -29,8 +29,8 @@ async function predict(args: readonly string[], stdin = ''): Promise<CapturedWor
 
 it('classifies texts in folders and on stdin', async () => {
   const world = await predict(['texts', '-'], 'This is text 3. It says little.\n');
-  const answers = world.written().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
-  assert.deepEqual([answers.length, world.complaints()], [41, '']);
+  const answers = world.stdoutText().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
+  assert.deepEqual([answers.length, world.stderrText()], [41, '']);
   const { file, ...piped } = answers.at(-1);
   const { file: _, ...same } = answers.find(({ file }) => file === 'texts/calm/3.txt');
   assert.deepEqual([file, piped], ['-', same]);
@@ -40,8 +40,8 @@ it('classifies texts in folders and on stdin', async () => {
 it('agrees with the accuracy of thaw evaluate', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await evaluateCommand(world).parseAsync(['out', 'texts', '--json', '--engine', 'cpu'], { from: 'user' });
-  const { count, accuracy } = JSON.parse(world.written());
-  const lines = (await predict(['texts'])).written().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
+  const { count, accuracy } = JSON.parse(world.stdoutText());
+  const lines = (await predict(['texts'])).stdoutText().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
   const right = lines.filter(({ file, label }) => file.includes(`/${label}/`));
   assert.deepEqual([count, Math.round(accuracy * count)], [40, right.length]);
 });
@@ -50,7 +50,7 @@ it('classifies texts in a table like the same texts in files', async () => {
   const rows = ['text,label', '"This is text 3. It says little.\n",calm', '"This is text 4! It says little!\n",loud'];
   await writeFile(path.join(folder, 'list.csv'), rows.join('\n'));
   const answers = (world: CapturedWorld) =>
-    world.written().trim().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>); // biome-ignore format: one chain
+    world.stdoutText().trim().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>); // biome-ignore format: one chain
   const listed = answers(await predict(['list.csv']));
   assert.deepEqual(listed.map(({ file }) => file), ['list.csv:2', 'list.csv:4']); // biome-ignore format: one line
   const files = answers(await predict(['texts/calm/3.txt', 'texts/loud/4.txt']));
@@ -59,13 +59,13 @@ it('classifies texts in a table like the same texts in files', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await evaluateCommand(world).parseAsync(['out', 'list.csv', '--json', '--engine', 'cpu'], { from: 'user' });
   const right = listed.filter(({ label }, i) => label === ['calm', 'loud'][i]).length;
-  const { count, accuracy } = JSON.parse(world.written());
+  const { count, accuracy } = JSON.parse(world.stdoutText());
   assert.deepEqual([count, accuracy * 2], [2, right]);
 });
 
 it('reads stdin where no file is named', async () => {
   const [text] = [await predict([], 'This is text 3. It says little.\n')];
-  assert.equal(JSON.parse(text.written()).file, '-');
+  assert.equal(JSON.parse(text.stdoutText()).file, '-');
 });
 
 it('reads texts longer than those in training, and reports truncation at the maximum sequence length', async () => {
@@ -76,24 +76,24 @@ it('reads texts longer than those in training, and reports truncation at the max
     texts.map((text) => JSON.stringify({ text, label: 'calm' })).join('\n'),
   );
   const world = await predict(['long.jsonl']);
-  const [one, other, cut, same] = world.written().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
+  const [one, other, cut, same] = world.stdoutText().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
   assert.notEqual(one.probability, other.probability);
   assert.equal(cut.probability, same.probability);
   assert.deepEqual([one.cut, cut.cut, same.cut], [undefined, { tokens: 64, read: 48 }, { tokens: 65, read: 48 }]);
-  assert.match(world.complaints(), /^long\.jsonl:3 has 64 tokens.* first 48; 1 more text .*\n$/);
+  assert.match(world.stderrText(), /^long\.jsonl:3 has 64 tokens.* first 48; 1 more text .*\n$/);
   const evaluated = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await evaluateCommand(evaluated).parseAsync(['out', 'long.jsonl', '--json', '--engine', 'cpu'], { from: 'user' });
   const right = [one, other, cut, same].filter(({ label }) => label === 'calm').length;
-  assert.equal(JSON.parse(evaluated.written()).accuracy, right / 4);
+  assert.equal(JSON.parse(evaluated.stdoutText()).accuracy, right / 4);
   const warning = /^warning: 2 of 4 texts .* first 48 /m;
-  assert.match(evaluated.complaints(), warning);
+  assert.match(evaluated.stderrText(), warning);
 });
 
 it('writes the texts of a table and their predictions to a CSV file', async (context) => {
   const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
   scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
   await writeFile(path.join(folder, 'two.csv'), 'text\nOne.\nTwo!\n');
-  assert.equal((await predict(['two.csv', '--csv', 'answers.csv'])).complaints(), '2 predictions in answers.csv\n');
+  assert.equal((await predict(['two.csv', '--csv', 'answers.csv'])).stderrText(), '2 predictions in answers.csv\n');
   assert.deepEqual((await readFile(path.join(folder, 'answers.csv'), 'utf8')).split('\n').slice(1), [
     '"two.csv:2","One.","loud",0.75,0.25,0.75',
     '"two.csv:3","Two!","loud",0.75,0.25,0.75',

@@ -37,13 +37,13 @@ interface Line {
 }
 
 function linesOf(world: CapturedWorld): Line[] {
-  return world.written().trimEnd().split('\n').map((line) => JSON.parse(line) as Line); // biome-ignore format: one chain
+  return world.stdoutText().trimEnd().split('\n').map((line) => JSON.parse(line) as Line); // biome-ignore format: one chain
 }
 
 it('predicts files and folders, more than one block of them, and writes a line each', async () => {
   const world = await predict('job/out', 'job/images/square/001.png', 'job/images', '--json');
   const lines = linesOf(world);
-  assert.deepEqual([lines.length, world.status(), world.complaints()], [121, 0, '']);
+  assert.deepEqual([lines.length, world.status(), world.stderrText()], [121, 0, '']);
   assert.equal(lines[0]?.file, 'job/images/square/001.png');
   assert.deepEqual(
     lines.find(({ file }, i) => i > 0 && file === 'job/images/square/001.png'),
@@ -59,7 +59,7 @@ it('predicts files and folders, more than one block of them, and writes a line e
 
 it('writes a table with the first labels', async () => {
   const world = await predict('job/out', 'job/images/circle/000.png', '--top', '2');
-  const [header, row, ...end] = world.written().split('\n');
+  const [header, row, ...end] = world.stdoutText().split('\n');
   assert.match(header ?? '', /^file +label +prob\. +next$/);
   assert.match(row ?? '', /^job\/images\/circle\/000\.png +circle +\d+\.\d % +(?:square|stripes) +\d+\.\d %$/);
   assert.deepEqual([end, world.status()], [[''], 0]);
@@ -72,7 +72,7 @@ it('reports what cannot be read, predicts the others, and ends with status 1', a
     ['job/images/circle/000.png'],
   );
   assert.equal(world.status(), 1);
-  const complaints = world.complaints().replaceAll(/(contains no image|decoded).*/g, '$1');
+  const complaints = world.stderrText().replaceAll(/(contains no image|decoded).*/g, '$1');
   assert.equal(
     complaints,
     'gone.png does not exist\nempty contains no image\ntorn.png cannot be decoded\n3 of 4 could not be read\n',
@@ -83,12 +83,12 @@ it('writes a spreadsheet, also into a folder that is not there yet', async () =>
   const world = await predict('job/out', 'job/images', '--csv', 'new/answers.csv');
   const [header, ...rows] = (await readFile(path.join(folder, 'new/answers.csv'), 'utf8')).trimEnd().split('\n');
   assert.match(header ?? '', /"file","label","probability"/);
-  assert.equal(world.complaints().includes(`${rows.length} predictions in new/answers.csv`), true, world.complaints());
+  assert.equal(world.stderrText().includes(`${rows.length} predictions in new/answers.csv`), true, world.stderrText());
 });
 
 it('writes nothing to stdout where nothing can be read', async () => {
   const world = await predict('job/out', 'torn.png');
-  assert.deepEqual([world.written(), world.status()], ['', 1]);
+  assert.deepEqual([world.stdoutText(), world.status()], ['', 1]);
 });
 
 describe('refuses', () => {
@@ -143,7 +143,7 @@ it('fits its table into a terminal, and gives a pipe every name whole', async (c
     const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
     Object.assign(world.stdout, { isTTY, columns: 40, hasColors: () => false });
     await predictCommand(world).parseAsync(['job/out', name, '--top', '1', '--engine', 'cpu'], { from: 'user' });
-    assert.deepEqual([world.written().includes(name), /.{41}/.test(world.written())], [!isTTY, !isTTY]);
+    assert.deepEqual([world.stdoutText().includes(name), /.{41}/.test(world.stdoutText())], [!isTTY, !isTTY]);
   }
 });
 
@@ -168,7 +168,7 @@ it('suggests a lower confidence threshold if nothing was detected, and leaves no
   });
   const left = watchScratch(context);
   const world = await predict('boxes/out', 'boxes/shapes/000.png', '--score', '0.9', '--draw', 'drawn');
-  assert.match(world.written(), /\nboxes\/shapes\/000\.png +\(nothing\)\n$/);
-  assert.match(world.complaints(), /^no detection .* 0\.9 .*--score 0\.1\n$/);
+  assert.match(world.stdoutText(), /\nboxes\/shapes\/000\.png +\(nothing\)\n$/);
+  assert.match(world.stderrText(), /^no detection .* 0\.9 .*--score 0\.1\n$/);
   assert.deepEqual([await readdir(path.join(folder, 'drawn')), left()], [['000.png'], []]);
 });

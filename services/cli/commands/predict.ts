@@ -11,33 +11,33 @@ import type { CutText, Modality } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { askCommand, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { inferenceCommand, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
-import { scoreNumber, wholeNumber } from '../arguments/options.ts';
+import { positiveInteger, scoreNumber } from '../arguments/options.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
-import { answerLines } from '../inference/answer-lines.ts';
-import { answerSamples } from '../inference/answer-samples.ts';
-import type { NamedAnswer } from '../inference/answers-csv.ts';
-import { answersFile } from '../inference/answers-file.ts';
-import { type AskedModel, askModel } from '../inference/ask-model.ts';
-import type { AskedSample } from '../inference/asked-rows.ts';
+import { detailedPredictionLines } from '../inference/answer-lines.ts';
+import { predictSamples } from '../inference/answer-samples.ts';
+import type { NamedPrediction } from '../inference/answers-csv.ts';
+import { predictionsFile } from '../inference/answers-file.ts';
+import { type InferenceSession, withInferenceSession } from '../inference/ask-model.ts';
+import type { InputSample } from '../inference/asked-rows.ts';
 import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
-import { foundRegions, type RegionOptions } from '../inference/found-regions.ts';
+import { createLocalizer, type LocalizationOptions } from '../inference/found-regions.ts';
 import { fromStdin, listFiles, type NamedFile } from '../inference/list-files.ts';
-import { type Asking, listQuestions } from '../inference/list-questions.ts';
-import type { AnsweredVideo } from '../inference/moments-csv.ts';
-import { openResult, type Result, readsPairs } from '../inference/open-result.ts';
-import { type FilePrediction, lessSureHint, predictionTable } from '../inference/prediction.ts';
+import { listQuestions, type QuestionOptions } from '../inference/list-questions.ts';
+import type { VideoPrediction } from '../inference/moments-csv.ts';
+import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-result.ts';
+import { type FilePrediction, lowConfidenceHint, predictionTable } from '../inference/prediction.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { defaultColumns } from '../inference/text-columns.ts';
-import { writeMoments } from '../inference/write-moments.ts';
+import { writeSegments } from '../inference/write-moments.ts';
 import { plainText } from '../view/display-width.ts';
-import { takesColour } from '../view/view-mode.ts';
+import { supportsColor } from '../view/view-mode.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-interface PredictOptions extends RegionOptions, Asking {
+interface PredictOptions extends LocalizationOptions, QuestionOptions {
   readonly top: number;
   readonly json: boolean;
   /** Path of the CSV file to write. */
@@ -50,7 +50,7 @@ export function predictCommand(world: World): Command {
     .description('run inference with a trained model')
     .argument('<out>', 'output folder of a finished run')
     .argument('[file...]', 'files, folders, CSV/JSONL files of texts, or - for stdin (default: stdin)')
-    .option('--top <k>', 'number of most probable labels to show per sample', wholeNumber, 3)
+    .option('--top <k>', 'number of most probable labels to show per sample', positiveInteger, 3)
     .option('--csv <file>', 'write the full predictions to a CSV file')
     .option('--question <text>', 'question answering: the question to ask about each text')
     .option('--context <text>', 'question answering: the context, instead of a file')
@@ -72,12 +72,12 @@ interface Request {
 }
 
 async function predict(world: World, { out, names: typed, options }: Request): Promise<void> {
-  const result = await openResult(path.resolve(world.cwd, out), world);
-  if (objectiveOf(result.task).answers.areTexts) {
-    const asked = `${world.command} ${askCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
+  const result = await openTrainedModel(path.resolve(world.cwd, out), world);
+  if (objectiveOf(result.task).predictions.isGenerative) {
+    const asked = `${world.command} ${inferenceCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
     throw new ThawError('ModelInvalid', `${out}: found a language model, which generates text; use \`${asked}\``);
   }
-  const writeCsv = options.csv === undefined ? undefined : await answersFile(path.resolve(world.cwd, options.csv));
+  const writeCsv = options.csv === undefined ? undefined : await predictionsFile(path.resolve(world.cwd, options.csv));
   const modality = modalityOf(result.task);
   const names = typed.length > 0 || options.context !== undefined ? typed : [stdinOf(world, modality)];
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-predict-'));
@@ -101,14 +101,14 @@ async function predict(world: World, { out, names: typed, options }: Request): P
           }),
         );
     const listed = { result, engine: options.engine, unreadable, files, folder };
-    await askModel(world, listed, (asked) => predictAll(world, { ...asked, result, options, writeCsv }));
+    await withInferenceSession(world, listed, (asked) => predictAll(world, { ...asked, result, options, writeCsv }));
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
 /** Whether the task is question answering. Throws ModelInvalid if --question or --context is given for another task. */
-function hasQuestions(task: TaskName, { question, context }: Asking): boolean {
+function hasQuestions(task: TaskName, { question, context }: QuestionOptions): boolean {
   const isAsked = objectiveOf(task).labels === 'answers';
   if (isAsked || (question === undefined && context === undefined)) return isAsked;
   throw new ThawError('ModelInvalid', `--question: found a model trained for ${task}; expected questionAnswering`);
@@ -127,65 +127,65 @@ async function stdinAsFile({ stdin }: World, folder: string): Promise<NamedFile>
   return { name: fromStdin, file };
 }
 
-interface Work extends AskedModel {
-  readonly result: Result;
+interface PredictContext extends InferenceSession {
+  readonly result: TrainedModel;
   readonly options: PredictOptions;
   /** Writes the `--csv` file. */
-  readonly writeCsv: ((answers: readonly NamedAnswer[]) => Promise<void>) | undefined;
+  readonly writeCsv: ((answers: readonly NamedPrediction[]) => Promise<void>) | undefined;
 }
 
-async function predictAll(world: World, work: Work): Promise<void> {
+async function predictAll(world: World, work: PredictContext): Promise<void> {
   const { inference, result, samples, options, refuse, writeCsv } = work;
   const progress = progressLine(world.stderr, systemClock);
-  const { answers: rule } = objectiveOf(result.task);
-  const regions = await foundRegions(result, options, world.cwd);
+  const { predictions: rule } = objectiveOf(result.task);
+  const regions = await createLocalizer(result, options, world.cwd);
   const predicted: FilePrediction[] = [];
-  const answered: NamedAnswer[] = [];
-  const tell = (done: number, total: number): void => progress.show('predicted', done, total);
-  const cut: CutSample[] = [];
-  const videos: AnsweredVideo[] = [];
-  for await (const found of answerSamples(samples, { result, inference, regions }, tell)) {
+  const csvRows: NamedPrediction[] = [];
+  const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
+  const truncated: TruncatedSample[] = [];
+  const videos: VideoPrediction[] = [];
+  for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
     const { name } = found.sample;
     if (found.answer === null) {
       progress.clear();
       refuse(name, found.reason);
       continue;
     }
-    const { fields, ...people } = found.answer;
-    const { moments } = people;
+    const { fields, ...display } = found.answer;
+    const { moments } = display;
     const video = moments && { name, file: found.sample.file, moments };
     if (video) videos.push(video);
-    if (found.cut) cut.push({ name, ...found.cut });
+    if (found.cut) truncated.push({ name, ...found.cut });
     if (found.seen) await regions?.write(found.sample, found.outputs, found.seen);
-    if (writeCsv) answered.push({ name, text: await listedText(found.sample), fields, video });
+    if (writeCsv) csvRows.push({ name, text: await inlineText(found.sample), fields, video });
     if (options.json) writeText(world.stdout, `${JSON.stringify({ file: name, ...fields })}\n`);
-    else predicted.push({ name, ...people });
+    else predicted.push({ name, ...display });
   }
   progress.clear();
-  writeText(world.stderr, cutWords(cut));
+  writeText(world.stderr, truncationWarning(truncated));
   if (options.draw !== undefined && videos.length > 0) {
-    const page = await writeMoments(path.resolve(world.cwd, options.draw), videos, result);
+    const page = await writeSegments(path.resolve(world.cwd, options.draw), videos, result);
     writeText(world.stderr, `view the action segments in ${plainText(shownPath(world, page))}\n`);
   }
   if (writeCsv) {
-    await writeCsv(answered);
-    writeText(world.stderr, `${plural(answered.length, 'prediction')} in ${plainText(options.csv ?? '')}\n`);
+    await writeCsv(csvRows);
+    writeText(world.stderr, `${plural(csvRows.length, 'prediction')} in ${plainText(options.csv ?? '')}\n`);
     return;
   }
   if (predicted.length === 0) return;
-  const lines = answerLines(predicted, takesColour(world.stdout));
+  const lines = detailedPredictionLines(predicted, supportsColor(world.stdout));
   if (lines) return writeLines(world.stdout, lines);
   writeText(world.stdout, predictionTable(predicted, { ...rule, top: options.top, columns: columnsOf(world.stdout) }));
   if (['boxes', 'points', 'outlines'].includes(objectiveOf(result.task).labels))
-    writeText(world.stderr, lessSureHint(predicted, options.score));
+    writeText(world.stderr, lowConfidenceHint(predicted, options.score));
 }
 
-interface CutSample extends CutText {
+interface TruncatedSample extends CutText {
   readonly name: string;
 }
 
 /** Returns a warning about truncated texts, or '' if there are none. */
-function cutWords([first, ...others]: readonly CutSample[]): string {
+function truncationWarning([first, ...others]: readonly TruncatedSample[]): string {
   if (!first) return '';
   const { name, tokens, read } = first;
   const more = others.length > 0 ? `; ${plural(others.length, 'more text')} also truncated` : '';
@@ -193,7 +193,7 @@ function cutWords([first, ...others]: readonly CutSample[]): string {
 }
 
 /** Returns the text of a sample from a CSV/JSONL file, or undefined if the sample is a file of its own. */
-async function listedText({ file, piece }: AskedSample): Promise<string | undefined> {
+async function inlineText({ file, piece }: InputSample): Promise<string | undefined> {
   return piece && readText(await readSampleFile({ file, ...piece, content: undefined }));
 }
 

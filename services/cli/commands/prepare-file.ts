@@ -5,8 +5,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { readJobText } from '../arguments/options.ts';
-import { sayFetching } from '../view/download-progress.ts';
-import { saidIfSlow } from '../view/said-if-slow.ts';
+import { downloadReporter } from '../view/download-progress.ts';
+import { announceIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
@@ -18,7 +18,7 @@ export async function prepareFile(
 ): Promise<PreparedJob> {
   const file = path.resolve(world.cwd, job);
   const jobText = await readJobText(file);
-  return saidIfSlow(world, 'reading the model and the data', () =>
+  return announceIfSlow(world, 'reading the model and the data', () =>
     prepareJob({
       jobText,
       fileName: job,
@@ -26,7 +26,7 @@ export async function prepareFile(
       cacheDirectory: world.cacheDirectory,
       s3: world.s3,
       hub: world.hub,
-      fetching: sayFetching(world),
+      fetching: downloadReporter(world),
       cutting: (how) => void writeText(world.stderr, `tokenizing ${how}\n`),
       ...options,
     }),

@@ -5,13 +5,13 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { claimOutput, writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { claimOutput, writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { playCluster } from '../cluster/testing/played-cluster.ts';
+import { fakeCluster } from '../cluster/testing/played-cluster.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, workspaceAnswers } from '../testing/played-kubectl.ts';
-import { besideOwnRun, resultsCommand } from './results.ts';
+import { type KubectlResponses, workspaceResponses } from '../testing/played-kubectl.ts';
+import { downloadFolder, resultsCommand } from './results.ts';
 
 test("a download avoids a local run's folder, but replaces an earlier download", async (context) => {
   const folder = await temporaryFolder(context);
@@ -23,12 +23,12 @@ test("a download avoids a local run's folder, but replaces an earlier download",
   const claim = { name: 'digits', jobDigest: 'sha256:00', overwrite: false };
   await claimOutput(own, { ...claim, uid: '01JFW3Z8M7Q4X2T5R6Y9B0C1DE' });
   await claimOutput(copied, { ...claim, uid: '0b5f7c1e-3f0a-4c55-9d0e-6f1f8f0f2a11' });
-  assert.deepEqual(await Promise.all([free, own, copied].map(besideOwnRun)), [free, `${own}-cluster`, copied]);
+  assert.deepEqual(await Promise.all([free, own, copied].map(downloadFolder)), [free, `${own}-cluster`, copied]);
 });
 
 test('a job that still trains has no output, and no pod is started to look for one', async (context) => {
   const cwd = await temporaryFolder(context);
-  const calls = playCluster(context, { 'get finetunejobs': aFineTuneJob() });
+  const calls = fakeCluster(context, { 'get finetunejobs': aFineTuneJob() });
   const copying = resultsCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync(['digits', '-n', 'team'], {
     from: 'user',
   });
@@ -40,7 +40,11 @@ test('a job that still trains has no output, and no pod is started to look for o
 const complete = [{ type: 'Complete', reason: 'Trained' }] as const;
 
 /** A cluster whose workspace has outputs in these states. It has no jobs unless `answers` lists some. */
-async function aCluster(context: TestContext, stored: Readonly<Record<string, string>>, answers: Answers = {}) {
+async function aCluster(
+  context: TestContext,
+  stored: Readonly<Record<string, string>>,
+  answers: KubectlResponses = {},
+) {
   const [cwd, root] = [await temporaryFolder(context), await temporaryFolder(context)];
   const report = { task: 'imageClassification', test: { loss: 1, accuracy: 0.75 }, seconds: { total: 5 } };
   for (const [minute, [name, state]] of Object.entries(stored).entries()) {
@@ -49,14 +53,14 @@ async function aCluster(context: TestContext, stored: Readonly<Record<string, st
     await writeFiles('/', { [files.jobMark]: JSON.stringify(mark), [files.report]: JSON.stringify(report) });
     await utimes(files.jobMark, 60 * minute, 60 * minute);
   }
-  const calls = playCluster(context, { ...workspaceAnswers, 'get finetunejobs': '', ...answers }, root);
+  const calls = fakeCluster(context, { ...workspaceResponses, 'get finetunejobs': '', ...answers }, root);
   const results = async (...args: string[]): Promise<string> => {
     const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
     const command = resultsCommand(world)
       .exitOverride()
       .configureOutput({ writeErr: () => undefined });
     await command.parseAsync(args, { from: 'user' });
-    return world.written();
+    return world.stdoutText();
   };
   const claims = () => calls.flatMap(({ asked }) => /^get persistentvolumeclaims (\S+)/.exec(asked)?.[1] ?? []);
   return { cwd, root, results, claims };
@@ -89,7 +93,7 @@ test("an output comes from its job's claim, and replaces a run of this machine o
   const job = aFineTuneJob({ conditions: complete, spec: { workspace: { pvc: 'mine' } } as never });
   const { cwd, results, claims } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   const own = path.join(cwd, 'out/digits');
-  await writeMark(own, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:1', pid: null, state: 'Succeeded' });
+  await writeJobMarker(own, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:1', pid: null, state: 'Succeeded' });
   assert.match(await results('digits'), /\nnext +thaw predict out\/digits-cluster FILE…\n$/);
   assert.equal(JSON.parse(await results('digits', '--json', '--pvc', 'other')).out, `${own}-cluster`);
   await assert.rejects(results('digits', '--out', 'out/digits'), { code: 'OutputConflict' });

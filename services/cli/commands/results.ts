@@ -8,28 +8,28 @@ import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { mainFigure, metricText } from '@thaw/common/results/metric-text.ts';
+import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { askCommand } from '@thaw/common/tasks.ts';
+import { inferenceCommand } from '@thaw/common/tasks.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { claimOutput, type JobMark, readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { Command, Option } from 'commander';
 import { shownPath, typedPath } from '../arguments/paths.ts';
 import {
-  endOfJob,
-  type Named,
   nameOnCluster,
+  type ObjectRef,
   readJob,
   readObject,
   resource,
+  suggestNames,
   sweepResource,
-  thereIs,
+  terminalCondition,
 } from '../cluster/cluster-job.ts';
-import { addPlaceOptions } from '../cluster/cluster-options.ts';
-import { type ClusterPlace, createKubectl, type Kubectl } from '../cluster/kubectl.ts';
-import { digestsHere } from '../cluster/workspace/local-digests.ts';
+import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
+import { type ClusterTarget, createKubectl, type Kubectl } from '../cluster/kubectl.ts';
+import { digestsOfExisting } from '../cluster/workspace/local-digests.ts';
 import type { Workspace } from '../cluster/workspace/open-workspace.ts';
 import type { StoredResult } from '../cluster/workspace/serve-workspace.ts';
 import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
@@ -41,7 +41,7 @@ import { statusLines } from '../view/status-lines.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-interface ResultsOptions extends ClusterPlace {
+interface ResultsOptions extends ClusterTarget {
   readonly out?: string;
   readonly overwrite: boolean;
   readonly blobs: boolean;
@@ -66,22 +66,22 @@ export function resultsCommand(world: World): Command {
     .option('--pvc <name>', "PersistentVolumeClaim of the workspace (default: the job's, or thaw)")
     .option('--image <image>', "image of the transfer pod (default: the operator's image)")
     .option('--json', 'print JSON', false);
-  return addPlaceOptions(command).action((job: string | undefined, options: ResultsOptions) => {
-    if (job !== undefined) return (options.delete ? remove : fetch)(world, job, options);
+  return addClusterTargetOptions(command).action((job: string | undefined, options: ResultsOptions) => {
+    if (job !== undefined) return (options.delete ? remove : download)(world, job, options);
     if (options.delete) command.error("error: option '--delete' requires a job name");
     return list(world, options);
   });
 }
 
-async function list(world: World, { pvc = defaultClaim, image, json, ...place }: ResultsOptions): Promise<void> {
-  const kubectl = createKubectl(world, place);
+async function list(world: World, { pvc = defaultClaim, image, json, ...target }: ResultsOptions): Promise<void> {
+  const kubectl = createKubectl(world, target);
   const stored = await withWorkspace(world, kubectl, { claim: pvc, image }, (workspace) =>
     workspace.results(resultFolder(workspace.namespace, '')),
   );
-  const underWay = await namesUnderWay(kubectl);
+  const active = await activeJobNames(kubectl);
   // A job that was deleted, or that ended while suspended, had no coordinator to record its end.
   const results = stored.map((one) =>
-    one.state === 'Running' && underWay?.includes(one.name) === false ? { ...one, state: 'Stopped' } : one,
+    one.state === 'Running' && active?.includes(one.name) === false ? { ...one, state: 'Stopped' } : one,
   );
   if (json) return void writeText(world.stdout, `${JSON.stringify(results, null, 2)}\n`);
   const cells = widest(results.map(({ name }) => name));
@@ -90,39 +90,39 @@ async function list(world: World, { pvc = defaultClaim, image, json, ...place }:
 }
 
 /** Returns the names of unfinished jobs, or null if jobs cannot be listed, for example without the CRD. */
-async function namesUnderWay(kubectl: Kubectl): Promise<readonly string[] | null> {
+async function activeJobNames(kubectl: Kubectl): Promise<readonly string[] | null> {
   const text = await kubectl.run(['get', resource, '--output=json']).catch(() => null);
   if (text === null) return null;
   const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
-  return items.filter((job) => endOfJob(job) === null).map(({ metadata }) => metadata.name);
+  return items.filter((job) => terminalCondition(job) === null).map(({ metadata }) => metadata.name);
 }
 
 function resultText(result: StoredResult, cells: number): string {
   const { name, state, changedAt } = result;
-  const main = mainFigure(result);
+  const main = mainMetric(result);
   const when = changedAt.slice(0, 16).replace('T', ' ');
   const measured = main === null ? '' : `  ${main.title} ${metricText(main.name, main.value)}`;
   return `${name.padEnd(cells)}  ${when} UTC  ${state.toLowerCase()}${measured}`;
 }
 
 /** Matches NAME.N, the output of an earlier job with the same name. */
-const earlierForm = /^([^./]+)(\.\d+)$/;
+const numberedNamePattern = /^([^./]+)(\.\d+)$/;
 
 async function remove(world: World, job: string, options: ResultsOptions): Promise<void> {
-  const [, base = job, number = ''] = earlierForm.exec(job) ?? [];
+  const [, base = job, number = ''] = numberedNamePattern.exec(job) ?? [];
   const named = await nameOnCluster(world, base, options);
   if (number === '') await requireUnused(named);
   const name = `${named.name}${number}`;
   const { pvc: claim = defaultClaim, image, json } = options;
   await withWorkspace(world, named.kubectl, { claim, image }, async (workspace) => {
-    await markThere(workspace, name);
+    await readRemoteMarker(workspace, name);
     await workspace.deleteResult(resultFolder(workspace.namespace, name));
   });
   writeText(world.stdout, json ? `${JSON.stringify({ deleted: name })}\n` : `deleted the output of ${name}\n`);
 }
 
 /** Throws OutputConflict while the job or its model server exists, because either may access the output. */
-async function requireUnused({ name, kubectl }: Named): Promise<void> {
+async function requireUnused({ name, kubectl }: ObjectRef): Promise<void> {
   for (const user of [`${resource}/${name}`, `deployments/${servedName(name)}`]) {
     if ((await kubectl.run(['get', user, '--ignore-not-found', '--output=name'])).trim() === '') continue;
     const remedy = `run \`kubectl delete ${user}${kubectl.flags}\` first`;
@@ -130,14 +130,14 @@ async function requireUnused({ name, kubectl }: Named): Promise<void> {
   }
 }
 
-async function fetch(world: World, job: string, options: ResultsOptions): Promise<void> {
-  const [, base = job, number = ''] = earlierForm.exec(job) ?? [];
+async function download(world: World, job: string, options: ResultsOptions): Promise<void> {
+  const [, base = job, number = ''] = numberedNamePattern.exec(job) ?? [];
   const named = await nameOnCluster(world, base, options);
   const isJob = named.resource === resource;
   const found = number === '' && isJob ? await readJob(named).catch(() => null) : null;
   const best = found || number !== '' ? null : await bestTrial(world, named);
-  if (best !== null) return fetch(world, best, options);
-  if (found?.status && endOfJob(found) === null && found.status.repeat?.served === undefined) {
+  if (best !== null) return download(world, best, options);
+  if (found?.status && terminalCondition(found) === null && found.status.repeat?.served === undefined) {
     const how = `\`thaw status ${named.name} --kube${named.kubectl.flags}\` shows its progress`;
     throw new ThawError('SourceNotFound', `${named.name} has no trained model yet; ${how}`);
   }
@@ -145,37 +145,37 @@ async function fetch(world: World, job: string, options: ResultsOptions): Promis
   const name = `${named.name}${number}`;
   const out =
     options.out === undefined && !options.overwrite
-      ? await besideOwnRun(path.resolve(world.cwd, 'out', name))
+      ? await downloadFolder(path.resolve(world.cwd, 'out', name))
       : path.resolve(world.cwd, options.out ?? path.join('out', name));
   const { image } = options;
   await withWorkspace(world, named.kubectl, { claim, image }, (workspace) =>
     copy(world, workspace, { name, out, options }),
   );
-  const mark = (await readMark(resultFiles(out).jobMark)) as JobMark;
+  const mark = (await readJobMarker(resultFiles(out).jobMark)) as JobMarker;
   const stopped = await readStoppedRun(out, { ...mark, pid: null });
   if (options.json) return void writeText(world.stdout, `${JSON.stringify({ out, ...stopped }, null, 2)}\n`);
   const next =
     stopped.state === 'Succeeded'
-      ? `${world.command} ${askCommand(typedPath(world, out), (await reportIn(out)).task)}`
+      ? `${world.command} ${inferenceCommand(typedPath(world, out), (await reportIn(out)).task)}`
       : `\`${world.command} run JOB --kube --overwrite\` restarts the job, reusing cached stages`;
   const words = { output: shownPath(world, out), next: [next] };
   writeLines(world.stdout, statusLines({ out, running: false, ...stopped }, words));
 }
 
 /** Returns `out`, or `out-cluster` if a local run uses `out`. Jobs are often tried locally first. */
-export async function besideOwnRun(out: string): Promise<string> {
-  const held = await readMark(resultFiles(out).jobMark);
+export async function downloadFolder(out: string): Promise<string> {
+  const held = await readJobMarker(resultFiles(out).jobMark);
   // Cluster jobs have a UUID. Local runs have a ULID, which contains no dashes.
   return held === null || held.uid.includes('-') ? out : `${out}-cluster`;
 }
 
 /** Returns the best trial of a finished sweep, or null if no sweep has that name. Throws SourceNotFound. */
-async function bestTrial({ command }: World, named: Named): Promise<string | null> {
+async function bestTrial({ command }: World, named: ObjectRef): Promise<string | null> {
   const { name, kubectl } = named;
   // The sweep CRD may be missing, or the user may lack permission to read sweeps.
   const sweep = await readObject<FineTuneSweep>({ ...named, resource: sweepResource }).catch(() => null);
   if (!sweep) return null;
-  const best = endOfJob(sweep) === null ? undefined : sweep.status?.best?.job;
+  const best = terminalCondition(sweep) === null ? undefined : sweep.status?.best?.job;
   if (best !== undefined) return best;
   const how = `\`${command} status ${name} --kube${kubectl.flags}\` shows the status of its trials`;
   throw new ThawError('SourceNotFound', `the sweep ${name} has no trained model; ${how}`);
@@ -193,8 +193,8 @@ interface Copy {
 
 async function copy(world: World, workspace: Workspace, { name, out, options }: Copy): Promise<void> {
   const folder = resultFolder(workspace.namespace, name);
-  const mark = await markThere(workspace, name);
-  const here = await readMark(resultFiles(out).jobMark);
+  const mark = await readRemoteMarker(workspace, name);
+  const here = await readJobMarker(resultFiles(out).jobMark);
   const { uid, jobDigest } = mark;
   // An interrupted download of the same job is resumed.
   if (here?.uid !== uid) await claimOutput(out, { uid, name: mark.name, jobDigest, overwrite: options.overwrite });
@@ -205,7 +205,7 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
     await workspace.download(folder, options.blobs, {
       root: out,
       unfinished,
-      digests: (files) => digestsHere(files, { root: out, source: out, cacheDirectory }),
+      digests: (files) => digestsOfExisting(files, { root: out, source: out, cacheDirectory }),
       progress: (done, total) => line.show(name, done, total),
     });
     await rm(unfinished, { recursive: true, force: true });
@@ -215,12 +215,12 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
 }
 
 /** Reads the job marker of an output in the workspace. Throws SourceNotFound, listing the available names. */
-async function markThere(workspace: Workspace, name: string): Promise<JobMark> {
+async function readRemoteMarker(workspace: Workspace, name: string): Promise<JobMarker> {
   const folder = resultFolder(workspace.namespace, '');
   const results = await workspace.results(folder);
   if (results.some((result) => result.name === name)) {
-    return JSON.parse(await workspace.read(resultFiles(path.posix.join(folder, name)).jobMark)) as JobMark;
+    return JSON.parse(await workspace.read(resultFiles(path.posix.join(folder, name)).jobMark)) as JobMarker;
   }
   const names = results.map((result) => result.name);
-  throw new ThawError('SourceNotFound', `found no output of ${name} in the workspace; ${thereIs(name, names)}`);
+  throw new ThawError('SourceNotFound', `found no output of ${name} in the workspace; ${suggestNames(name, names)}`);
 }

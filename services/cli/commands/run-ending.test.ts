@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { startChild } from '../processes/child.ts';
-import type { Followed } from './follow-job.ts';
+import type { FollowOutcome } from './follow-job.ts';
 import { endingOf, endingOfError } from './run-ending.ts';
 import type { Run } from './run-options.ts';
 
@@ -89,7 +89,7 @@ test("the suggested run keeps the user's overrides, except those that the advice
     const world = { cwd, command: 'thaw' };
     const files = { out: path.join(cwd, 'out/pets'), jobFile: path.join(cwd, 'pets.yaml') };
     const run = { ...files, world, options: { set, epochs: 1 }, stopping: {}, children: [] } as unknown as Run;
-    const ending = await endingOf(run, { jobEnd: { phase: 'Succeeded' }, lost: null } as unknown as Followed);
+    const ending = await endingOf(run, { jobEnd: { phase: 'Succeeded' }, lost: null } as unknown as FollowOutcome);
     return (ending.kind === 'succeeded' && ending.betterCommand) || '';
   };
   assert.equal(

@@ -8,41 +8,41 @@ import { epochsField } from '@thaw/common/job/set-fields.ts';
 import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { askCommand } from '@thaw/common/tasks.ts';
+import { inferenceCommand } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import { fieldsOf, readJobText } from '../arguments/options.ts';
-import { nextTime, shownPath, typedPath } from '../arguments/paths.ts';
-import { asTyped } from '../error-text.ts';
-import type { Lost } from '../processes/local-run.ts';
-import { ownReason } from '../processes/own-reason.ts';
+import { fieldOverrides, readJobText } from '../arguments/options.ts';
+import { resumeHint, shownPath, typedPath } from '../arguments/paths.ts';
+import { withCommandName } from '../error-text.ts';
+import type { LostProcess } from '../processes/local-run.ts';
+import { reportedExitReason } from '../processes/own-reason.ts';
 import type { RunEnding } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import type { Followed } from './follow-job.ts';
+import type { FollowOutcome } from './follow-job.ts';
 import type { Run } from './run-options.ts';
 
 const nothingWritten = 'Nothing was written.';
 /** Remedy for too many bad samples. Changing the files or the limit changes the job, so the run cannot be resumed. */
-const afterMending = 'fix or remove the bad samples, or raise data.maxBadSamples, and restart with --overwrite';
+const badSamplesRemedy = 'fix or remove the bad samples, or raise data.maxBadSamples, and restart with --overwrite';
 
-export async function endingOf(run: Run, { jobEnd, lost }: Followed): Promise<RunEnding> {
+export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promise<RunEnding> {
   const { world, out, stopping, children } = run;
   if (jobEnd?.phase === 'Succeeded') {
     const success = await successOf(world, out);
-    return { ...success, ...(await betterRun(run, success.report)) };
+    return { ...success, ...(await suggestedRun(run, success.report)) };
   }
-  const kept = keptIn(run);
+  const kept = savedFilesText(run);
   if (stopping.asked || jobEnd?.phase === 'Cancelled') return { kind: 'cancelled', kept };
   if (jobEnd?.failure) {
     const { code, trainer } = jobEnd.failure;
-    const message = asTyped(jobEnd.failure.message, world.command);
+    const message = withCommandName(jobEnd.failure.message, world.command);
     // A lost process is the cause only if its error code matches. Otherwise it exited because of the failure.
     const cause = lost && lost.code === code ? `\n(${lost.message})` : '';
     const atFault = lost?.child ?? children.findLast(({ name }) => name === trainer);
     const logLines = atFault?.lastLines() ?? [];
-    const left = code === 'TooManyBadSamples' ? keptIn(run, afterMending) : kept;
+    const left = code === 'TooManyBadSamples' ? savedFilesText(run, badSamplesRemedy) : kept;
     return { kind: 'failed', code, message: `${message}${cause}`, kept: left, logLines };
   }
-  if (lost) return { kind: 'failed', ...saidBy(lost), kept, logLines: lost.child.lastLines() };
+  if (lost) return { kind: 'failed', ...lossReason(lost), kept, logLines: lost.child.lastLines() };
   return { kind: 'failed', code: 'CoordinatorLost', message: 'the coordinator does not respond', kept, logLines: [] };
 }
 
@@ -53,7 +53,7 @@ export async function successOf(
 ): Promise<Extract<RunEnding, { readonly kind: 'succeeded' }>> {
   const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
   const served = report.serving && jobOfRun(out);
-  const predictCommand = `${world.command} ${askCommand(typedPath(world, served ?? out), report.task)}`;
+  const predictCommand = `${world.command} ${inferenceCommand(typedPath(world, served ?? out), report.task)}`;
   return { kind: 'succeeded', out: shownPath(world, out), report, predictCommand };
 }
 
@@ -61,7 +61,7 @@ export async function successOf(
  * Turns the report's advice into a command. Returns none if the job file is unavailable, the job is recurring, or it
  * uses a preset instead of the stages that the advice refers to.
  */
-async function betterRun(
+async function suggestedRun(
   { world, jobFile, out, options }: Run,
   { advice, serving }: Report,
 ): Promise<{ readonly betterCommand?: string }> {
@@ -71,15 +71,15 @@ async function betterRun(
   const isKept = (name: string): boolean => !replaced.some((outer) => name === outer || name.startsWith(`${outer}.`));
   // Epochs are a field of the schedule, and are dropped with it.
   const ofSchedule = (name: string): string => (name === epochsField ? 'train.schedule.epochs' : name);
-  const kept = fieldsOf(options).filter((field) => isKept(nameOf(field)) && isKept(ofSchedule(nameOf(field))));
+  const kept = fieldOverrides(options).filter((field) => isKept(nameOf(field)) && isKept(ofSchedule(nameOf(field))));
   const set = [...kept, ...advice.set];
-  const isUnderstood = await readJobText(jobFile)
+  const isValid = await readJobText(jobFile)
     .then((text) => parseJobFile(text, jobFile, set))
     .then(
       () => true,
       () => false,
     );
-  if (!isUnderstood) return {};
+  if (!isValid) return {};
   const fields = set.map((field) => `--set ${shellWord(field)}`);
   const next = nextFolder(out);
   const words = [world.command, 'run', typedPath(world, jobFile), ...fields, '--out', typedPath(world, next)];
@@ -94,9 +94,9 @@ function nextFolder(out: string): string {
 
 /** The outcome of a run whose job never started. */
 export function endingOfError(run: Run, { code, message }: ThawError): RunEnding {
-  const kept = keptIn(run);
+  const kept = savedFilesText(run);
   if (run.stopping.asked || code === 'Cancelled') return { kind: 'cancelled', kept };
-  return { kind: 'failed', code, message: asTyped(message, run.world.command), kept, logLines: [] };
+  return { kind: 'failed', code, message: withCommandName(message, run.world.command), kept, logLines: [] };
 }
 
 /** The outcome of a job that was rejected before it started. `kept` is a sentence about the files that were written. */
@@ -111,15 +111,15 @@ export function refused(
  * Explains why a process was lost. A trainer that failed to start or was rejected never joined the job, so the reason
  * comes from its last log line instead of the coordinator.
  */
-function saidBy({ child, code, message }: Lost): { code: string; message: string } {
-  return ownReason(child) ?? { code, message };
+function lossReason({ child, code, message }: LostProcess): { code: string; message: string } {
+  return reportedExitReason(child) ?? { code, message };
 }
 
 /**
  * Describes the files that an unfinished run leaves behind. Until this job claims the folder, its contents belong to
  * another job.
  */
-function keptIn({ world, out, children }: Run, next = nextTime(world, out)): string {
+function savedFilesText({ world, out, children }: Run, next = resumeHint(world, out)): string {
   const { events, logs } = resultFiles(out);
   const claimed = children.some(({ name }) => name === 'nats-server');
   if (!claimed) return nothingWritten;

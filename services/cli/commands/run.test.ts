@@ -6,7 +6,7 @@ import { access, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
@@ -51,7 +51,7 @@ it('starts nothing when resuming a folder without a run', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await runCommand(world).exitOverride().parseAsync(['--resume', 'nowhere'], { from: 'user' });
   assert.equal(world.status(), 1);
-  assert.match(world.complaints(), /OutputConflict.*nowhere .*no run.*\n.*Nothing was written/);
+  assert.match(world.stderrText(), /OutputConflict.*nowhere .*no run.*\n.*Nothing was written/);
 });
 
 it('starts no run with more trainers than GPUs', async () => {
@@ -60,7 +60,7 @@ it('starts no run with more trainers than GPUs', async () => {
   const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
   await runCommand(world).exitOverride().parseAsync([file, '--trainers', '2'], { from: 'user' });
   assert.equal(world.status(), 1);
-  assert.match(world.complaints(), /EngineUnavailable.*2 trainers .*nvidia-smi lists 1/);
+  assert.match(world.stderrText(), /EngineUnavailable.*2 trainers .*nvidia-smi lists 1/);
   await assert.rejects(access(path.join(folder, 'out')), { code: 'ENOENT' });
 });
 
@@ -75,7 +75,7 @@ it('shows how to follow a detached run, or why it did not start', async (context
   const detach = async () => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await runCommand(world).parseAsync(['job.yaml', '--detach', '--out', 'my run'], { from: 'user' });
-    return [world.status(), world.written(), world.complaints()];
+    return [world.status(), world.stdoutText(), world.stderrText()];
   };
   const lines = [
     'my run is running in the background',
@@ -99,12 +99,12 @@ for (const [args, out, log] of [
     const prepared = aPreparedJob({ stages: [aStage()] });
     const repeating = { ...prepared, job: { ...prepared.job, repeat: {} as never } };
     for (const run of ['out-300130-020000', 'out-300131-020000']) {
-      await writeGivenJob(path.join(cwd, run), { jobText, fileName: 'nightly.yaml', baseDir: cwd }, repeating);
+      await writeSavedJob(path.join(cwd, run), { jobText, fileName: 'nightly.yaml', baseDir: cwd }, repeating);
     }
     scriptedPrograms(context, ({ child }) => setImmediate(() => child.emit('message', 'underWay')));
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await runCommand(world).parseAsync([...args, '--detach'], { from: 'user' });
-    assert.match(world.written(), new RegExp(`^${out} is running.*\nlog +${log}\n$`, 's'));
+    assert.match(world.stdoutText(), new RegExp(`^${out} is running.*\nlog +${log}\n$`, 's'));
   });
 }
 

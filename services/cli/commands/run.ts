@@ -6,22 +6,22 @@ import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { Command } from 'commander';
-import { addFieldOptions, fieldsOf, listenAddress, wholeNumber } from '../arguments/options.ts';
+import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '../arguments/options.ts';
 import { outputFolder, shownPath, typedPath } from '../arguments/paths.ts';
 import { addClusterOptions } from '../cluster/cluster-options.ts';
 import { trainOnCluster } from '../cluster/run-on-cluster.ts';
 import type { Child } from '../processes/child.ts';
 import { startDetached } from '../processes/detached.ts';
 import { watchSignals } from '../processes/signals.ts';
-import { isForSweep, sweepFolder, sweepHere } from '../sweep/sweep-command.ts';
+import { isForSweep, sweepFolder, sweepLocally } from '../sweep/sweep-command.ts';
 import { sweepOnCluster } from '../sweep/sweep-on-cluster.ts';
 import { createRunView } from '../view/open-run-view.ts';
 import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { jobFileFor, namesTrainers, parsedJob } from './job-to-run.ts';
+import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
 import { localTrainers } from './local-trainers.ts';
-import { checkedEnding } from './model-check.ts';
+import { withExportChecks } from './model-check.ts';
 import { newestRunFolder, nextRunFolder } from './next-run.ts';
 import { refused } from './run-ending.ts';
 import { exitStatus, type RunOptions } from './run-options.ts';
@@ -37,12 +37,12 @@ export function runCommand(world: World): Command {
     .option(
       '--trainers <n>',
       'number of data-parallel trainer processes; does not affect the trained model',
-      wholeNumber,
+      positiveInteger,
     )
     .option(
       '--folds <n>',
       'run n-fold cross-validation: train n times, testing on a different fold each time',
-      wholeNumber,
+      positiveInteger,
     )
     .option('--out <folder>', "output folder (default: the job's output.uri, or out/NAME)")
     .option('--resume <folder>', 'resume the stopped run in this output folder from its latest checkpoint')
@@ -59,35 +59,35 @@ export function runCommand(world: World): Command {
     .option('--detach', 'run in the background and log to OUT.log', false)
     .option('--json', 'print events as JSON lines to stdout', false)
     .action(async (given: string | undefined, options: RunOptions, command: Command) => {
-      const wrong = misunderstood(given, options);
+      const wrong = usageError(given, options);
       if (wrong !== null) command.error(`error: ${wrong}`);
       const job = given === undefined ? undefined : await jobFileFor(world, given, options);
       if (options.detach) return world.exitWith(await runDetached(world, job, options));
       if (await isForSweep(world, job, options)) {
         const status =
-          options.kube && job !== undefined ? sweepOnCluster(world, job, options) : sweepHere(world, job, options);
+          options.kube && job !== undefined ? sweepOnCluster(world, job, options) : sweepLocally(world, job, options);
         return world.exitWith(await status);
       }
       const train = (view: () => RunView): Promise<RunEnding> =>
         options.kube && job !== undefined
           ? trainOnCluster(world, job, options, view)
-          : trainHere(world, job ?? null, options, view());
+          : trainLocally(world, job ?? null, options, view());
       world.exitWith(await showRun(world, options, train));
     });
-  return addClusterOptions(addFieldOptions(command), { onlyHere });
+  return addClusterOptions(addFieldOptions(command), { localOnly: localOnlyOptions });
 }
 
 /**
  * Options that do not apply to a cluster, which stores outputs and checkpoints in its workspace and issues its own
  * certificates.
  */
-const onlyHere = ['out', 'resume', 'finish', 'fresh', 'detach', 'listen', 'certs', 'insecure-plaintext'];
+const localOnlyOptions = ['out', 'resume', 'finish', 'fresh', 'detach', 'listen', 'certs', 'insecure-plaintext'];
 
-function misunderstood(job: string | undefined, options: RunOptions): string | null {
+function usageError(job: string | undefined, options: RunOptions): string | null {
   const { resume, out, overwrite, finish, folds } = options;
   if (finish && resume === undefined) return '--finish requires --resume FOLDER';
   if (resume === undefined) return job === undefined ? "missing required argument 'job'" : null;
-  if (job === undefined && fieldsOf(options).length > 0)
+  if (job === undefined && fieldOverrides(options).length > 0)
     return '--resume uses the stored job, so it cannot be combined with --set, --epochs or --gpus';
   if (folds !== undefined) return '--resume uses the stored folds, so it cannot be combined with --folds';
   if (overwrite) return '--resume continues the existing run, so it cannot be combined with --overwrite';
@@ -112,7 +112,12 @@ async function showRun(
   return exitStatus[ending.kind];
 }
 
-async function trainHere(world: World, jobFile: string | null, given: RunOptions, view: RunView): Promise<RunEnding> {
+async function trainLocally(
+  world: World,
+  jobFile: string | null,
+  given: RunOptions,
+  view: RunView,
+): Promise<RunEnding> {
   const { env } = world;
   const local = await parsedJob(world, jobFile, given)
     .then((parsed) => ({ parsed, ...localTrainers(parsed, given, env) }))
@@ -130,7 +135,8 @@ async function trainHere(world: World, jobFile: string | null, given: RunOptions
     for (const child of children) void child.stop(0);
   });
   const { trainers: ofJob } = parsed.job.spec;
-  const isAutoscaled = ofJob.autoscale !== undefined || (options.trainers === undefined && !namesTrainers(parsed));
+  const isAutoscaled =
+    ofJob.autoscale !== undefined || (options.trainers === undefined && !hasExplicitReplicas(parsed));
   const ending = await train({
     world,
     jobFile: jobFile === null ? null : path.resolve(world.cwd, jobFile),
@@ -143,7 +149,7 @@ async function trainHere(world: World, jobFile: string | null, given: RunOptions
     stopping,
     children,
   }).finally(() => stopping.release());
-  return checkedEnding(world, out, ending, view);
+  return withExportChecks(world, out, ending, view);
 }
 
 /**

@@ -4,8 +4,8 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -28,8 +28,8 @@ async function writeRun(out: string, { seed = 1, state = 'Succeeded', metric = '
   const { job, jobDigest } = prepared;
   const changed = { ...job, train: { ...job.train, seed }, output: { ...job.output, metric } };
   const mark = { uid: path.basename(out), name: path.basename(out), jobDigest, pid: null, state };
-  await writeMark(out, mark);
-  await writeGivenJob(out, { jobText: '', fileName: 'job.yaml', baseDir: '/' }, { ...prepared, job: changed as never });
+  await writeJobMarker(out, mark);
+  await writeSavedJob(out, { jobText: '', fileName: 'job.yaml', baseDir: '/' }, { ...prepared, job: changed as never });
   if (accuracy === undefined) return;
   const test = { loss: 0.5, accuracy, count: 4, badSamples: 0, worstMistakes: [] };
   await writeFiles('/', { [resultFiles(out).report]: JSON.stringify({ test, seconds: { total: 60 } }) });
@@ -54,7 +54,7 @@ test('lists the runs of a folder, the newest first, with what sets them apart', 
   });
   await writeFiles(folder, { 'out/notes.txt': '', 'out/other/a.txt': '', 'out/torn/.thaw/job.json': '{"version":' });
   await run('--json');
-  const listed = JSON.parse(world.written()) as Record<string, unknown>[];
+  const listed = JSON.parse(world.stdoutText()) as Record<string, unknown>[];
   assert.deepEqual(
     listed.map(({ name, state, settings, trials }) => [name, state, settings, trials]),
     [
@@ -70,14 +70,14 @@ test('lists the runs of a folder, the newest first, with what sets them apart', 
     tests.map((measured) => measured?.accuracy),
     [undefined, 0.75],
   );
-  assert.match(world.complaints(), /^warning: \S*torn: \S/);
+  assert.match(world.stderrText(), /^warning: \S*torn: \S/);
 });
 
 test('reports when no run is, and where there is no such folder', async (context) => {
   const { folder, world, run } = await worldWith(context, {});
   await writeFiles(folder, { 'out/notes.txt': '' });
   await run();
-  assert.equal(world.written(), 'no runs found\n');
+  assert.equal(world.stdoutText(), 'no runs found\n');
   await assert.rejects(run('elsewhere'), { code: 'SourceNotFound' });
 });
 
@@ -85,7 +85,7 @@ test('compares runs on a page if they use the same metric', async (context) => {
   const runs = { a: { accuracy: 0.75 }, b: { seed: 2, accuracy: 0.5 }, c: { metric: 'loss' } };
   const { folder, world, run } = await worldWith(context, runs);
   await run('compare', 'out/a', 'out/b', '-o', 'page.html');
-  assert.equal(world.written(), 'page.html\n');
+  assert.equal(world.stdoutText(), 'page.html\n');
   const page = await readFile(path.join(folder, 'page.html'), 'utf8');
   assert.match(page, /<title>a, b: 2 runs compared<\/title>.*Compared by accuracy/s);
   await assert.rejects(run('compare', 'out/a', 'out/c'), {
@@ -98,7 +98,7 @@ test('compares runs on a page if they use the same metric', async (context) => {
 test('shows the runs by their folders, and how to compare them', async (context) => {
   const { world, run } = await worldWith(context, { first: { accuracy: 0.75 } });
   await run();
-  assert.match(world.written(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` .*\n$/s);
+  assert.match(world.stdoutText(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` .*\n$/s);
 });
 
 test('compares the trials of a sweep where its folder is the only one', async (context) => {
@@ -117,6 +117,6 @@ for (const [isTTY, width] of [
     const { world, run } = await worldWith(context, { ['a'.repeat(80)]: { accuracy: 0.75 } });
     Object.assign(world.stdout, { isTTY, columns: 70 });
     await run();
-    assert.equal(world.written().indexOf('\n'), width);
+    assert.equal(world.stdoutText().indexOf('\n'), width);
   });
 }

@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import { shownPath } from '../arguments/paths.ts';
@@ -40,17 +40,17 @@ function compareCommand(world: World): Command {
     .action(async (folders: readonly string[], { output }: { readonly output: string }) => {
       const file = path.resolve(world.cwd, output);
       const page = comparePage(await comparison(world, folders, path.dirname(file)));
-      await writeFileWhole(file, page, 'writing the comparison page');
+      await writeFileAtomic(file, page, 'writing the comparison page');
       writeText(world.stdout, `${plainText(shownPath(world, file))}\n`);
     });
 }
 
 async function comparison(world: World, folders: readonly string[], page: string) {
-  const places = folders.map((folder) => path.resolve(world.cwd, folder));
-  const [first = ''] = places;
-  const sweep = places.length === 1 ? await readSweepRecord(first) : null;
+  const paths = folders.map((folder) => path.resolve(world.cwd, folder));
+  const [first = ''] = paths;
+  const sweep = paths.length === 1 ? await readSweepRecord(first) : null;
   if (sweep) return sweepComparison(first, sweep, page);
-  const runs = await Promise.all(places.map(readRun));
+  const runs = await Promise.all(paths.map(readRun));
   const [{ metric }] = runs as [StoredRun];
   const other = runs.find((run) => run.metric !== metric);
   if (other) {

@@ -16,7 +16,7 @@ for (const [state, to, said] of [
     const { asked } = await serveRun(context, cwd, { status: { state } });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await scaleCommand(world).parseAsync(['out', to], { from: 'user' });
-    assert.deepEqual([world.written(), asked], [`digits: ${said}\n`, [`scale: ${to}`]]);
+    assert.deepEqual([world.stdoutText(), asked], [`digits: ${said}\n`, [`scale: ${to}`]]);
   });
 }
 
@@ -25,5 +25,5 @@ it('reports in JSON which run goes from how many trainers to how many', async (c
   const { out } = await serveRun(context, cwd);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await scaleCommand(world).parseAsync(['out', '5', '--json'], { from: 'user' });
-  assert.deepEqual(JSON.parse(world.written()), { out, name: 'digits', from: 2, to: 5 });
+  assert.deepEqual(JSON.parse(world.stdoutText()), { out, name: 'digits', from: 2, to: 5 });
 });

@@ -6,7 +6,7 @@ import { schemaCommand } from './schema.ts';
 
 const world = capturedWorld({ cwd: '/nowhere', cacheDirectory: '/nowhere' });
 await schemaCommand(world).parseAsync([], { from: 'user' });
-const schema = JSON.parse(world.written()) as JsonSchema & { $schema: string; title: string };
+const schema = JSON.parse(world.stdoutText()) as JsonSchema & { $schema: string; title: string };
 
 /** Every field below a schema, by its path. */
 function fieldsOf({ properties = {}, items }: JsonSchema, path = ''): [string, JsonSchema][] {
@@ -21,7 +21,7 @@ test('thaw schema prints a document of its own that editors recognize', () => {
   assert.equal(schema.$schema, 'http://json-schema.org/draft-07/schema#');
   assert.equal(schema.title, 'Thaw FineTuneJob');
   assert.deepEqual(schema.required, ['apiVersion', 'kind', 'metadata', 'spec']);
-  assert.ok(!world.written().includes('$ref'), 'some editors do not follow references');
+  assert.ok(!world.stdoutText().includes('$ref'), 'some editors do not follow references');
 });
 
 test('every field has a description', () => {

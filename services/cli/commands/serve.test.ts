@@ -6,13 +6,13 @@ import { after, it, type TestContext } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import { playCluster } from '../cluster/testing/played-cluster.ts';
-import type { Result } from '../inference/open-result.ts';
+import { fakeCluster } from '../cluster/testing/played-cluster.ts';
+import type { TrainedModel } from '../inference/open-result.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { noOpenShift } from '../testing/played-kubectl.ts';
 import { type ModelScript, scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
-import { howToAsk, serveCommand } from './serve.ts';
+import { requestExample, serveCommand } from './serve.ts';
 
 const folder = await temporaryFolder({ after });
 await writeTinyResult(folder, { formats: ['safetensors'] });
@@ -30,7 +30,7 @@ async function serve(context: TestContext, ...args: string[]) {
     return serving;
   };
   context.after(stop);
-  return { world, stop, url: /http:\/\/[\d.:]+\//.exec(world.written() + world.complaints())?.[0] ?? '' };
+  return { world, stop, url: /http:\/\/[\d.:]+\//.exec(world.stdoutText() + world.stderrText())?.[0] ?? '' };
 }
 
 const seesSquares: ModelScript = {
@@ -52,7 +52,7 @@ it('serves the model behind a symlink, with the given limits, until a signal', a
     '--allow-origin',
     origin,
   );
-  assert.deepEqual(JSON.parse(world.written()), { kind: 'serving', url, task: 'imageClassification' });
+  assert.deepEqual(JSON.parse(world.stdoutText()), { kind: 'serving', url, task: 'imageClassification' });
   const headers = { origin, 'content-type': 'image/png' };
   const post = (bytes: number) => fetch(`${url}predict`, { method: 'POST', body: Buffer.alloc(bytes), headers });
   const answered = await post(2 ** 20);
@@ -60,15 +60,15 @@ it('serves the model behind a symlink, with the given limits, until a signal', a
   assert.deepEqual([label, probability, answered.headers.get('access-control-allow-origin')], ['square', 0.75, origin]);
   assert.match(await (await post(2 ** 20 + 1)).text(), /more than 1048576 bytes/);
   await stop();
-  assert.deepEqual([models.map(({ signal }) => signal), world.complaints()], [['SIGKILL'], '']);
+  assert.deepEqual([models.map(({ signal }) => signal), world.stderrText()], [['SIGKILL'], '']);
 });
 
 it('prints its URL, and reports the exit of a model process', async (context) => {
   const models = scriptedModels(context, seesSquares);
   const { world, url } = await serve(context, 'out');
-  assert.ok(world.complaints().startsWith(`serving tiny at ${url} for`), world.complaints());
+  assert.ok(world.stderrText().startsWith(`serving tiny at ${url} for`), world.stderrText());
   await Promise.all([once(world.stderr, 'data'), models[0]?.end(9)]);
-  assert.match(world.complaints(), /\n.*restarted: .* code 9\n$/);
+  assert.match(world.stderrText(), /\n.*restarted: .* code 9\n$/);
 });
 
 it('leaves no process behind where its address is taken', async (context) => {
@@ -101,7 +101,7 @@ for (const [task, hasPairs, said] of [
   ['videoClassification', false, /clips\n {2}curl --data-binary @FILE .* URL\/predict$/],
 ] as const) {
   it(`shows how to ask a model of ${task}${hasPairs ? ' for pairs' : ''}`, () => {
-    assert.match(howToAsk({ task, preprocessing: { hasPairs } } as Result, 'URL/'), said);
+    assert.match(requestExample({ task, preprocessing: { hasPairs } } as TrainedModel, 'URL/'), said);
   });
 }
 
@@ -115,7 +115,7 @@ it('hot-swaps the model when the symlink changes, and keeps serving if the new t
   const leadTo = async (name: string, said: RegExp): Promise<void> => {
     await symlink(name, at('next'));
     await rename(at('next'), at('served'));
-    while (!said.test(world.complaints())) await once(world.stderr, 'data');
+    while (!said.test(world.stderrText())) await once(world.stderr, 'data');
   };
   await leadTo('images', /^warning: cannot serve images: .*report\.json/m);
   assert.deepEqual(
@@ -139,11 +139,11 @@ const cluster = {
 };
 
 it('hands the pods of a cluster the options that were given, and no defaults', async (context) => {
-  playCluster(context, cluster);
+  fakeCluster(context, cluster);
   const commandOf = async (...args: string[]): Promise<string[]> => {
     const world = aWorld();
     await serveCommand(world).parseAsync(['digits', '--kube', ...args], { from: 'user' });
-    return parseAllDocuments(world.written())[0]?.toJS().spec.template.spec.containers[0].command;
+    return parseAllDocuments(world.stdoutText())[0]?.toJS().spec.template.spec.containers[0].command;
   };
   const plain = await commandOf();
   assert.doesNotMatch(plain.join(' '), /--body-megabytes|--engine|--processes|--allow-origin/);

@@ -5,21 +5,21 @@ import path from 'node:path';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { Command } from 'commander';
-import { listenAddress, origins, wholeNumber } from '../arguments/options.ts';
+import { listenAddress, origins, positiveInteger } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { chosenEngine, type EngineChoice, engineOption } from '../inference/engine-choice.ts';
-import { openResult, type Result, readsPairs } from '../inference/open-result.ts';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-result.ts';
+import { engineComponents, ensureComponents } from '../processes/needed-parts.ts';
 import { watchSignals } from '../processes/signals.ts';
-import { openAnswerQueue } from '../serving/answer-queue.ts';
+import { openPredictionQueue } from '../serving/answer-queue.ts';
 import { chatEndpoints } from '../serving/chat/chat-endpoints.ts';
-import { type Following, followLink, linkedFolder } from '../serving/follow-link.ts';
+import { type FollowOptions, followLink, linkedFolder } from '../serving/follow-link.ts';
 import { generateRoute } from '../serving/generate-route.ts';
 import type { ModelQueueOptions } from '../serving/model-queue.ts';
 import { type ModelServer, type Route, startModelServer } from '../serving/model-server.ts';
 import { predictRoute } from '../serving/predict-route.ts';
 import { serveOnCluster } from '../serving/serve-on-cluster.ts';
-import { openWritingQueue } from '../serving/writing-queue.ts';
+import { openGenerationQueue } from '../serving/writing-queue.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
@@ -45,30 +45,36 @@ export function serveCommand(world: World): Command {
       listenAddress,
       '127.0.0.1:8080',
     )
-    .option('--body-megabytes <n>', 'maximum request size', wholeNumber, 64)
+    .option('--body-megabytes <n>', 'maximum request size', positiveInteger, 64)
     .option(
       '--allow-origin <origin>',
       'allow CORS requests from this origin, such as https://example.com, or "*" for all',
       origins,
       [],
     )
-    .option('--processes <n>', 'number of model worker processes (default: based on CPU cores and memory)', wholeNumber)
+    .option(
+      '--processes <n>',
+      'number of model worker processes (default: based on CPU cores and memory)',
+      positiveInteger,
+    )
     .option('--json', 'print the URL as JSON to stdout', false)
     .addOption(engineOption())
     .option('--image <image>', "image of the serving pods (default: the operator's trainer image)")
     .option('--pvc <name>', "PersistentVolumeClaim that contains the model (default: the job's, or thaw)")
     .action((out: string, options: ServeOptions, self: Command) =>
-      options.kube ? serveOnCluster(world, out, { ...options, arguments: givenOf(self) }) : serve(world, out, options),
+      options.kube
+        ? serveOnCluster(world, out, { ...options, arguments: forwardedArguments(self) })
+        : serve(world, out, options),
     );
   return addClusterOptions(command, {
     kube: 'print Kubernetes manifests that serve the model, for `kubectl apply -f -`',
-    onlyHere: ['listen', 'json'],
-    onlyThere: ['image', 'pvc'],
+    localOnly: ['listen', 'json'],
+    clusterOnly: ['image', 'pvc'],
   });
 }
 
 /** Returns the explicitly given options, to be passed on to the pod. */
-function givenOf(command: Command): readonly string[] {
+function forwardedArguments(command: Command): readonly string[] {
   const { allowOrigin, bodyMegabytes, engine, processes } = command.opts<ServeOptions>();
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli';
   return [
@@ -83,15 +89,15 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
   const { env, stderr, stdout } = world;
   const link = path.resolve(world.cwd, out);
   const from = await linkedFolder(link);
-  const result = await openResult(from, world);
+  const result = await openTrainedModel(from, world);
   const engine = chosenEngine(options.engine, world);
-  await needParts(engineParts(engine), env);
+  await ensureComponents(engineComponents(engine), env);
   const onLost = ({ message }: ThawError) =>
     void writeText(stderr, `the model's process exited and is being restarted: ${message}\n`);
   const { processes, bodyMegabytes, listen, allowOrigin } = options;
   const stopping = watchSignals(env, () => process.exit(130));
   try {
-    const open = (one: Result) => openRoute({ result: one, engine, env, processes, onLost }, bodyMegabytes);
+    const open = (one: TrainedModel) => openRoute({ result: one, engine, env, processes, onLost }, bodyMegabytes);
     const route = await Promise.race([open(result), stopping.requested]);
     if (typeof route === 'string') return process.exit(130); // no requests to drain yet
     const server = await startModelServer({ result, route, listen, origins: allowOrigin }).catch(
@@ -102,9 +108,9 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
     );
     const url = `http://${server.address}/`;
     if (options.json) writeText(stdout, `${JSON.stringify({ kind: 'serving', url, task: result.task })}\n`);
-    else writeText(stderr, `serving ${result.name} at ${url} ${howToAsk(result, url)}\n`);
+    else writeText(stderr, `serving ${result.name} at ${url} ${requestExample(result, url)}\n`);
     const ending = new AbortController();
-    void followLink(link, { from, signal: ending.signal, ...replacing(world, { server, open }) });
+    void followLink(link, { from, signal: ending.signal, ...hotSwapHandlers(world, { server, open }) });
     await stopping.requested;
     ending.abort();
     await server.close();
@@ -113,20 +119,20 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
   }
 }
 
-interface Replacing {
+interface HotSwapOptions {
   readonly server: ModelServer;
-  readonly open: (result: Result) => Promise<Route>;
+  readonly open: (result: TrainedModel) => Promise<Route>;
 }
 
 /**
  * Hot-swaps the served model for the one in another folder. The previous model handles requests until the new one is
  * ready.
  */
-function replacing(world: World, { server, open }: Replacing): Pick<Following, 'serve' | 'failed'> {
+function hotSwapHandlers(world: World, { server, open }: HotSwapOptions): Pick<FollowOptions, 'serve' | 'failed'> {
   const { stderr } = world;
   return {
     async serve(folder) {
-      const result = await openResult(folder, world);
+      const result = await openTrainedModel(folder, world);
       const replaced = server.replace({ result, route: await open(result) });
       writeText(stderr, `now serving ${path.basename(folder)}\n`);
       await replaced;
@@ -139,31 +145,31 @@ function replacing(world: World, { server, open }: Replacing): Pick<Following, '
 
 async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promise<Route> {
   const { task, name } = model.result;
-  const { answers, labels } = objectiveOf(task);
-  if (answers.areTexts) {
-    const queue = await openWritingQueue(model);
+  const { predictions: answers, labels } = objectiveOf(task);
+  if (answers.isGenerative) {
+    const queue = await openGenerationQueue(model);
     return { ...generateRoute(queue), others: labels === 'replies' ? chatEndpoints(queue, name) : [] };
   }
   return predictRoute({
     task,
     hasPairs: readsPairs(model.result),
-    queue: await openAnswerQueue(model),
+    queue: await openPredictionQueue(model),
     bodyBytesMax: bodyMegabytes * 2 ** 20,
   });
 }
 
 /** Describes the model's input and gives an example curl command. */
-export function howToAsk(result: Result, url: string): string {
+export function requestExample(result: TrainedModel, url: string): string {
   const { task } = result;
   if (objectiveOf(task).labels === 'replies') {
-    const asked = `'{"messages": [{"role": "user", "content": "Who…?"}]}'`;
-    return `for chat; OpenAI-compatible base URL: ${url}v1\n  curl -d ${asked} ${url}v1/chat/completions`;
+    const request = `'{"messages": [{"role": "user", "content": "Who…?"}]}'`;
+    return `for chat; OpenAI-compatible base URL: ${url}v1\n  curl -d ${request} ${url}v1/chat/completions`;
   }
-  if (objectiveOf(task).answers.areTexts) {
-    const asked = `'{"text": "The", "tokens": 50}' -H 'accept: text/event-stream'`;
-    return `for text generation\n  curl --no-buffer -d ${asked} ${url}generate`;
+  if (objectiveOf(task).predictions.isGenerative) {
+    const request = `'{"text": "The", "tokens": 50}' -H 'accept: text/event-stream'`;
+    return `for text generation\n  curl --no-buffer -d ${request} ${url}generate`;
   }
-  const { noun, standsInLists } = modalityOf(task);
+  const { noun, canBeInline: standsInLists } = modalityOf(task);
   if (standsInLists) {
     const isAsked = objectiveOf(task).labels === 'answers';
     const ofText = readsPairs(result) ? '{"text": "It rains.", "text_pair": "It is wet."}' : '{"text": "your text"}';

@@ -27,7 +27,7 @@ it('shows a run’s progress, within 80 columns', async (context) => {
   const { world, status } = await aRun(context);
   await status();
   assert.equal(
-    world.written(),
+    world.stdoutText(),
     [
       'digits training',
       'stage       2 of 3 "block5"',
@@ -50,7 +50,7 @@ it('reports a run that is waiting for trainers, without metrics', async (context
   });
   await status();
   assert.equal(
-    world.written(),
+    world.stdoutText(),
     'digits gathering trainers: 0 of 2 trainers ready\ntrainers    0 of 2 ready\noutput      out\nlive page   http://127.0.0.1:7003/\n',
   );
 });
@@ -58,7 +58,7 @@ it('reports a run that is waiting for trainers, without metrics', async (context
 it('reports the same as JSON', async (context) => {
   const { run, world, status } = await aRun(context);
   await status('--json');
-  const { out, running, state, progress } = JSON.parse(world.written());
+  const { out, running, state, progress } = JSON.parse(world.stdoutText());
   assert.deepEqual([out, running, state, progress.stageName], [run.out, true, 'Training', 'block5']);
 });
 
@@ -76,7 +76,7 @@ for (const { state, event, said } of [
     await run.close();
     await run.end(state, event);
     await status();
-    assert.match(world.written(), said);
+    assert.match(world.stdoutText(), said);
     assert.equal(world.status(), 0, 'the question was answered');
   });
 }
@@ -88,7 +88,7 @@ it("reads a successful run's status from its report", async (context) => {
   await writeFile(resultFiles(run.out).report, JSON.stringify(report));
   await status();
   assert.equal(
-    world.written(),
+    world.stdoutText(),
     [
       'digits succeeded in 2:03',
       'test        loss 0.2500, accuracy 97.2 %, 500 samples',
@@ -103,16 +103,16 @@ it('reports a run as starting until its coordinator listens', async (context) =>
   const { run, world, status } = await aRun(context);
   await run.close();
   await status();
-  assert.match(world.written(), /^digits is starting .*\(process \d+\)\n$/);
+  assert.match(world.stdoutText(), /^digits is starting .*\(process \d+\)\n$/);
 });
 
 it('watches a run until it is over: a line per change, then how it ended', async (context) => {
   const { run, world, status } = await aRun(context);
   const watched = status('--watch');
-  while (world.written() === '') await new Promise((resolve) => setTimeout(resolve, 5));
+  while (world.stdoutText() === '') await new Promise((resolve) => setTimeout(resolve, 5));
   await run.end('Failed', failed);
   await watched;
-  const [first = '', ...rest] = world.written().split('\n');
+  const [first = '', ...rest] = world.stdoutText().split('\n');
   assert.match(first, /^stage 2 of 3 "block5", epoch 3 of at most 12, step 14\/24, .* 1\/2 trainers, about 1:23 left$/);
   assert.match(rest.join('\n'), /^digits failed: \[NonFinite\]/);
   assert.equal(world.status(), 1);
@@ -122,10 +122,10 @@ it('restores the cursor when the user stops watching', async (context) => {
   const { world, status } = await aRun(context);
   Object.assign(world.stdout, { isTTY: true, hasColors: () => false });
   const watched = status('--watch');
-  while (!world.written().includes('digits')) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!world.stdoutText().includes('digits')) await new Promise((resolve) => setTimeout(resolve, 5));
   process.emit('SIGINT');
   await watched;
-  assert.ok(world.written().endsWith('\u001b[?25h'), JSON.stringify(world.written().slice(-20)));
+  assert.ok(world.stdoutText().endsWith('\u001b[?25h'), JSON.stringify(world.stdoutText().slice(-20)));
   assert.equal(world.status(), 130);
 });
 
@@ -134,10 +134,10 @@ it('shows the whole reason on a terminal, however long', async (context) => {
   const { world, status } = await aRun(context, { status: { state: 'Gathering', reason, generation: 0 } });
   Object.assign(world.stdout, { isTTY: true, hasColors: () => false });
   const watched = status('--watch');
-  while (!world.written().includes('output')) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!world.stdoutText().includes('output')) await new Promise((resolve) => setTimeout(resolve, 5));
   process.emit('SIGINT');
   await watched;
-  const shown = stripVTControlCharacters(world.written()).trim().split('\r\n');
+  const shown = stripVTControlCharacters(world.stdoutText()).trim().split('\r\n');
   assert.deepEqual(shown.slice(0, 2), [
     'digits gathering trainers: file:pictures is not in the workspace yet; `thaw',
     '            upload JOB` puts it there, and the job begins',
@@ -149,7 +149,7 @@ it('reports once that a run has ended', async (context) => {
   const watched = status('--watch');
   await run.end('Cancelled', { kind: 'jobCancelled', reason: 'enough' });
   await watched;
-  assert.match(world.written(), /^digits cancelled: enough\n/);
+  assert.match(world.stdoutText(), /^digits cancelled: enough\n/);
 });
 
 for (const [state, expected] of [
@@ -162,18 +162,18 @@ for (const [state, expected] of [
     await (state === 'Killed' ? run.kill() : run.end(state));
     await writeFile(resultFiles(run.out).report, JSON.stringify(report));
     await status('--watch', '--json');
-    assert.deepEqual([JSON.parse(world.written()).state, world.status()], [state, expected]);
+    assert.deepEqual([JSON.parse(world.stdoutText()).state, world.status()], [state, expected]);
   });
 }
 
 it('watches as a line of JSON for each change', async (context) => {
   const { run, world, status } = await aRun(context);
   const watched = status('--watch', '--json');
-  while (world.written() === '') await new Promise((resolve) => setTimeout(resolve, 5));
+  while (world.stdoutText() === '') await new Promise((resolve) => setTimeout(resolve, 5));
   await run.end('Cancelled', { kind: 'jobCancelled', reason: 'enough' });
   await watched;
   const lines = world
-    .written()
+    .stdoutText()
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line));

@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
-import { steeredRun } from '../job-control/find-run.ts';
+import { openRunHandle } from '../job-control/find-run.ts';
 import { jobArgument } from '../job-control/running-job.ts';
 import type { RunStatus } from '../job-control/steered-run.ts';
 import { createStatusWatch } from '../view/status-watch.ts';
@@ -25,7 +25,7 @@ export function statusCommand(world: World): Command {
 }
 
 async function status(world: World, job: string, options: StatusOptions): Promise<void> {
-  const run = await steeredRun(world, job, options);
+  const run = await openRunHandle(world, job, options);
   const write = ({ facts, lines }: RunStatus): void => {
     if (options.json) writeText(world.stdout, `${JSON.stringify(facts, null, options.watch ? 0 : 2)}\n`);
     else writeLines(world.stdout, lines);

@@ -82,7 +82,7 @@ for (const [what, { command, args, state, problem = null, asked, written, error 
     if (error)
       await assert.rejects(ran, ({ code, message }: ThawError) => code === 'JobInvalid' && error.test(message));
     else await ran;
-    assert.match(world.written(), written);
+    assert.match(world.stdoutText(), written);
     assert.deepEqual(told, asked);
   });
 }

@@ -5,24 +5,24 @@ import { it, type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
-import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { type PlayedProcess, playProcesses } from '../processes/testing/run-processes.ts';
+import { type FakeRunProcess, fakeRunProcesses } from '../processes/testing/run-processes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { runCommand } from './run.ts';
 
-async function refuse({ say }: PlayedProcess): Promise<void> {
+async function refuse({ send: say }: FakeRunProcess): Promise<void> {
   say({ ready: false, code: 'DataInvalid', message: 'no samples' });
 }
 
 async function aMachine(context: TestContext, spec: object = {}, coordinate = refuse) {
-  const { env, started, stopped } = await playProcesses(context, coordinate);
+  const { env, started, stopped } = await fakeRunProcesses(context, coordinate);
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'job.yaml': aTinyJob({ spec }) });
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env };
@@ -54,11 +54,11 @@ it('gives a recurring job a new folder, unless a run is resumed or still in prog
   const { cwd, world, run, started } = await aMachine(context, spec);
   assert.match((await run('job.yaml')).THAW_OUT ?? '', /\/out-\d{6}-\d{6}$/);
   const given = { jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: cwd };
-  await writeGivenJob(path.join(cwd, 'stopped'), given, aPreparedJob({ stages: [aStage()] }));
+  await writeSavedJob(path.join(cwd, 'stopped'), given, aPreparedJob({ stages: [aStage()] }));
   const { THAW_OUT, THAW_JOB_FILE } = await run('--resume', 'stopped');
   assert.deepEqual([THAW_OUT, THAW_JOB_FILE], [`${cwd}/stopped`, '']);
   const before = started.length;
-  await writeMark(path.join(cwd, 'out'), {
+  await writeJobMarker(path.join(cwd, 'out'), {
     uid: '01TEST',
     name: 'tiny',
     jobDigest: 'sha256:0',
@@ -66,7 +66,7 @@ it('gives a recurring job a new folder, unless a run is resumed or still in prog
     state: 'Running',
   });
   await run('job.yaml');
-  assert.match(world.written(), /"code":"OutputConflict","message":"out is still running/);
+  assert.match(world.stdoutText(), /"code":"OutputConflict","message":"out is still running/);
   assert.equal(started.length, before);
 });
 
@@ -77,7 +77,7 @@ it('reports at a signal that no training has begun', async (context) => {
     async () => void setImmediate(() => process.emit('SIGTERM', 'SIGTERM')),
   );
   await run('job.yaml');
-  assert.match(world.complaints(), /^stopping after SIGTERM: .*not started; .*\n$/);
+  assert.match(world.stderrText(), /^stopping after SIGTERM: .*not started; .*\n$/);
   assert.equal(world.status(), 130);
 });
 
@@ -101,16 +101,16 @@ for (const [what, trainers, args, first, scaled] of [
     const server = await startGrpcServer('127.0.0.1:0', services, openAccess);
     context.after(() => server.close());
     const spec = { trainers: { ...trainers, engine: 'cpu' } };
-    const { world, run, started } = await aMachine(context, spec, async ({ env, say, told }) => {
+    const { world, run, started } = await aMachine(context, spec, async ({ env, send: say, receive: told }) => {
       await writeFiles('/', { [resultFiles(env.THAW_OUT as string).token]: 'secret' });
       say({ claimed: true });
       await told();
       say({ ready: true, grpcPort: server.port, pageAddress: `127.0.0.1:${server.port}` });
     });
-    const underWay = context.mock.method(world, 'underWay');
+    const underWay = context.mock.method(world, 'notifyStarted');
     await run('job.yaml', ...args);
     assert.deepEqual([started.filter(({ name }) => name.startsWith('trainer-')).length, asked], [first, scaled]);
-    assert.match(world.complaints(), /^stopping: .*checkpoint; /m);
+    assert.match(world.stderrText(), /^stopping: .*checkpoint; /m);
     assert.equal(underWay.mock.callCount(), 1);
   });
 }
@@ -134,7 +134,7 @@ it('hands its options to the coordinator and the threads of the job to trainers,
 it('tells the coordinator to finish the run that it resumes, on loopback where no address is named', async (context) => {
   const { cwd, run } = await aMachine(context);
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd };
-  await writeGivenJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
+  await writeSavedJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
   await writeFiles(cwd, { 'out/events.jsonl': '{"kind":"epochEvaluated"}\n' });
   const { THAW_JOB_OVERRIDES = '', THAW_LISTEN } = await run('--resume', 'out', '--finish');
   assert.deepEqual(JSON.parse(THAW_JOB_OVERRIDES), { overwrite: false, fresh: 0, resume: true, finish: true });

@@ -3,11 +3,11 @@
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { fieldsOf } from '../arguments/options.ts';
+import { fieldOverrides } from '../arguments/options.ts';
 import { type LocalRun, startLocalRun, stopInOrder, type WireOptions } from '../processes/local-run.ts';
 import type { RunEnding } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import { type Followed, followJob } from './follow-job.ts';
+import { type FollowOutcome, followJob } from './follow-job.ts';
 import { endingOf, endingOfError } from './run-ending.ts';
 import type { Run, RunOptions } from './run-options.ts';
 
@@ -18,12 +18,12 @@ const interruptedMilliseconds = 1000;
 
 export async function train(run: Run): Promise<RunEnding> {
   const { children, stopping, view } = run;
-  let isBegun = false;
-  void stopping.requested.then((signal) => view.stopping(stoppingWords(signal, isBegun)));
+  let hasStarted = false;
+  void stopping.requested.then((signal) => view.stopping(stoppingMessage(signal, hasStarted)));
   let ending: RunEnding;
   try {
     const local = await start(run);
-    isBegun = true;
+    hasStarted = true;
     ending = await endingOf(run, await follow(run, local));
   } catch (thrown) {
     ending = endingOfError(run, toThawError(thrown));
@@ -33,9 +33,9 @@ export async function train(run: Run): Promise<RunEnding> {
 }
 
 /** The message shown after the first signal. Training cannot start before the coordinator is listening. */
-function stoppingWords(signal: NodeJS.Signals, isBegun: boolean): string {
+function stoppingMessage(signal: NodeJS.Signals, hasStarted: boolean): string {
   const asked = signal === 'SIGINT' ? 'stopping' : `stopping after ${signal}`;
-  return `${asked}: ${isBegun ? 'saving a checkpoint' : 'training has not started'}; Ctrl-C again quits immediately`;
+  return `${asked}: ${hasStarted ? 'saving a checkpoint' : 'training has not started'}; Ctrl-C again quits immediately`;
 }
 
 function start(run: Run): Promise<LocalRun> {
@@ -45,7 +45,7 @@ function start(run: Run): Promise<LocalRun> {
   const resume = options.resume !== undefined;
   const { env, cacheDirectory } = world;
   const wire = wireOptions(world, options);
-  const starting = (what: string): void => view.starting(what);
+  const starting = (activity: string): void => view.starting(activity);
   return Promise.race([
     startLocalRun(
       {
@@ -57,7 +57,7 @@ function start(run: Run): Promise<LocalRun> {
         pause,
         finish,
         trainersOverride,
-        set: fieldsOf(options),
+        set: fieldOverrides(options),
         trainers,
         threads: ofJob.threads,
         gpus: ofJob.gpus,
@@ -80,9 +80,9 @@ function start(run: Run): Promise<LocalRun> {
 function follow(
   { world, out, trainers, isAutoscaled, ofJob, view, stopping }: Run,
   local: LocalRun,
-): Promise<Followed> {
+): Promise<FollowOutcome> {
   view.page({ url: `http://${local.pageAddress}/` });
-  world.underWay();
+  world.notifyStarted();
   view.starting(trainers === 1 ? 'starting 1 trainer' : `starting ${trainers} trainers`);
   // A run that starts with fewer trainers than trainers.min may also continue with that number.
   const wanted = { wanted: trainers, min: Math.min(ofJob.min, trainers) };

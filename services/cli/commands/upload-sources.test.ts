@@ -5,10 +5,10 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { playCluster } from '../cluster/testing/played-cluster.ts';
+import { fakeCluster } from '../cluster/testing/played-cluster.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { workspaceAnswers } from '../testing/played-kubectl.ts';
+import { workspaceResponses } from '../testing/played-kubectl.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { uploadCommand } from './upload.ts';
 
@@ -21,7 +21,7 @@ async function aJob(context: TestContext, spec: object = {}) {
     'images/cat/1.png': 'one',
     'images/dog/2.png': 'other',
   });
-  playCluster(context, workspaceAnswers, root);
+  fakeCluster(context, workspaceResponses, root);
   const upload = async (file: string, ...args: string[]) => {
     const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
     await uploadCommand(world).parseAsync([`project/${file}`, ...args], { from: 'user' });
@@ -35,16 +35,16 @@ it('fails for samples that exist only on the cluster, unless --delete is given',
   await writeFiles(root, { 'images/cat/1.png': 'one', 'images/cat/8.png': '', 'images/dog/9.png': '' });
   const first = await upload('job.yaml', '--json');
   const source = { source: 'images', of: 2, files: 1, bytes: 5, others: 2, otherExample: 'images/cat/8.png' };
-  assert.deepEqual(JSON.parse(first.written()), { name: 'tiny', claim: 'thaw', sources: [source] });
-  assert.match(first.complaints(), /images has 2 samples .* images\/cat\/8\.png;/);
+  assert.deepEqual(JSON.parse(first.stdoutText()), { name: 'tiny', claim: 'thaw', sources: [source] });
+  assert.match(first.stderrText(), /images has 2 samples .* images\/cat\/8\.png;/);
   const second = await upload('job.yaml', '--delete');
-  assert.match(second.written(), /^images: 2 files, already .*\ntiny: .* pvc\/thaw\n$/);
-  assert.deepEqual([first.status(), second.status(), second.complaints()], [1, 0, '']);
+  assert.match(second.stdoutText(), /^images: 2 files, already .*\ntiny: .* pvc\/thaw\n$/);
+  assert.deepEqual([first.status(), second.status(), second.stderrText()], [1, 0, '']);
 });
 
 it("finds the files of a sweep's job beside that job", async (context) => {
   const { upload } = await aJob(context);
-  assert.match((await upload('sweep.yaml')).written(), /^images: 2 of 2 files sent, 8 B\nsweep: all files/);
+  assert.match((await upload('sweep.yaml')).stdoutText(), /^images: 2 of 2 files sent, 8 B\nsweep: all files/);
 });
 
 it('sends a sample whose name starts with two dots, but none from the folder above', async (context) => {
@@ -63,8 +63,8 @@ it('sends a sample whose name starts with two dots, but none from the folder abo
 it('sends the previous task, and leaves an example to the cluster that it does not know', async (context) => {
   const { upload } = await aJob(context, { data: { source: 'example:unheard' }, retention: { source: 'file:images' } });
   const world = await upload('job.yaml');
-  assert.match(world.written(), /^images: 2 of 2 files sent/);
-  assert.match(world.complaints(), /^warning: .*example.*"unheard"/);
+  assert.match(world.stdoutText(), /^images: 2 of 2 files sent/);
+  assert.match(world.stderrText(), /^warning: .*example.*"unheard"/);
 });
 
 it("uses the job's columns and claim, and leaves no temporary folder", async (context) => {
@@ -74,6 +74,6 @@ it("uses the job's columns and claim, and leaves no temporary folder", async (co
     'project/list.csv': 'path,shot,beast\nnone,images/cat/1.png,cat\nnone,images/dog/2.png,dog\n',
   });
   const left = watchScratch(context);
-  assert.match((await upload('job.yaml')).written(), /^list\.csv: 3 of 3 files sent, .*\ntiny: .* in pvc\/mine\n$/);
+  assert.match((await upload('job.yaml')).stdoutText(), /^list\.csv: 3 of 3 files sent, .*\ntiny: .* in pvc\/mine\n$/);
   assert.deepEqual(left(), []);
 });

@@ -6,17 +6,17 @@ import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { stringify } from 'yaml';
 import { compiledProgram } from '../../../test/support/compiled-program.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster, fakeCluster } from '../cluster/testing/played-cluster.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, noSuchApi, workspaceAnswers } from '../testing/played-kubectl.ts';
+import { type KubectlResponses, noSuchApi, workspaceResponses } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { resultsCommand } from './results.ts';
 import { uploadCommand } from './upload.ts';
@@ -25,10 +25,10 @@ const running = { metadata: { name: 'pod' }, status: { containerStatuses: [{ sta
 const program = await compiledProgram('cli');
 const claim = { metadata: { namespace: 'team' } };
 
-async function aCluster(context: TestContext, answers: Answers = {}) {
+async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   const root = await temporaryFolder(context);
   return {
-    ...(await aPlayedCluster(context, { ...workspaceAnswers, 'get finetunejobs': '', ...answers }, root)),
+    ...(await aFakeCluster(context, { ...workspaceResponses, 'get finetunejobs': '', ...answers }, root)),
     root,
   };
 }
@@ -67,10 +67,10 @@ it('uploads what a job names, then only what has changed, and takes its pod away
   const [removed, looked] = (await verbs()).slice(-2);
   assert.match(removed ?? '', /^delete pods thaw-workspace-\w+$/);
   assert.equal(looked, 'get finetunejobs.thaw.dev tiny', 'which may wait for the files');
-  const before = world.written();
+  const before = world.stdoutText();
   assert.match(before, /^model: \d+ of \d+ files sent, .*\nimages: (\d+) of \1 files sent, .*\ntiny: .* pvc\/thaw\n$/);
   await upload();
-  assert.match(world.written().slice(before.length), /^model: \d+ files, already .*\nimages: \d+ files, already /);
+  assert.match(world.stdoutText().slice(before.length), /^model: \d+ files, already .*\nimages: \d+ files, already /);
 });
 
 it('brings a model of the hub along, and wakes the job that waits', async (context) => {
@@ -85,7 +85,10 @@ it('brings a model of the hub along, and wakes the job that waits', async (conte
       .parseAsync(['job.yaml'], { from: 'user' });
   await upload(hub.endpoint);
   await hub.close();
-  assert.match(world.written(), /^hf:owner\/net: 4 of 4 files sent, .*\ntiny: .* in pvc\/thaw; the job starts now$/m);
+  assert.match(
+    world.stdoutText(),
+    /^hf:owner\/net: 4 of 4 files sent, .*\ntiny: .* in pvc\/thaw; the job starts now$/m,
+  );
   const there = { cacheDirectory: path.join(root, 'cache'), hub: { endpoint: hub.endpoint }, asking: { triesMax: 1 } };
   assert.ok(await (await openSnapshot('hf:owner/net', there)).fetch('model.safetensors'));
   const woken = calls.find(({ args }) => args.includes('--selector=thaw.dev/job-uid=u1,thaw.dev/role=coordinator'));
@@ -99,7 +102,7 @@ it('reports extra images on the cluster, which would change the model', async (c
   await mkdir(path.dirname(path.join(root, 'images', some)), { recursive: true });
   await writeFile(path.join(root, 'images', path.dirname(some), 'old.png'), 'old');
   await uploadCommand(world).exitOverride().parseAsync(['job.yaml'], { from: 'user' });
-  assert.match(world.complaints(), /images has 1 sample .* images\/.*old\.png; .* --delete/);
+  assert.match(world.stderrText(), /images has 1 sample .* images\/.*old\.png; .* --delete/);
   assert.equal(world.status(), 1);
 });
 
@@ -109,7 +112,7 @@ it('lists job outputs, and downloads one without its working files', async (cont
   });
   const out = path.join(root, 'jobs', 'team', 'digits');
   const files = resultFiles(out);
-  await writeMark(out, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Succeeded' });
+  await writeJobMarker(out, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Succeeded' });
   const test = { loss: 0.25, accuracy: 0.972, macroF1: 0.97, auc: 0.99, count: 500 };
   await writeFile(files.report, JSON.stringify({ weightsDigest: 'sha256:9', test, seconds: { total: 123 } }));
   await mkdir(files.blobs);
@@ -120,14 +123,14 @@ it('lists job outputs, and downloads one without its working files', async (cont
       .parseAsync([...args], { from: 'user' });
   // This is the folder of a job whose FineTuneJob was deleted while it trained.
   const left = path.join(root, 'jobs', 'team', 'left');
-  await writeMark(left, { uid: '02TEST', name: 'left', jobDigest: 'sha256:0', pid: 7, state: 'Running' });
+  await writeJobMarker(left, { uid: '02TEST', name: 'left', jobDigest: 'sha256:0', pid: 7, state: 'Running' });
   await results();
-  assert.match(world.written(), /^digits {2}\d{4}-\d\d-\d\d \d\d:\d\d UTC {2}succeeded {2}accuracy 97\.2 %$/m);
-  assert.match(world.written(), /^left {4}\d{4}-\d\d-\d\d \d\d:\d\d UTC {2}stopped$/m);
+  assert.match(world.stdoutText(), /^digits {2}\d{4}-\d\d-\d\d \d\d:\d\d UTC {2}succeeded {2}accuracy 97\.2 %$/m);
+  assert.match(world.stdoutText(), /^left {4}\d{4}-\d\d-\d\d \d\d:\d\d UTC {2}stopped$/m);
   await rm(left, { recursive: true });
   await results('digits');
   assert.match(
-    world.written(),
+    world.stdoutText(),
     /digits succeeded in 2:03\n[\s\S]*output +out\/digits\nnext +thaw predict out\/digits FILE…\n$/,
   );
   const copied = await filesBelow(path.join(folder, 'out', 'digits'), { withHidden: true });
@@ -148,14 +151,14 @@ it('deletes one result, but not while its job or a server of it is there', async
   const jobs = path.join(root, 'jobs', 'team');
   for (const name of ['digits', 'digits.1', 'digits-2']) {
     const out = path.join(jobs, name);
-    await writeMark(out, { uid: '01TEST', name, jobDigest: 'sha256:0', pid: null, state: 'Failed' });
+    await writeJobMarker(out, { uid: '01TEST', name, jobDigest: 'sha256:0', pid: null, state: 'Failed' });
     await writeFile(path.join(out, 'events.jsonl'), '');
   }
   const remove = (name: string) => resultsCommand(world).parseAsync([name, '--delete'], { from: 'user' });
   await assert.rejects(remove('digits'), { code: 'OutputConflict', message: /kubectl delete finetunejobs.*\/digits`/ });
   await assert.rejects(remove('digits'), /kubectl delete deployments\/digits-serve`/);
   await remove('digits');
-  assert.equal(world.written(), 'deleted the output of digits\n');
+  assert.equal(world.stdoutText(), 'deleted the output of digits\n');
   assert.deepEqual((await readdir(jobs)).sort(), ['digits-2', 'digits.1']);
   await remove('digits.1');
   assert.deepEqual(await readdir(jobs), ['digits-2']);
@@ -164,7 +167,7 @@ it('deletes one result, but not while its job or a server of it is there', async
 it('keeps the served run of a recurring job for as long as its name leads to it', async (context) => {
   const { world, root } = await aCluster(context, { 'get deployments': '' });
   const [jobs, run] = [path.join(root, 'jobs', 'team'), 'films-300131-020000'];
-  await writeMark(path.join(jobs, run), {
+  await writeJobMarker(path.join(jobs, run), {
     uid: '01TEST',
     name: run,
     jobDigest: 'sha256:0',
@@ -190,7 +193,7 @@ it("uploads the job's example dataset, which pods cannot build", async (context)
     'task: languageModeling\nmodel: {source: "builtin:mobilenetV2", weights: {none: {}}}\ndata: example:licences\n',
   );
   await uploadCommand(world).exitOverride().parseAsync(['legal.yaml'], { from: 'user' });
-  assert.match(world.written(), /^example:licences: 2 of 2 files sent/m);
+  assert.match(world.stdoutText(), /^example:licences: 2 of 2 files sent/m);
   const there = path.join(root, 'cache', 'examples', 'licences-v1');
   assert.deepEqual((await filesBelow(there)).sort(), ['licences.csv', 'mit.txt']);
 });
@@ -200,14 +203,14 @@ it("leaves a model to the cluster that it cannot get itself, also that of a swee
   const hub = await smallHub({});
   hub.refusal = 404;
   context.after(() => hub.close());
-  const calls = playCluster(context, {});
+  const calls = fakeCluster(context, {});
   const job = { task: 'imageClassification', model: 'hf:owner/net', data: 's3://bucket/pets' };
   const spec = { job, parameters: { 'train.l2': { values: [0, 0.1] } } };
   const sweep = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneSweep', metadata: { name: 'decay' }, spec };
   await writeFiles(cwd, { 'sweep.yaml': stringify(sweep) });
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), hub: { endpoint: hub.endpoint } };
   await uploadCommand(world).parseAsync(['sweep.yaml'], { from: 'user' });
-  assert.match(world.written(), /^decay: .*nothing to upload\n$/);
-  assert.match(world.complaints(), /^warning: .*download.*hf:owner\/net/m);
+  assert.match(world.stdoutText(), /^decay: .*nothing to upload\n$/);
+  assert.match(world.stderrText(), /^warning: .*download.*hf:owner\/net/m);
   assert.deepEqual([calls, world.status()], [[], 0]);
 });

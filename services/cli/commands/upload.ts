@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { fileSources, isOfCluster } from '@thaw/common/cluster/job-sources.ts';
+import { fileSources, isInClusterFolder } from '@thaw/common/cluster/job-sources.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
@@ -16,8 +16,8 @@ import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import { readJobText } from '../arguments/options.ts';
 import { nameInFile } from '../cluster/cluster-job.ts';
-import { addPlaceOptions } from '../cluster/cluster-options.ts';
-import type { ClusterPlace } from '../cluster/kubectl.ts';
+import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
+import type { ClusterTarget } from '../cluster/kubectl.ts';
 import { wakeJob } from '../cluster/wake-job.ts';
 import { examplesOf } from '../cluster/workspace/example-files.ts';
 import { hubModelOf } from '../cluster/workspace/hub-model-files.ts';
@@ -29,7 +29,7 @@ import { readSweepFile } from '../sweep/read-sweep.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-interface UploadOptions extends ClusterPlace {
+interface UploadOptions extends ClusterTarget {
   readonly delete: boolean;
   readonly image?: string;
   readonly json: boolean;
@@ -49,7 +49,7 @@ export function uploadCommand(world: World): Command {
     .option('--delete', 'delete samples from the uploaded folders that do not exist locally', false)
     .option('--image <image>', "image of the transfer pod (default: the operator's image)")
     .option('--json', 'print JSON', false);
-  return addPlaceOptions(command).action((job: string, options: UploadOptions) => upload(world, job, options));
+  return addClusterTargetOptions(command).action((job: string, options: UploadOptions) => upload(world, job, options));
 }
 
 async function upload(world: World, job: string, options: UploadOptions): Promise<void> {
@@ -63,17 +63,17 @@ async function upload(world: World, job: string, options: UploadOptions): Promis
     const prepared = [
       ...(await filesOf(world, parsed, baseDirectory)),
       ...(await modelOf(world, parsed, scratch)),
-      ...(await madeHere(world, parsed)),
+      ...(await exampleFiles(world, parsed)),
     ];
     if (prepared.length > 0) uploaded = await sendAll(world, prepared, { ...options, kubectl, claim });
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
-  const isBegun = uploaded.length > 0 && (await wakeJob(named));
+  const hasStarted = uploaded.length > 0 && (await wakeJob(named));
   if (options.json) writeText(world.stdout, `${JSON.stringify({ name, claim, sources: uploaded }, null, 2)}\n`);
-  else writeText(world.stdout, uploadedText({ name, claim, isBegun }, uploaded));
+  else writeText(world.stdout, uploadedText({ name, claim, hasStarted }, uploaded));
   const mixed = uploaded.filter(({ others }) => others > 0);
-  for (const one of mixed) writeText(world.stderr, othersText(one));
+  for (const one of mixed) writeText(world.stderr, extraSamplesText(one));
   if (mixed.length > 0) world.exitWith(1);
 }
 
@@ -92,20 +92,20 @@ interface Prepared extends SourceFiles {
   /** The name of the source in messages. */
   readonly source: string;
   /** The folder or table that the files belong to, relative to the workspace root. */
-  readonly place: string;
+  readonly location: string;
 }
 
 async function filesOf(world: World, parsed: ParsedJob, baseDirectory: string): Promise<Prepared[]> {
   const { data, task } = parsed.job.spec;
   const reading = { columns: data.columns, encoding: data.encoding, of: modalityOf(task) };
-  const places = { baseDirectory, cacheDirectory: world.cacheDirectory, ...reading };
+  const locations = { baseDirectory, cacheDirectory: world.cacheDirectory, ...reading };
   const prepared: Prepared[] = [];
   for (const source of fileSources(parsed)) {
-    if (isOfCluster(source)) continue;
+    if (isInClusterFolder(source)) continue;
     // The previous task, which `retention` monitors, is always a classification task.
     const labels = source.field[1] === 'retention' ? 'classes' : objectiveOf(task).labels;
-    const found = await sourceFiles(source, { ...places, labels });
-    prepared.push({ source: source.location, place: source.location, ...found });
+    const found = await sourceFiles(source, { ...locations, labels });
+    prepared.push({ source: source.location, location: source.location, ...found });
   }
   return prepared;
 }
@@ -116,7 +116,7 @@ async function filesOf(world: World, parsed: ParsedJob, baseDirectory: string): 
 async function modelOf(world: World, parsed: ParsedJob, scratch: string): Promise<Prepared[]> {
   try {
     const model = await hubModelOf(world, parsed, scratch);
-    return model ? [{ source: model.source, place: model.folder, isFolder: false, files: model.files }] : [];
+    return model ? [{ source: model.source, location: model.folder, isFolder: false, files: model.files }] : [];
   } catch (thrown) {
     const { message } = toThawError(thrown);
     writeText(world.stderr, `warning: the cluster must download the model itself: ${message}\n`);
@@ -125,9 +125,9 @@ async function modelOf(world: World, parsed: ParsedJob, scratch: string): Promis
 }
 
 /** Returns the files of the job's examples. Errors are only warnings, because the cluster may already have them. */
-async function madeHere(world: World, parsed: ParsedJob): Promise<Prepared[]> {
+async function exampleFiles(world: World, parsed: ParsedJob): Promise<Prepared[]> {
   try {
-    return (await examplesOf(world, parsed)).map((one) => ({ ...one, place: one.folder, isFolder: false }));
+    return (await examplesOf(world, parsed)).map((one) => ({ ...one, location: one.folder, isFolder: false }));
   } catch (thrown) {
     writeText(world.stderr, `warning: the cluster must build the example itself: ${toThawError(thrown).message}\n`);
     return [];
@@ -146,11 +146,11 @@ function sendAll(
 ): Promise<Uploaded[]> {
   return withWorkspace(world, kubectl, { claim, image, isMade: true }, async (workspace) => {
     const uploaded: Uploaded[] = [];
-    for (const { source, place, files, isFolder } of prepared) {
+    for (const { source, location, files, isFolder } of prepared) {
       const line = progressLine(world.stderr, systemClock, bytesText);
       const show = (done: number, total: number): void => line.show(source, done, total);
       try {
-        const received = await workspace.upload({ source: place, isFolder, removes }, files, show);
+        const received = await workspace.upload({ source: location, isFolder, removes }, files, show);
         uploaded.push({ source, of: files.length, ...received });
       } finally {
         line.clear();
@@ -164,17 +164,17 @@ interface UploadEnd {
   readonly name: string;
   readonly claim: string;
   /** Whether the job was waiting for these files and now starts. */
-  readonly isBegun: boolean;
+  readonly hasStarted: boolean;
 }
 
-function uploadedText({ name, claim, isBegun }: UploadEnd, uploaded: readonly Uploaded[]): string {
+function uploadedText({ name, claim, hasStarted }: UploadEnd, uploaded: readonly Uploaded[]): string {
   if (uploaded.length === 0) return `${name}: the job uses no local files; nothing to upload\n`;
   const lines = uploaded.map(({ source, files, of, bytes }) =>
     files === 0
       ? `${source}: ${plural(of, 'file')}, already up to date`
       : `${source}: ${files} of ${plural(of, 'file')} sent, ${bytesText(bytes)}`,
   );
-  const next = isBegun ? '; the job starts now' : '';
+  const next = hasStarted ? '; the job starts now' : '';
   return `${[...lines, `${name}: all files are in pvc/${claim}${next}`].join('\n')}\n`;
 }
 
@@ -182,7 +182,7 @@ function uploadedText({ name, claim, isBegun }: UploadEnd, uploaded: readonly Up
  * Reports samples that exist only on the cluster. Training would use them, so the model would differ from a local
  * run's.
  */
-function othersText({ source, others, otherExample }: Uploaded): string {
+function extraSamplesText({ source, others, otherExample }: Uploaded): string {
   const found = `${source} has ${plural(others, 'sample')} only on the cluster, such as ${otherExample}`;
   return `error [DataInvalid] ${found}; a job would train on them too. --delete removes them\n`;
 }

@@ -16,7 +16,7 @@ await writeFiles(cwd, { 'seeds.yaml': aSweepFile({ parameters: { 'train.seed': {
 async function validate(...args: string[]): Promise<string> {
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   await validateCommand(world).parseAsync(args, { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 test('a valid sweep is named with the number of its trials', async () => {
@@ -43,5 +43,5 @@ test('paths are relative to the job file, and each split is counted separately',
   const world = capturedWorld({ cwd: path.join(cwd, 'images'), cacheDirectory: path.join(cwd, 'cache') });
   const split = 'data.split={train: 0.5, validation: 0.3, test: 0.2}';
   await validateCommand(world).parseAsync(['../job.yaml', '--set', split], { from: 'user' });
-  assert.match(world.written(), /^\.\.\/job\.yaml: valid: .*, 10 train \/ 6 validation \/ 4 test samples, /);
+  assert.match(world.stdoutText(), /^\.\.\/job\.yaml: valid: .*, 10 train \/ 6 validation \/ 4 test samples, /);
 });

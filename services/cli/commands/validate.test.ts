@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { ownCache } from '../../../test/support/own-cache.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { validateCommand } from './validate.ts';
@@ -15,7 +15,7 @@ after(() => rm(folder, { recursive: true, force: true }));
 const cacheDirectory = await ownCache(path.join(folder, 'cache'));
 const example = await readFile(fileURLToPath(new URL('../../../examples/digits.yaml', import.meta.url)), 'utf8');
 /** The example with a local model, which avoids a warning about the Hub. */
-const digits = example.replace(exampleNetwork, 'example:nsfwjs-mobilenet-v2');
+const digits = example.replace(exampleModelSource, 'example:nsfwjs-mobilenet-v2');
 
 /** Validates digits.yaml, changed, as `job.yaml` in the working directory. */
 async function validate(change: (job: string) => string, ...flags: string[]): Promise<CapturedWorld> {
@@ -31,15 +31,15 @@ const noModel = (job: string): string => job.replace('example:nsfwjs-mobilenet-v
 test('a valid job is one line with what it is and its digest', async () => {
   const world = await validate(same);
   assert.match(
-    world.written(),
+    world.stdoutText(),
     /^job\.yaml: valid: digits, imageClassification, 10 classes \(0 \d+, 1 \d+, .*, 9 \d+\), \d+ train \/ \d+ validation \/ \d+ test samples, 3 stages \(head, last-block, last-two-blocks\), sha256:[0-9a-f]{64}\n$/,
   );
   assert.equal(world.status(), 0);
 });
 
 test('--json reports the same as fields', async () => {
-  const line = (await validate(same)).written();
-  const found = JSON.parse((await validate(same, '--json')).written()) as {
+  const line = (await validate(same)).stdoutText();
+  const found = JSON.parse((await validate(same, '--json')).stdoutText()) as {
     samples: { train: number; validation: number; test: number };
     classSamples: { class: string; train: number }[];
     jobDigest: string;
@@ -63,7 +63,7 @@ test('--json reports the same as fields', async () => {
 
 test('--syntax opens neither model nor data', async () => {
   const world = await validate(noModel, '--syntax');
-  assert.match(world.written(), /^job\.yaml: valid: digits, imageClassification; .*not opened\n$/);
+  assert.match(world.stdoutText(), /^job\.yaml: valid: digits, imageClassification; .*not opened\n$/);
 });
 
 const shardsLine = digits.slice(0, digits.indexOf('shards: 8')).split('\n').length;
@@ -105,5 +105,5 @@ test('a job file that is not there is named', async () => {
 });
 
 test('a GPU job is valid on a machine without a GPU, because it may be meant for a cluster', async () => {
-  assert.match((await validate(same, '--gpus', '1')).written(), /^job\.yaml: valid/);
+  assert.match((await validate(same, '--gpus', '1')).stdoutText(), /^job\.yaml: valid/);
 });

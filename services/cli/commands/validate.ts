@@ -2,7 +2,7 @@
 // no run and writes no output folder. Errors include the file, line and column.
 
 import path from 'node:path';
-import { type ClassCounts, classCounts, classWords } from '@thaw/common/data/class-counts.ts';
+import { type ClassCounts, classCounts, classSummary } from '@thaw/common/data/class-counts.ts';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
@@ -10,7 +10,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { Command } from 'commander';
-import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../arguments/options.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../arguments/options.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
@@ -44,14 +44,14 @@ export function validateCommand(world: World): Command {
     .action(async (job: string, options: ValidateOptions) => {
       if (await isForSweep(world, job)) {
         const { facts, words } = await sweepSummary(world, job, options);
-        const said = options.json
+        const output = options.json
           ? JSON.stringify({ file: job, valid: true, ...facts }, null, 2)
           : `${job}: valid: ${facts.name}, ${words}`;
-        return void writeText(world.stdout, `${said}\n`);
+        return void writeText(world.stdout, `${output}\n`);
       }
       const summary = options.syntax
-        ? syntaxSummary(parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldsOf(options)))
-        : fullSummary(await prepareFile(world, job, { set: fieldsOf(options) }));
+        ? syntaxSummary(parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldOverrides(options)))
+        : fullSummary(await prepareFile(world, job, { set: fieldOverrides(options) }));
       const json = { file: job, valid: true, ...summary };
       writeText(
         world.stdout,
@@ -62,7 +62,7 @@ export function validateCommand(world: World): Command {
 }
 
 async function sweepSummary(world: World, file: string, options: ValidateOptions) {
-  const choice = { set: fieldsOf(options) };
+  const choice = { set: fieldOverrides(options) };
   if (options.syntax) {
     const { name } = parseSweep(await readSweepFile(world, file, choice)).sweep.metadata;
     return { facts: { name }, words: 'a sweep; model and data were not opened' };
@@ -89,7 +89,7 @@ function printed({ name, task, classSamples, samples, stages, jobDigest, warning
   const parts = [
     name,
     task,
-    ...classWords(classSamples),
+    ...classSummary(classSamples),
     `${train} train / ${validation} validation / ${test} test ${nounOf(task)}s`,
     `${stages.length === 1 ? '1 stage' : `${stages.length} stages`} (${stages.join(', ')})`,
     jobDigest,

@@ -18,7 +18,7 @@ test('the workspace answers on stdin and stdout, and notes uploads in the cache 
   context.mock.getter(process, 'stdin', () => stdin);
   const world = aWorld();
   await workspaceCommand(world).parseAsync(['serve', root], { from: 'user' });
-  assert.deepEqual(world.written().split('\n').slice(0, 2), ['{"version":1}', '{"index":0,"from":0}']);
+  assert.deepEqual(world.stdoutText().split('\n').slice(0, 2), ['{"version":1}', '{"index":0,"from":0}']);
   assert.equal(await isUploading(path.join(root, 'cache'), 'data'), true);
 });
 

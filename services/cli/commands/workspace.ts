@@ -12,8 +12,8 @@ import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
 import type { World } from '../world.ts';
 
 /** An open session regularly updates this file's modification time. */
-const signFile = path.join(os.tmpdir(), 'thaw-workspace');
-const signMilliseconds = 5000;
+const heartbeatFile = path.join(os.tmpdir(), 'thaw-workspace');
+const heartbeatMilliseconds = 5000;
 /** How long the pod stays alive without a session, in case the command that created it has died. */
 const idleMilliseconds = 120_000;
 
@@ -21,32 +21,32 @@ export function workspaceCommand(world: World): Command {
   const command = new Command('workspace').description(
     'internal: give thaw upload and thaw results access to the workspace from a pod',
   );
-  command.command('wait').description('exit after two minutes without a session').action(waitForNobody);
+  command.command('wait').description('exit after two minutes without a session').action(waitUntilIdle);
   command
     .command('serve')
     .description('serve requests over stdin and stdout')
     .argument('[root]', 'folder of the workspace', workspaceFolder)
     .action(async (root: string) => {
-      const sign = setInterval(
-        () => void utimes(signFile, new Date(), new Date()).catch(() => undefined),
-        signMilliseconds,
+      const heartbeat = setInterval(
+        () => void utimes(heartbeatFile, new Date(), new Date()).catch(() => undefined),
+        heartbeatMilliseconds,
       );
       try {
         const workspace = { root: path.resolve(root), cacheDirectory: path.resolve(root, workspaceCache) };
         await serveWorkspace(openChannel(process.stdin, world.stdout), workspace);
       } finally {
-        clearInterval(sign);
+        clearInterval(heartbeat);
         process.stdin.destroy();
       }
     });
   return command;
 }
 
-async function waitForNobody(): Promise<void> {
+async function waitUntilIdle(): Promise<void> {
   // PID 1 of a container receives only the signals that it handles.
   const ended = new Promise((resolve) => process.once('SIGTERM', resolve));
-  await writeFile(signFile, '');
-  while (Date.now() - (await stat(signFile)).mtimeMs < idleMilliseconds) {
-    if ((await Promise.race([ended, delay(signMilliseconds, 'later')])) !== 'later') return;
+  await writeFile(heartbeatFile, '');
+  while (Date.now() - (await stat(heartbeatFile)).mtimeMs < idleMilliseconds) {
+    if ((await Promise.race([ended, delay(heartbeatMilliseconds, 'later')])) !== 'later') return;
   }
 }

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { candidatesFor, usualComparisons } from './candidates.ts';
+import { candidatesFor, defaultComparisons } from './candidates.ts';
 
 function candidates(job: string, typed: readonly string[], set: readonly string[] = []) {
   return candidatesFor(parseJobFile(`${job}\ndata: samples`, 'jobs/a.yaml', set), { typed, set, cwd: '/home' });
 }
 
-const pictures = 'task: imageClassification\nmodel: own';
+const images = 'task: imageClassification\nmodel: own';
 
 it("without sources, the job's model is compared with the defaults for its modality, without duplicates", () => {
   const tasks = { imageClassification: 'pictures', videoClassification: 'clips', textClassification: 'texts' } as const;
   for (const [task, kind] of Object.entries(tasks)) {
-    const { sources } = usualComparisons[kind];
+    const { sources } = defaultComparisons[kind];
     const found = (model: string) => candidates(`task: ${task}\nmodel: ${model}`, []).map(({ source }) => source);
     assert.deepEqual(found('own'), ['file:own', ...sources]);
     assert.deepEqual(found(sources[0]), sources);
@@ -20,7 +20,7 @@ it("without sources, the job's model is compared with the defaults for its modal
 });
 
 it('paths are relative to the working directory, and a hub URL resolves to its model', () => {
-  assert.deepEqual(candidates(pictures, ['jobs/own', 'nets/b.h5', 'https://huggingface.co/a/b', 'hf:a/b']), [
+  assert.deepEqual(candidates(images, ['jobs/own', 'nets/b.h5', 'https://huggingface.co/a/b', 'hf:a/b']), [
     { source: 'file:own', set: [] },
     { source: 'file:../nets/b.h5', set: ['model=file:../nets/b.h5'] },
     { source: 'hf:a/b', set: ['model=hf:a/b'] },
@@ -33,13 +33,13 @@ it("another model gets the job's frames, but neither its preprocessing nor its c
 });
 
 it('--set holds forevery model, but does not replace it', () => {
-  const [found] = candidates(pictures, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
+  const [found] = candidates(images, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
 
 it("an absolute path stays as it is, and the job's own folder is a dot", () => {
   assert.deepEqual(
-    candidates(pictures, ['/nets/c', 'jobs']).map(({ source }) => source),
+    candidates(images, ['/nets/c', 'jobs']).map(({ source }) => source),
     ['file:/nets/c', 'file:.'],
   );
 });

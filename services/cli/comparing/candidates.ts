@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isWithin, type ParsedJob } from '@thaw/common/job/parse.ts';
 import { valueAt } from '@thaw/common/job/problems.ts';
 import { setField } from '@thaw/common/job/set-fields.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
@@ -18,12 +18,12 @@ export interface Candidate {
   readonly set: readonly string[];
 }
 
-export interface UsualComparison {
+export interface DefaultComparison {
   readonly sources: readonly string[];
   readonly samplesMax: number;
 }
 
-export const usualComparisons = {
+export const defaultComparisons = {
   pictures: {
     sources: [
       'hf:timm/mobilenetv3_large_100.ra_in1k',
@@ -42,14 +42,14 @@ export const usualComparisons = {
     ],
     samplesMax: 1000,
   },
-} as const satisfies Readonly<Record<string, UsualComparison>>;
+} as const satisfies Readonly<Record<string, DefaultComparison>>;
 
-export function usualComparison(task: TaskName): UsualComparison {
+export function defaultComparison(task: TaskName): DefaultComparison {
   const modality = modalityOf(task);
-  return usualComparisons[modality.standsInLists ? 'texts' : modality === clips ? 'clips' : 'pictures'];
+  return defaultComparisons[modality.canBeInline ? 'texts' : modality === clipModality ? 'clips' : 'pictures'];
 }
 
-export interface CandidateWishes {
+export interface CandidateOptions {
   /** Sources from the command line. If empty, the job's model is compared with the defaults. */
   readonly typed: readonly string[];
   /** The user's `--set` values, which apply to every model. */
@@ -58,27 +58,27 @@ export interface CandidateWishes {
 }
 
 /** Fields of `model.input` that control how much of a sample is read and apply to any model. */
-const ofSamples: ReadonlySet<string> = new Set(['frames', 'framesPerSecond', 'tokens']);
+const sharedInputFields: ReadonlySet<string> = new Set(['frames', 'framesPerSecond', 'tokens']);
 
 /**
  * Returns the distinct models to compare. Model-specific settings, such as the cut or preprocessing, apply only to the
  * job's own model.
  */
-export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set, cwd }: CandidateWishes): Candidate[] {
+export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set, cwd }: CandidateOptions): Candidate[] {
   const folder = path.dirname(path.resolve(cwd, fileName));
-  const own = fromJob(job.spec.model.source, { from: folder, folder });
+  const own = relativeToJob(job.spec.model.source, { from: folder, folder });
   const sources =
     typed.length > 0
-      ? typed.map((text) => fromJob(asSource(text), { from: cwd, folder }))
-      : [own, ...usualComparison(job.spec.task).sources];
-  const { source: _source, ...said } = valueAt(given, ['spec', 'model']) as { source: string; input?: object };
-  const kept = Object.entries(said.input ?? {}).filter(([field]) => ofSamples.has(field));
+      ? typed.map((text) => relativeToJob(asSource(text), { from: cwd, folder }))
+      : [own, ...defaultComparison(job.spec.task).sources];
+  const { source: _source, ...modelFields } = valueAt(given, ['spec', 'model']) as { source: string; input?: object };
+  const kept = Object.entries(modelFields.input ?? {}).filter(([field]) => sharedInputFields.has(field));
   const input = kept.length > 0 ? { input: Object.fromEntries(kept) } : {};
-  const holdsForAll = JSON.stringify(said) === JSON.stringify(input);
+  const appliesToAll = JSON.stringify(modelFields) === JSON.stringify(input);
   const others = set.filter((field) => !isWithin(['spec', 'model', 'source'], setField(field).path));
   return [...new Set(sources)].map((source) => {
     if (source === own) return { source, set };
-    const model = stringify(holdsForAll ? source : { source, ...input }, oneLine).trimEnd();
+    const model = stringify(appliesToAll ? source : { source, ...input }, oneLine).trimEnd();
     return { source, set: [`model=${model}`, ...others] };
   });
 }
@@ -86,7 +86,7 @@ export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set,
 const oneLine = { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 } as const;
 
 /** Rewrites a source relative to the job's `folder`. Relative input paths are resolved against `from`. */
-function fromJob(source: string, { from, folder }: { readonly from: string; readonly folder: string }): string {
+function relativeToJob(source: string, { from, folder }: { readonly from: string; readonly folder: string }): string {
   if (!source.startsWith('file:')) return sourceOfPage(source);
   const file = source.slice('file:'.length);
   return path.isAbsolute(file) ? source : `file:${path.relative(folder, path.resolve(from, file)) || '.'}`;

@@ -44,7 +44,7 @@ it('scores each model by its features and recommends the one that separates the 
   const {
     networks: [best, other],
     ...found
-  } = JSON.parse(world.written()) as Comparison;
+  } = JSON.parse(world.stdoutText()) as Comparison;
   // One image of each class belongs to the test set.
   assert.deepEqual(found, {
     ...{ name: 'tiny', task: 'imageClassification', metric: 'accuracy', folds: 3, samples: 27, available: 27 },
@@ -53,7 +53,7 @@ it('scores each model by its features and recommends the one that separates the 
   assert.deepEqual([best?.figures, best?.computed, best?.sampleSeconds, best?.badSamples], [[1, 1, 1], 5, 0.25, 1]);
   assert.equal(best?.parameters, 216 + 32 + 1152 + 64 + 2320, 'three convolutions and two normalisations, and no head');
   assert.ok(other && other.mean < 0.4, 'it guesses one of three');
-  const told = world.complaints();
+  const told = world.stderrText();
   assert.match(told, /^1 of 2: file:blind, accuracy .*\n(.*\n)*2 of 2: file:model, accuracy 100\.0 %\n$/m);
   assert.equal(told.match(/^warning: 1 image cannot be read \(0\.png: torn\); .*skipped/gm)?.length, 1);
 });
@@ -68,7 +68,7 @@ it('refuses data that leaves a fold without a sample', async (context) => {
 
 it('warns of what the job asks for, and not of samples where all can be read', async (context) => {
   networks(context);
-  const warnings = (await compare('model', '--set', 'data.shards=16')).complaints();
+  const warnings = (await compare('model', '--set', 'data.shards=16')).stderrText();
   assert.match(warnings, /^warning: .*data\.shards x microBatch.* 32\b/m);
   assert.doesNotMatch(warnings, /cannot be read/);
 });

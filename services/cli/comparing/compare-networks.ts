@@ -15,22 +15,22 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import { findSamples } from '@thaw/datasets/index-data-set.ts';
-import { type ChoosingFolds, choosingFolds, type FoldWishes } from '@thaw/datasets/splits/choosing-folds.ts';
-import { dataPlace, placed } from '@thaw/plan/job-places.ts';
+import { type FoldOptions, type SelectionFolds, selectionFolds } from '@thaw/datasets/splits/choosing-folds.ts';
+import { locateDataField, withJobLocation } from '@thaw/plan/job-places.ts';
 import { readJobText } from '../arguments/options.ts';
 import { progressLine } from '../inference/progress-line.ts';
-import { needEngine } from '../processes/needed-parts.ts';
-import { sayFetching } from '../view/download-progress.ts';
+import { ensureEngine } from '../processes/needed-parts.ts';
+import { downloadReporter } from '../view/download-progress.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { candidatesFor, usualComparison } from './candidates.ts';
+import { candidatesFor, defaultComparison } from './candidates.ts';
 import type { Comparison } from './comparison-text.ts';
-import { type ComparedMetric, comparedMetric, foldFigures } from './fold-figures.ts';
-import { type OpenedCandidate, ofNetwork, openCandidates } from './open-candidates.ts';
-import { type MeasuredNetwork, ranked } from './ranking.ts';
-import { type Seeing, type SeenSamples, seeSamples } from './see-samples.ts';
+import { type ComparedMetric, comparedMetric, foldMetrics } from './fold-figures.ts';
+import { type OpenedCandidate, openCandidates, withModelInErrors } from './open-candidates.ts';
+import { type MeasuredModel, ranked } from './ranking.ts';
+import { type ExtractedFeatures, type ExtractionOptions, extractFeatures } from './see-samples.ts';
 
-export interface CompareWishes extends Pick<Seeing, 'processesMax' | 'ending'> {
+export interface CompareModelsOptions extends Pick<ExtractionOptions, 'processesMax' | 'ending'> {
   readonly sources: readonly string[];
   readonly set: readonly string[];
   readonly folds: number;
@@ -39,12 +39,12 @@ export interface CompareWishes extends Pick<Seeing, 'processesMax' | 'ending'> {
 }
 
 /** Compares the models. `job` is the job file's path as typed. Throws a ThawError with the location of the problem. */
-export async function compareNetworks(world: World, job: string, wishes: CompareWishes): Promise<Comparison> {
+export async function compareModels(world: World, job: string, options: CompareModelsOptions): Promise<Comparison> {
   const text = await readJobText(path.resolve(world.cwd, job));
-  const parsed = parseJobFile(text, job, wishes.set);
+  const parsed = parseJobFile(text, job, options.set);
   const { task } = parsed.job.spec;
   const metric = requireMetric(parsed);
-  const { sources: typed, set, folds, samplesMax = usualComparison(task).samplesMax } = wishes;
+  const { sources: typed, set, folds, samplesMax = defaultComparison(task).samplesMax } = options;
   const candidates = candidatesFor(parsed, { typed, set, cwd: world.cwd });
   const { foldOf, available, groups } = await foldsOfJob(world, parsed, { folds, samplesMax });
   const warned = new Set<string>();
@@ -52,13 +52,15 @@ export async function compareNetworks(world: World, job: string, wishes: Compare
     if (!warned.has(warning)) writeText(world.stderr, `warning: ${warning}\n`);
     warned.add(warning);
   };
-  const measured: MeasuredNetwork[] = [];
+  const measured: MeasuredModel[] = [];
   for (const candidate of await openCandidates(world, job, candidates)) {
     const { source } = candidate;
-    const network = await ofNetwork(source, () => measure(world, candidate, { ...wishes, foldOf, metric, warn }));
-    measured.push(network);
-    const figure = `${metricTitle(metric)} ${metricText(metric, spreadOf(network.figures).mean)}`;
-    writeText(world.stderr, `${measured.length} of ${candidates.length}: ${source}, ${figure}\n`);
+    const model = await withModelInErrors(source, () =>
+      measure(world, candidate, { ...options, foldOf, metric, warn }),
+    );
+    measured.push(model);
+    const score = `${metricTitle(metric)} ${metricText(metric, spreadOf(model.figures).mean)}`;
+    writeText(world.stderr, `${measured.length} of ${candidates.length}: ${source}, ${score}\n`);
   }
   const { networks, recommended } = ranked(measured, metric);
   const fields = candidates.find(({ source }) => source === recommended)?.set ?? [];
@@ -76,35 +78,40 @@ function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {
   throw new ThawError('NotSupported', `${where(['spec', 'task'])}: found ${spec.task}; ${expected}`);
 }
 
-function foldsOfJob(world: World, parsed: ParsedJob, wishes: FoldWishes): Promise<ChoosingFolds> {
+function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Promise<SelectionFolds> {
   const { cwd, cacheDirectory, s3 } = world;
   const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
   const spec = dataSpecOf(parsed.job.spec);
-  const deal = async (): Promise<ChoosingFolds> => {
-    const { listed } = await findSamples(spec, { baseDirectory, cacheDirectory, s3, fetching: sayFetching(world) });
-    return choosingFolds(listed, spec, wishes);
+  const assignFolds = async (): Promise<SelectionFolds> => {
+    const { listed } = await findSamples(spec, {
+      baseDirectory,
+      cacheDirectory,
+      s3,
+      fetching: downloadReporter(world),
+    });
+    return selectionFolds(listed, spec, options);
   };
-  return placed(parsed, deal, dataPlace);
+  return withJobLocation(parsed, assignFolds, locateDataField);
 }
 
-interface Measuring extends Omit<Seeing, 'progress'> {
+interface MeasureOptions extends Omit<ExtractionOptions, 'progress'> {
   readonly metric: ComparedMetric;
   readonly folds: number;
   readonly warn: (warning: string) => void;
 }
 
-async function measure(world: World, { source, take }: OpenedCandidate, how: Measuring): Promise<MeasuredNetwork> {
+async function measure(world: World, { source, take }: OpenedCandidate, how: MeasureOptions): Promise<MeasuredModel> {
   const { metric, folds, foldOf, ending, warn } = how;
   const prepared = await take();
   const { job, graph, manifest, plan } = prepared;
   for (const warning of plan.warnings ?? []) warn(warning);
-  await needEngine(job.trainers, world.env);
+  await ensureEngine(job.trainers, world.env);
   ending.throwIfAborted();
   const line = progressLine(world.stderr, systemClock);
   const progress = (done: number, total: number): void => line.show(`${source}:`, done, total);
-  const seen = await seeSamples(world, prepared, { ...how, progress }).finally(() => line.clear());
+  const seen = await extractFeatures(world, prepared, { ...how, progress }).finally(() => line.clear());
   const badSamples = foldOf.size - seen.samples.length;
-  const found = badWords(seen, { badSamples, noun: modalityOf(job.task).noun });
+  const found = badSamplesText(seen, { badSamples, noun: modalityOf(job.task).noun });
   if (new Set(seen.samples.map(({ fold }) => fold)).size < folds) {
     const expected = 'expected readable samples in every fold; `thaw data check` lists the bad ones';
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
@@ -114,12 +121,15 @@ async function measure(world: World, { source, take }: OpenedCandidate, how: Mea
     await turn();
     ending.throwIfAborted();
   };
-  const figures = await foldFigures(seen.samples, { metric, classes: manifest.classes.length, folds }, pause);
+  const figures = await foldMetrics(seen.samples, { metric, classes: manifest.classes.length, folds }, pause);
   const parameters = parametersOf(graph.layers.filter((layer) => !layer.path.startsWith('head/')));
   return { source, figures, sampleSeconds: seen.sampleSeconds, parameters, computed: seen.computed, badSamples };
 }
 
-function badWords({ bad }: SeenSamples, { badSamples, noun }: { badSamples: number; noun: string }): string {
+function badSamplesText(
+  { bad }: ExtractedFeatures,
+  { badSamples, noun }: { badSamples: number; noun: string },
+): string {
   const [first] = bad.toSorted();
   return `${plural(badSamples, noun)} cannot be read${first === undefined ? '' : ` (${first})`}`;
 }

@@ -8,7 +8,7 @@ import { bytesText, plural, shortText } from '@thaw/common/text/number-text.ts';
 import { table } from '../inference/text-columns.ts';
 import { plainText, wrapText } from '../view/display-width.ts';
 import type { ComparedMetric } from './fold-figures.ts';
-import type { RankedNetwork, Ranking } from './ranking.ts';
+import type { RankedModel, Ranking } from './ranking.ts';
 
 export interface Comparison extends Ranking {
   /** The name of the job. */
@@ -29,8 +29,8 @@ const floatBytes = 4;
 
 export function comparisonText(comparison: Comparison, columns: number): string {
   const { task, metric, networks, command } = comparison;
-  const rows = networks.map(({ source, mean, deviation, sampleSeconds, parameters, isLikeBest }, place) => [
-    place === 0 ? '*' : isLikeBest ? '=' : '',
+  const rows = networks.map(({ source, mean, deviation, sampleSeconds, parameters, isLikeBest }, rank) => [
+    rank === 0 ? '*' : isLikeBest ? '=' : '',
     plainText(source),
     metricText(metric, mean),
     metricText(metric, deviation),
@@ -39,15 +39,15 @@ export function comparisonText(comparison: Comparison, columns: number): string 
   ]);
   const headings = ['', 'model', metricTitle(metric), '±', `s/${modalityOf(task).noun}`, 'size'];
   const sections = [
-    samplesWords(comparison).flatMap((text) => wrapText(text, columns)),
+    samplesText(comparison).flatMap((text) => wrapText(text, columns)),
     table([headings, ...rows], { columns, elided: [1] }),
     [legend(networks), caveat].flatMap((text) => wrapText(text, columns)),
-    [...wrapText(adviceWords(comparison), columns), `  ${command}`],
+    [...wrapText(adviceText(comparison), columns), `  ${command}`],
   ];
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function samplesWords({ name, task, folds, samples, available, groups }: Comparison): string[] {
+function samplesText({ name, task, folds, samples, available, groups }: Comparison): string[] {
   const all = plural(available, modalityOf(task).noun);
   const taken = samples < available ? `${samples} of the ${all}` : `the ${all}`;
   const whole = groups === null ? '' : `, keeping each of ${groups} groups in one fold`;
@@ -55,7 +55,7 @@ function samplesWords({ name, task, folds, samples, available, groups }: Compari
   return [`${plainText(name)}: ${taken} outside of the test set${more}`, `${folds} folds${whole}`];
 }
 
-function legend(networks: readonly RankedNetwork[]): string {
+function legend(networks: readonly RankedModel[]): string {
   const spread = '± standard deviation over folds';
   if (networks.length === 1) return spread;
   const hasAlike = networks.slice(1).some(({ isLikeBest }) => isLikeBest);
@@ -64,8 +64,8 @@ function legend(networks: readonly RankedNetwork[]): string {
 
 const caveat = 'These are linear probes on frozen models; fine-tuning may change the ranking.';
 
-function adviceWords({ networks, recommended }: Comparison): string {
-  const best = networks[0] as RankedNetwork;
+function adviceText({ networks, recommended }: Comparison): string {
+  const best = networks[0] as RankedModel;
   const chosen = networks.find(({ source }) => source === recommended) ?? best;
   if (chosen === best) return networks.length === 1 ? 'Train this model:' : 'Train the best model:';
   const times = Number((best.sampleSeconds / chosen.sampleSeconds).toPrecision(2));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-figures.ts';
-import { type ComparedMetric, comparedMetric, foldFigures, type SeenSample } from './fold-figures.ts';
+import { type ComparedMetric, comparedMetric, type FeatureSample, foldMetrics } from './fold-figures.ts';
 
 interface Made {
   readonly width: number;
@@ -11,7 +11,7 @@ interface Made {
   readonly labelOf?: (place: number) => number;
 }
 
-function samplesOf({ width, signal, labelOf = (place) => place % 2 }: Made): SeenSample[] {
+function samplesOf({ width, signal, labelOf = (place) => place % 2 }: Made): FeatureSample[] {
   const stream = keyedStream(1, 'initialise', 'features');
   return Array.from({ length: 200 }, (_, place) => {
     const label = labelOf(place);
@@ -20,15 +20,15 @@ function samplesOf({ width, signal, labelOf = (place) => place % 2 }: Made): See
   });
 }
 
-function figuresOf(samples: readonly SeenSample[], metric: ComparedMetric = 'accuracy'): Promise<number[]> {
-  return foldFigures(samples, { metric, classes: metric === 'mae' ? 0 : 2, folds: 5 }, async () => undefined);
+function figuresOf(samples: readonly FeatureSample[], metric: ComparedMetric = 'accuracy'): Promise<number[]> {
+  return foldMetrics(samples, { metric, classes: metric === 'mae' ? 0 : 2, folds: 5 }, async () => undefined);
 }
 
-async function meanOf(samples: readonly SeenSample[], metric?: ComparedMetric): Promise<number> {
+async function meanOf(samples: readonly FeatureSample[], metric?: ComparedMetric): Promise<number> {
   return spreadOf(await figuresOf(samples, metric)).mean;
 }
 
-function changed(samples: readonly SeenSample[], change: (row: number[]) => number[]): SeenSample[] {
+function changed(samples: readonly FeatureSample[], change: (row: number[]) => number[]): FeatureSample[] {
   return samples.map((sample) => ({ ...sample, features: Float32Array.from(change([...sample.features])) }));
 }
 
@@ -71,7 +71,7 @@ it('regression is scored by the mean absolute error in label units', async () =>
 it('the work ends where a pause throws', async () => {
   const judging = { metric: 'accuracy', classes: 2, folds: 5 } as const;
   const stop = () => Promise.reject(new Error('stopped'));
-  await assert.rejects(foldFigures(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
+  await assert.rejects(foldMetrics(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
 it('each fold has its own metric, also one with a class that the head has never seen', async () => {
@@ -79,7 +79,7 @@ it('each fold has its own metric, also one with a class that the head has never 
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table
   // The only sample of class 0 looks like those of class 1.
-  const figures = await foldFigures(
+  const figures = await foldMetrics(
     samples,
     { metric: 'balancedAccuracy', classes: 3, folds: 3 },
     async () => undefined,

@@ -5,11 +5,11 @@ import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { confusionMetrics } from '@thaw/common/objectives/classification/metrics.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import { heldOutAnswers } from './quick-head.ts';
+import { outOfFoldPredictions } from './quick-head.ts';
 
 export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae';
 
-export interface SeenSample {
+export interface FeatureSample {
   readonly features: Float32Array;
   /** The class index or regression target. */
   readonly label: number;
@@ -17,7 +17,7 @@ export interface SeenSample {
   readonly fold: number;
 }
 
-export interface Judging {
+export interface ScoringOptions {
   readonly metric: ComparedMetric;
   /** Number of classes; 0 for regression. */
   readonly classes: number;
@@ -32,28 +32,34 @@ export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task
   return metric === 'balancedAccuracy' || metric === 'macroF1' ? metric : 'accuracy';
 }
 
-/** Returns the metric of each fold. Folds must not be empty. For `pause`, see heldOutAnswers(). */
-export async function foldFigures(
-  samples: readonly SeenSample[],
-  { metric, classes, folds }: Judging,
+/** Returns the metric of each fold. Folds must not be empty. For `pause`, see outOfFoldPredictions(). */
+export async function foldMetrics(
+  samples: readonly FeatureSample[],
+  { metric, classes, folds }: ScoringOptions,
   pause: () => Promise<void>,
 ): Promise<number[]> {
   const targetsOf = (label: number): Float64Array =>
     metric === 'mae' ? Float64Array.of(label) : new Float64Array(classes).fill(1, label, label + 1);
-  const answers = await heldOutAnswers(
+  const predictions = await outOfFoldPredictions(
     samples.map(({ features, label, fold }) => ({ features, targets: targetsOf(label), fold })),
     pause,
   );
-  const answered = samples.map(({ label, fold }, place) => ({ label, fold, answer: answers[place] as Float64Array }));
+  const predicted = samples.map(({ label, fold }, index) => ({
+    label,
+    fold,
+    answer: predictions[index] as Float64Array,
+  }));
   return Array.from({ length: folds }, (_, i) => {
-    const held = answered.filter(({ fold }) => fold === i + 1);
+    const heldOut = predicted.filter(({ fold }) => fold === i + 1);
     if (metric === 'mae') {
-      return held.reduce((sum, { label, answer }) => sum + Math.abs((answer[0] as number) - label), 0) / held.length;
+      return (
+        heldOut.reduce((sum, { label, answer }) => sum + Math.abs((answer[0] as number) - label), 0) / heldOut.length
+      );
     }
     const sizes = new Float64Array(classes);
     for (const { label, fold } of samples) if (fold !== i + 1) sizes[label] = (sizes[label] as number) + 1;
     const confusion = new Map<number, number>();
-    for (const { label, answer } of held) {
+    for (const { label, answer } of heldOut) {
       const cell = label * classes + argmax(metric === 'balancedAccuracy' ? asIfBalanced(answer, sizes) : answer);
       confusion.set(cell, (confusion.get(cell) ?? 0) + 1);
     }

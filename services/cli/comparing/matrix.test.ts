@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { gram, products, solved } from './matrix.ts';
+import { choleskySolve, gram, matmulTransposed } from './matrix.ts';
 
 const rowOf = (length: number) =>
   fc.array(fc.integer({ min: -9, max: 9 }), { minLength: length, maxLength: length }).map((a) => Float64Array.from(a));
@@ -11,8 +11,8 @@ it('the solution reproduces the right-hand side, even with linearly dependent ro
   fc.assert(
     fc.property(rows, rowOf(11), (a, long) => {
       const [system, right] = [gram(a), long.slice(0, a.length)];
-      assert.deepEqual(system, products(a, a));
-      const [x = right] = solved(system, 0.5, [right]);
+      assert.deepEqual(system, matmulTransposed(a, a));
+      const [x = right] = choleskySolve(system, 0.5, [right]);
       for (const [i, row] of system.entries()) {
         const found = row.reduce((sum, value, j) => sum + value * (x[j] as number), 0.5 * (x[i] as number));
         assert.ok(Math.abs(found - (right[i] as number)) < 1e-8);

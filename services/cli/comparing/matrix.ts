@@ -3,7 +3,7 @@
 export type Matrix = readonly Float64Array[];
 
 /** Computes a·bᵀ. */
-export function products(a: Matrix, b: Matrix): Float64Array[] {
+export function matmulTransposed(a: Matrix, b: Matrix): Float64Array[] {
   return a.map((row) => Float64Array.from(b, (other) => dot(row, other, row.length)));
 }
 
@@ -22,9 +22,9 @@ export function gram(a: Matrix): Float64Array[] {
 
 export function transposed(a: Matrix): Float64Array[] {
   return Array.from(a[0] ?? [], (_, column) => {
-    const turned = new Float64Array(a.length);
-    for (let i = 0; i < a.length; i++) turned[i] = (a[i] as Float64Array)[column] as number;
-    return turned;
+    const values = new Float64Array(a.length);
+    for (let i = 0; i < a.length; i++) values[i] = (a[i] as Float64Array)[column] as number;
+    return values;
   });
 }
 
@@ -32,7 +32,7 @@ export function transposed(a: Matrix): Float64Array[] {
  * Solves (system + penalty·I)·x = b for each row b of `right` by Cholesky decomposition. `system` must be symmetric
  * positive semidefinite, and `penalty` positive.
  */
-export function solved(system: Matrix, penalty: number, right: Matrix): Float64Array[] {
+export function choleskySolve(system: Matrix, penalty: number, right: Matrix): Float64Array[] {
   const lower: Float64Array[] = [];
   for (const [i, given] of system.entries()) {
     const row = given.slice(0, i + 1);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { ofNetwork } from './open-candidates.ts';
+import { withModelInErrors } from './open-candidates.ts';
 
 it('an error begins with its model, once, and not with a field that nobody has typed', async () => {
   for (const [source, thrown, message] of [
@@ -11,13 +11,13 @@ it('an error begins with its model, once, and not with a field that nobody has t
     ['file:b.h5', 'file:b.h5 does not exist', 'file:b.h5 does not exist'],
     ['file:a/b', 'file:a/b does not exist', /^file:a\/b does not exist; .* hf:a\/b$/],
   ] as const) {
-    const failing = ofNetwork(source, () => Promise.reject(new ThawError('SourceNotFound', thrown)));
+    const failing = withModelInErrors(source, () => Promise.reject(new ThawError('SourceNotFound', thrown)));
     await assert.rejects(failing, { code: 'SourceNotFound', message });
   }
 });
 
 it('internal errors pass through unchanged', () =>
   assert.rejects(
-    ofNetwork('hf:a/b', () => Promise.reject(new TypeError('x is undefined'))),
+    withModelInErrors('hf:a/b', () => Promise.reject(new TypeError('x is undefined'))),
     { name: 'TypeError', message: 'x is undefined' },
   ));

@@ -7,7 +7,7 @@ import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { requireKnownModel } from '@thaw/models/hub/hub-model.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
-import { sayFetching } from '../view/download-progress.ts';
+import { downloadReporter } from '../view/download-progress.ts';
 import type { World } from '../world.ts';
 import type { Candidate } from './candidates.ts';
 
@@ -33,13 +33,13 @@ export async function openCandidates(
   candidates: readonly Candidate[],
 ): Promise<OpenedCandidate[]> {
   const ofHub = candidates.filter(({ source }) => isHubSource(source));
-  const asking = { cacheDirectory: world.cacheDirectory, hub: world.hub, fetching: sayFetching(world) };
-  await Promise.all(ofHub.map(({ source }) => ofNetwork(source, () => requireKnownModel(source, asking))));
+  const asking = { cacheDirectory: world.cacheDirectory, hub: world.hub, fetching: downloadReporter(world) };
+  await Promise.all(ofHub.map(({ source }) => withModelInErrors(source, () => requireKnownModel(source, asking))));
   const opened: OpenedCandidate[] = [];
   let parameters = 0;
   for (const candidate of [...candidates.filter((one) => !ofHub.includes(one)), ...ofHub]) {
     const prepare = (): Promise<PreparedJob> =>
-      ofNetwork(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
+      withModelInErrors(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
     const held = [await prepare()];
     for (const prepared of held) {
       requireLocalData(job, prepared, 'models are compared');
@@ -52,13 +52,15 @@ export async function openCandidates(
 }
 
 /** Prefixes errors with the model's source instead of a field that the user never typed. */
-export async function ofNetwork<T>(source: string, work: () => Promise<T>): Promise<T> {
+export async function withModelInErrors<T>(source: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (thrown) {
     if (!(thrown instanceof ThawError)) throw thrown;
-    const said = thrown.message.replaceAll(/^--set model=.*?: (?=spec\.)/gm, '').replace(/^spec\.model\.source: /, '');
-    const message = said.startsWith(source) ? said : `${source}: ${said}`;
+    const detail = thrown.message
+      .replaceAll(/^--set model=.*?: (?=spec\.)/gm, '')
+      .replace(/^spec\.model\.source: /, '');
+    const message = detail.startsWith(source) ? detail : `${source}: ${detail}`;
     const [, name] = /^file:(\w[\w.-]*\/\w[\w.-]*) does not exist/.exec(message) ?? [];
     const remedy = name === undefined ? '' : `; for a model on the hub, write hf:${name}`;
     throw new ThawError(thrown.code, message + remedy, { data: thrown.data, cause: thrown });

@@ -2,7 +2,7 @@
 // learning rate or epoch count that could favor one model, and it is invariant to feature scale. Each sample is
 // predicted by a head fitted on the other folds.
 
-import { gram, type Matrix, products, solved, transposed } from './matrix.ts';
+import { choleskySolve, gram, type Matrix, matmulTransposed, transposed } from './matrix.ts';
 
 export interface HeadSample {
   readonly features: Float32Array;
@@ -19,23 +19,26 @@ const firstPenalty = penalties.indexOf(0.3);
  * Returns out-of-fold predictions, [samples, targets]. All folds share one penalty, which is lowered or raised while
  * the squared error falls. `pause` is awaited between chunks of work and may throw to abort.
  */
-export async function heldOutAnswers(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<Matrix> {
+export async function outOfFoldPredictions(
+  samples: readonly HeadSample[],
+  pause: () => Promise<void>,
+): Promise<Matrix> {
   const folds = await foldProblems(samples, pause);
-  const answersAt = async (step: number) => {
-    const answers = new Array<Float64Array>(samples.length);
-    for (const { system, right, held, places, means } of folds) {
+  const predictionsAt = async (step: number) => {
+    const predictions = new Array<Float64Array>(samples.length);
+    for (const { system, right, held, indices, means } of folds) {
       await pause();
-      const found = products(held, solved(system, penalties[step] as number, right));
+      const found = matmulTransposed(held, choleskySolve(system, penalties[step] as number, right));
       for (const [i, row] of found.entries()) {
-        answers[places[i] as number] = row.map((value, target) => value + (means[target] as number));
+        predictions[indices[i] as number] = row.map((value, target) => value + (means[target] as number));
       }
     }
-    return { step, answers, error: squaredError(answers, samples) };
+    return { step, answers: predictions, error: squaredError(predictions, samples) };
   };
-  let best = await answersAt(firstPenalty);
+  let best = await predictionsAt(firstPenalty);
   for (const direction of [1, -1]) {
     while (best.step + direction in penalties) {
-      const next = await answersAt(best.step + direction);
+      const next = await predictionsAt(best.step + direction);
       if (!(next.error < best.error)) break;
       best = next;
     }
@@ -50,7 +53,7 @@ interface FoldProblem {
   readonly right: Matrix;
   readonly held: Matrix;
   /** Indices of the fold's samples. */
-  readonly places: readonly number[];
+  readonly indices: readonly number[];
   /** The mean of each target over the training folds. */
   readonly means: readonly number[];
 }
@@ -60,27 +63,34 @@ interface FoldProblem {
  * same predictions.
  */
 async function foldProblems(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<FoldProblem[]> {
-  const rows = standardised(samples.map(({ features }) => features));
-  const at = (places: readonly number[], of: Matrix = rows): Matrix => places.map((place) => of[place] as Float64Array);
+  const rows = standardized(samples.map(({ features }) => features));
+  const at = (indices: readonly number[], of: Matrix = rows): Matrix =>
+    indices.map((index) => of[index] as Float64Array);
   const targets = samples.map((sample) => sample.targets);
   const isWide = (rows[0]?.length ?? 0) >= rows.length;
   const whole = gram(isWide ? rows : transposed(rows));
   const problems: FoldProblem[] = [];
   for (const fold of new Set(samples.map((sample) => sample.fold))) {
     await pause();
-    const places = [...samples.keys()].filter((place) => samples[place]?.fold === fold);
-    const others = [...samples.keys()].filter((place) => samples[place]?.fold !== fold);
+    const indices = [...samples.keys()].filter((index) => samples[index]?.fold === fold);
+    const others = [...samples.keys()].filter((index) => samples[index]?.fold !== fold);
     const learned = transposed(at(others, targets));
     const means = learned.map(meanOf);
-    const centred = learned.map((row, target) => row.map((value) => value - (means[target] as number)));
+    const centered = learned.map((row, target) => row.map((value) => value - (means[target] as number)));
     if (isWide) {
-      const withOthers = (row: Float64Array) => Float64Array.from(others, (place) => row[place] as number);
-      const [system, held] = [at(others, whole).map(withOthers), at(places, whole).map(withOthers)];
-      problems.push({ system, right: centred, held, places, means });
+      const withOthers = (row: Float64Array) => Float64Array.from(others, (index) => row[index] as number);
+      const [system, held] = [at(others, whole).map(withOthers), at(indices, whole).map(withOthers)];
+      problems.push({ system, right: centered, held, indices, means });
     } else {
-      const own = gram(transposed(at(places)));
+      const own = gram(transposed(at(indices)));
       const system = own.map((row, i) => row.map((value, j) => ((whole[i] as Float64Array)[j] as number) - value));
-      problems.push({ system, right: products(centred, transposed(at(others))), held: at(places), places, means });
+      problems.push({
+        system,
+        right: matmulTransposed(centered, transposed(at(others))),
+        held: at(indices),
+        indices,
+        means,
+      });
     }
   }
   return problems;
@@ -90,7 +100,7 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
  * Scales each feature to zero mean and equal variance, without using labels. Drops constant features and appends a bias
  * column.
  */
-function standardised(rows: readonly Float32Array[]): Matrix {
+function standardized(rows: readonly Float32Array[]): Matrix {
   const varying = transposed(rows.map((row) => Float64Array.from(row))).filter((column) =>
     column.some((value) => value !== column[0]),
   );
@@ -107,10 +117,10 @@ function meanOf(values: Float64Array): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-function squaredError(answers: Matrix, samples: readonly HeadSample[]): number {
+function squaredError(predictions: Matrix, samples: readonly HeadSample[]): number {
   let sum = 0;
-  for (const [place, { targets }] of samples.entries()) {
-    const row = answers[place] as Float64Array;
+  for (const [index, { targets }] of samples.entries()) {
+    const row = predictions[index] as Float64Array;
     for (const [i, target] of targets.entries()) sum += ((row[i] as number) - target) ** 2;
   }
   return sum;

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { comparisonText } from './comparison-text.ts';
-import { type MeasuredNetwork, ranked } from './ranking.ts';
+import { type MeasuredModel, ranked } from './ranking.ts';
 
 const golden = goldenFile(import.meta.url);
 
-function aNetwork(source: string, percents: readonly number[], sampleSeconds = 0.1): MeasuredNetwork {
+function aNetwork(source: string, percents: readonly number[], sampleSeconds = 0.1): MeasuredModel {
   const figures = percents.map((percent) => percent / 100);
   return { source, figures, sampleSeconds, parameters: 5e6, computed: 0, badSamples: 0 };
 }
@@ -14,7 +14,7 @@ function aNetwork(source: string, percents: readonly number[], sampleSeconds = 0
 const best = aNetwork('best', [95, 85, 90, 93, 87]);
 const near = [96, 83, 90, 91, 88];
 
-const cases: readonly [string, MeasuredNetwork, isLikeBest: boolean, recommended: string][] = [
+const cases: readonly [string, MeasuredModel, isLikeBest: boolean, recommended: string][] = [
   ['a little worse in every fold', aNetwork('other', [94, 84, 89, 92, 85], 0.01), false, 'best'],
   ['as good and much quicker', aNetwork('other', near, 0.01), true, 'other'],
   ['as good and hardly quicker', aNetwork('other', near, 0.08), true, 'best'],

@@ -1,9 +1,9 @@
 // Ranks models by their metric, marks those that do not differ significantly from the best, and recommends one. Pure.
 
-import { isLess } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-figures.ts';
 
-export interface MeasuredNetwork {
+export interface MeasuredModel {
   readonly source: string;
   /** The metric of each fold. All models use the same folds. */
   readonly figures: readonly number[];
@@ -17,7 +17,7 @@ export interface MeasuredNetwork {
   readonly badSamples: number;
 }
 
-export interface RankedNetwork extends MeasuredNetwork {
+export interface RankedModel extends MeasuredModel {
   readonly mean: number;
   /** Standard deviation of the metric over the folds. */
   readonly deviation: number;
@@ -27,29 +27,29 @@ export interface RankedNetwork extends MeasuredNetwork {
 
 export interface Ranking {
   /** The models, best first. */
-  readonly networks: readonly RankedNetwork[];
+  readonly networks: readonly RankedModel[];
   /** The source of the recommended model. */
   readonly recommended: string;
 }
 
 /** Minimum speedup over the best model for another one to be recommended. */
-const quickerMin = 1.5;
+const speedupMin = 1.5;
 
 /**
  * Ranks one or more models. A faster model is recommended only if it is not significantly worse and also within one
  * standard error of the best, because the t-test has little power on few samples.
  */
-export function ranked(measured: readonly MeasuredNetwork[], metric: string): Ranking {
-  const sign = isLess(metric) ? -1 : 1;
+export function ranked(measured: readonly MeasuredModel[], metric: string): Ranking {
+  const sign = isLowerBetter(metric) ? -1 : 1;
   const ordered = measured
-    .map((network) => ({ ...network, ...spreadOf(network.figures) }))
+    .map((model) => ({ ...model, ...spreadOf(model.figures) }))
     .sort((a, b) => sign * (b.mean - a.mean) || a.parameters - b.parameters);
   const best = ordered[0] as (typeof ordered)[number];
-  const networks = ordered.map((network) => ({ ...network, isLikeBest: !differ(network.figures, best.figures) }));
+  const networks = ordered.map((model) => ({ ...model, isLikeBest: !differ(model.figures, best.figures) }));
   const standardError = best.deviation / Math.sqrt(best.figures.length);
   const [quickest = best] = networks
     .filter(({ isLikeBest, mean }) => isLikeBest && Math.abs(mean - best.mean) <= standardError)
-    .filter(({ sampleSeconds }) => quickerMin * sampleSeconds <= best.sampleSeconds)
+    .filter(({ sampleSeconds }) => speedupMin * sampleSeconds <= best.sampleSeconds)
     .sort((a, b) => a.sampleSeconds - b.sampleSeconds);
   return { networks, recommended: quickest.source };
 }
@@ -58,10 +58,10 @@ export function ranked(measured: readonly MeasuredNetwork[], metric: string): Ra
 const criticalValues = [12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262];
 
 /** Whether a paired t-test over the folds finds a significant difference. */
-function differ(figures: readonly number[], others: readonly number[]): boolean {
-  const { mean, deviation } = spreadOf(figures.map((figure, fold) => figure - (others[fold] as number)));
-  const freedom = figures.length - 1;
+function differ(scores: readonly number[], others: readonly number[]): boolean {
+  const { mean, deviation } = spreadOf(scores.map((score, fold) => score - (others[fold] as number)));
+  const freedom = scores.length - 1;
   // Beyond the table, this formula is less than 0.01 off.
   const critical = criticalValues[freedom - 1] ?? 1.96 + 2.65 / freedom;
-  return Math.abs(mean) > (critical * deviation) / Math.sqrt(figures.length);
+  return Math.abs(mean) > (critical * deviation) / Math.sqrt(scores.length);
 }

@@ -4,9 +4,9 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
-import { pretendMachine } from '../processes/testing/pretended-machine.ts';
+import { mockMachine } from '../processes/testing/pretended-machine.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
-import { type Seeing, seeSamples } from './see-samples.ts';
+import { type ExtractionOptions, extractFeatures } from './see-samples.ts';
 
 /** Samples that are called t0, t1, … in training and v0, v1, … in validation, of the classes 0 and 1 in turn. */
 function aSet(letter: string, length: number) {
@@ -18,9 +18,9 @@ const job = aPreparedJob({ stages: [aStage()] });
 const sets = { train: aSet('t', 300), validation: aSet('v', 3), test: aSet('x', 1) };
 const firstOfTraining = (count: number) => new Map(sets.train.ids.slice(0, count).map((id) => [id, 1]));
 
-function see(foldOf: Seeing['foldOf'], more: Partial<Seeing> = {}, prepared = job) {
+function see(foldOf: ExtractionOptions['foldOf'], more: Partial<ExtractionOptions> = {}, prepared = job) {
   const seeing = { foldOf, progress: () => undefined, ending: new AbortController().signal, ...more };
-  return seeSamples(
+  return extractFeatures(
     { env: {}, cacheDirectory: '/cache' },
     { ...prepared, manifest: { ...job.manifest, sets } },
     seeing,
@@ -108,7 +108,7 @@ for (const [what, machine, trainers, processes] of [
   ['a graphics card', {}, { gpus: 1 }, 1],
 ] as const) {
   it(`starts ${processes} on a machine with ${what}`, async (context) => {
-    pretendMachine(context, machine);
+    mockMachine(context, machine);
     const models = scriptedModels(context, {
       computeFeatures: () => ({ features: { rows: [], computed: 0, sampleSeconds: 1 } }),
     });

@@ -6,15 +6,15 @@ import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { placesIn, trainerNeeds } from '@thaw/plan/trainer-needs.ts';
+import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { computeFeatures } from '@thaw/trainer/inference/inference-process.ts';
 import type { Notice } from '@thaw/trainer/inference/messages.ts';
-import { usableProcessors } from '../processes/processors.ts';
+import { usableCpuCores } from '../processes/processors.ts';
 import type { World } from '../world.ts';
-import type { SeenSample } from './fold-figures.ts';
+import type { FeatureSample } from './fold-figures.ts';
 
-export interface Seeing {
+export interface ExtractionOptions {
   /** Maps the id of each compared sample to its fold. */
   readonly foldOf: ReadonlyMap<string, number>;
   /** Maximum number of processes. The default depends on CPU cores and memory. */
@@ -24,9 +24,9 @@ export interface Seeing {
   readonly ending: AbortSignal;
 }
 
-export interface SeenSamples {
+export interface ExtractedFeatures {
   /** The samples that could be read. */
-  readonly samples: readonly SeenSample[];
+  readonly samples: readonly FeatureSample[];
   /** The samples that could not be decoded, each as its id and the reason. */
   readonly bad: readonly string[];
   readonly computed: number;
@@ -37,11 +37,11 @@ export interface SeenSamples {
 const processBlocksMin = 4;
 
 /** Computes the features or reads them from the cache. Throws trainer errors and NonFinite. */
-export async function seeSamples(
+export async function extractFeatures(
   { env, cacheDirectory }: Pick<World, 'env' | 'cacheDirectory'>,
   prepared: PreparedJob,
-  { foldOf, processesMax = placesFor(prepared), progress, ending }: Seeing,
-): Promise<SeenSamples> {
+  { foldOf, processesMax = processLimit(prepared), progress, ending }: ExtractionOptions,
+): Promise<ExtractedFeatures> {
   const { graph, weights, dataRoot } = prepared;
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
@@ -59,19 +59,19 @@ export async function seeSamples(
   const bad = new Set<string>();
   const failing = new AbortController();
   const signal = AbortSignal.any([ending, failing.signal]);
-  const computing = parts.map((part, place) => {
-    const tell = (notice: Notice): void => {
+  const computing = parts.map((part, position) => {
+    const onNotice = (notice: Notice): void => {
       if (notice.kind === 'badSample') bad.add(`${notice.id}: ${notice.reason}`);
       if (notice.kind !== 'progress') return;
-      done[place] = notice.done;
+      done[position] = notice.done;
       progress(sumOf(done), wanted.length);
     };
-    return computeFeatures({ ...subject, refs: part.map(({ ref }) => ref) }, env, tell, signal);
+    return computeFeatures({ ...subject, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
   });
   const results = await Promise.all(computing).finally(() => failing.abort());
   const rows = results.flatMap((result) => result.rows);
-  const samples = wanted.flatMap(({ id, label, fold }, place) => {
-    const features = rows[place];
+  const samples = wanted.flatMap(({ id, label, fold }, position) => {
+    const features = rows[position];
     if (features?.every(Number.isFinite) === false) {
       throw new ThawError('NonFinite', `${id}: the features contain NaN or infinity; expected finite values`);
     }
@@ -86,10 +86,10 @@ export async function seeSamples(
 }
 
 /** Returns how many processes fit in the machine's CPU cores and memory; one on a GPU. */
-function placesFor(prepared: PreparedJob): number {
+function processLimit(prepared: PreparedJob): number {
   if (prepared.job.trainers.gpus > 0) return 1;
   const needs = trainerNeeds(prepared);
-  return placesIn(availableMemory(), needs, Math.floor(usableProcessors() / needs.processors));
+  return trainerSlotsIn(availableMemory(), needs, Math.floor(usableCpuCores() / needs.processors));
 }
 
 /** Splits samples at block boundaries, so that only the very last block is padded. */

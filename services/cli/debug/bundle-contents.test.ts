@@ -3,7 +3,7 @@ import { rename, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { findRun } from '../job-control/running-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
@@ -19,7 +19,7 @@ async function bundleOf(
 ) {
   scriptedModels(context);
   const cwd = await temporaryFolder(context);
-  await writeMark(path.join(cwd, 'out'), {
+  await writeJobMarker(path.join(cwd, 'out'), {
     uid: '01A',
     name: 'digits',
     jobDigest: 'sha256:0',
@@ -71,7 +71,7 @@ it('has the status of a run that does not listen yet, its changes of trainers, a
   const mark = { uid: '01A', name: 'digits', jobDigest: 'sha256:0', pid: process.pid, state: 'Running' };
   const { files, why } = await bundleOf(context, {}, async (out) => {
     const { events, token, report } = resultFiles(out);
-    await writeMark(out, mark);
+    await writeJobMarker(out, mark);
     await writeFiles('/', {
       [events]: kept.join(line('epochTrained')),
       [token]: 'of-the-job\n',

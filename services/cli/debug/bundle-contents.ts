@@ -8,7 +8,7 @@ import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { checkAll } from '../commands/doctor.ts';
 import { readStoppedRun } from '../inference/stopped-run.ts';
-import { type FoundRun, reachRun, standingOf } from '../job-control/running-job.ts';
+import { connectToRun, type FoundRun, readLiveness } from '../job-control/running-job.ts';
 import { versions } from '../version.ts';
 import type { World } from '../world.ts';
 import { type Redact, secretValues, withoutSecrets } from './without-secrets.ts';
@@ -32,7 +32,7 @@ interface Missing {
   readonly why: string;
 }
 
-interface Gathering {
+interface BundleContext {
   readonly world: World;
   readonly run: FoundRun;
   /** The output folder's real path, with symlinks resolved. */
@@ -46,30 +46,34 @@ export async function bundleContents(world: World, run: FoundRun): Promise<Bundl
   const root = await realpath(run.out);
   const files = new Map<string, string>();
   const missing: Missing[] = [];
-  const plain: Gathering = { world, run, root, redact: (text) => text, files, missing };
-  const { token, ...places } = resultFiles(run.out);
+  const plain: BundleContext = { world, run, root, redact: (text) => text, files, missing };
+  const { token, ...paths } = resultFiles(run.out);
   const jobToken = await tailOf(plain, token, otherBytesMax).catch(() => '');
-  const gathering = { ...plain, redact: withoutSecrets([jobToken.trim(), ...secretValues(world.env)]) };
+  const context = { ...plain, redact: withoutSecrets([jobToken.trim(), ...secretValues(world.env)]) };
   await Promise.all([
-    add(gathering, 'versions.json', async () => json(versions())),
-    add(gathering, 'doctor.json', async () => json(await checkAll(world))),
-    add(gathering, 'status.json', () => statusText(gathering)),
-    add(gathering, 'job.yaml', async () => {
-      const { jobText } = JSON.parse(await tailOf(gathering, places.givenJob, otherBytesMax)) as { jobText: string };
+    add(context, 'versions.json', async () => json(versions())),
+    add(context, 'doctor.json', async () => json(await checkAll(world))),
+    add(context, 'status.json', () => statusText(context)),
+    add(context, 'job.yaml', async () => {
+      const { jobText } = JSON.parse(await tailOf(context, paths.givenJob, otherBytesMax)) as { jobText: string };
       return jobText;
     }),
-    add(gathering, 'job-resolved.json', () => tailOf(gathering, places.givenJob, otherBytesMax)),
-    add(gathering, 'report.json', () => tailOf(gathering, places.report, eventsBytesMax)),
-    add(gathering, 'events.jsonl', () => tailOf(gathering, places.events, eventsBytesMax)),
-    add(gathering, 'generations.jsonl', async () => membership(await tailOf(gathering, places.events, eventsBytesMax))),
+    add(context, 'job-resolved.json', () => tailOf(context, paths.givenJob, otherBytesMax)),
+    add(context, 'report.json', () => tailOf(context, paths.report, eventsBytesMax)),
+    add(context, 'events.jsonl', () => tailOf(context, paths.events, eventsBytesMax)),
+    add(context, 'generations.jsonl', async () => membership(await tailOf(context, paths.events, eventsBytesMax))),
   ]);
-  await addLogs(gathering, places.logs);
-  await addMetrics(gathering);
+  await addLogs(context, paths.logs);
+  await addMetrics(context);
   files.set('missing.json', json(missing));
   return { files, missing };
 }
 
-async function add({ files, missing, redact }: Gathering, name: string, read: () => Promise<string>): Promise<void> {
+async function add(
+  { files, missing, redact }: BundleContext,
+  name: string,
+  read: () => Promise<string>,
+): Promise<void> {
   try {
     files.set(name, redact(await read()));
   } catch (thrown) {
@@ -81,7 +85,7 @@ async function add({ files, missing, redact }: Gathering, name: string, read: ()
  * Reads the tail of a file in the output folder, starting at a line boundary. Throws for symlinks and non-regular
  * files.
  */
-async function tailOf({ root, run }: Gathering, file: string, bytesMax: number): Promise<string> {
+async function tailOf({ root, run }: BundleContext, file: string, bytesMax: number): Promise<string> {
   const inside = path.join(root, path.relative(run.out, file));
   if ((await realpath(inside)) !== inside)
     throw new Error(`${inside} is a symlink or is inside one; symlinks are not followed`);
@@ -99,11 +103,11 @@ async function tailOf({ root, run }: Gathering, file: string, bytesMax: number):
   }
 }
 
-async function statusText({ run }: Gathering): Promise<string> {
-  const reached = await reachRun(run);
+async function statusText({ run }: BundleContext): Promise<string> {
+  const reached = await connectToRun(run);
   reached?.jobs.close();
   if (reached) return json({ running: true, mark: run.mark, ...reached.status });
-  const { mark, isUnderWay } = await standingOf(run);
+  const { mark, isUnderWay } = await readLiveness(run);
   if (isUnderWay) return json({ running: true, mark, state: 'StartingOrEnding' });
   return json({ running: false, mark, ...(await readStoppedRun(run.out, mark)) });
 }
@@ -116,27 +120,27 @@ function membership(events: string): string {
   return lines.map((line) => `${line}\n`).join('');
 }
 
-async function addLogs(gathering: Gathering, folder: string): Promise<void> {
+async function addLogs(context: BundleContext, folder: string): Promise<void> {
   const names = await readdir(folder).catch((error: Error) => {
-    gathering.missing.push({ file: 'logs', why: error.message });
+    context.missing.push({ file: 'logs', why: error.message });
     return [];
   });
   const left = names.sort().slice(logFilesMax);
   if (left.length > 0)
-    gathering.missing.push({ file: 'logs', why: `skipped ${left.length} beyond the limit of ${logFilesMax} files` });
+    context.missing.push({ file: 'logs', why: `skipped ${left.length} beyond the limit of ${logFilesMax} files` });
   for (const name of names.slice(0, logFilesMax)) {
-    await add(gathering, `logs/${name}`, () => tailOf(gathering, path.join(folder, name), logBytesMax));
+    await add(context, `logs/${name}`, () => tailOf(context, path.join(folder, name), logBytesMax));
   }
 }
 
 /** Adds the metrics of running processes, using the addresses in their logs. */
-async function addMetrics(gathering: Gathering): Promise<void> {
-  const logs = [...gathering.files].filter(([name]) => name.startsWith('logs/') && name.endsWith('.jsonl'));
+async function addMetrics(context: BundleContext): Promise<void> {
+  const logs = [...context.files].filter(([name]) => name.startsWith('logs/') && name.endsWith('.jsonl'));
   await Promise.all(
     logs.map(([name, text]) => {
       const process = path.basename(name, '.jsonl');
       const address = [...text.matchAll(/"metricsAddress":"([^"]+)"/g)].at(-1)?.[1];
-      return add(gathering, `metrics/${process}.txt`, async () => {
+      return add(context, `metrics/${process}.txt`, async () => {
         if (address === undefined) throw new Error('the log contains no metrics address');
         return metricsAt(address);
       });

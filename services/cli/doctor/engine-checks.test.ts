@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { makeHollowEngine } from '../../../test/support/fixtures/hollow-engine.ts';
+import { makeStubEngine } from '../../../test/support/fixtures/hollow-engine.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { imageAdvice } from './check.ts';
 import { checkEngines, checkImageEngines } from './engine-checks.ts';
@@ -36,11 +36,11 @@ it('reports each engine that fails to load as missing, with the reason', async (
 });
 
 it('loads an engine that is there, also where none would be downloaded', {
-  skip: withoutEngine(env) ?? false,
+  skip: engineUnavailableReason(env) ?? false,
 }, async (context) => {
   scriptedModels(context);
   const without = { ...env, THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' };
-  await makeHollowEngine(without);
+  await makeStubEngine(without);
   assert.equal((await checkEngines(without))[0]?.state, 'ok');
 });
 

@@ -1,7 +1,7 @@
 // Checks the engines and the GPU. Each engine is loaded in a separate process, so that a crash can be reported.
 
 import { describeEngine } from '@thaw/trainer/inference/inference-process.ts';
-import { engineIsThere, withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason, isEngineInstalled } from '../../setup/engine.mjs';
 import { listGpus } from '../../setup/gpus.mjs';
 import { engineDirectory } from '../../setup/locations.mjs';
 import { type Check, fetchAdvice, imageAdvice, reasonOf, setUpAdvice } from './check.ts';
@@ -37,15 +37,15 @@ async function checkWasm(env: NodeJS.ProcessEnv, advice: string): Promise<Check>
 async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, ...Check[]]> {
   const directory = engineDirectory(env);
   const gpus = listGpus(env);
-  const reason = withoutEngine(env);
-  if (reason !== null && !engineIsThere(env)) {
+  const reason = engineUnavailableReason(env);
+  if (reason !== null && !isEngineInstalled(env)) {
     const advice = 'jobs use the slower wasm engine, unless they require trainers.engine: tensorflow';
     return [
       { part: enginePart, state: 'note', found: `none: ${reason}`, advice },
       checkGpu({ device: null, withoutGpu: null, gpus }),
     ];
   }
-  if (!engineIsThere(env)) {
+  if (!isEngineInstalled(env)) {
     return [
       { part: enginePart, state: 'note', found: `not downloaded yet (to ${directory})`, advice: fetchAdvice },
       checkGpu({ device: null, withoutGpu: null, gpus }),

@@ -5,7 +5,7 @@ import type { World } from '../world.ts';
 import { type Check, fetchAdvice, imageAdvice } from './check.ts';
 import { checkImageEngines } from './engine-checks.ts';
 import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp } from './installed-parts.ts';
-import { checkCacheFolder, checkMemory, checkProcessors, checkWorkingFolder } from './machine-checks.ts';
+import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from './machine-checks.ts';
 import { checkS3 } from './s3-check.ts';
 
 export async function checkImage(image: InstalledImage, { env, cwd, cacheDirectory, s3 }: World): Promise<Check[]> {
@@ -20,7 +20,7 @@ export async function checkImage(image: InstalledImage, { env, cwd, cacheDirecto
     withImageAdvice(await checkSharp()),
     withImageAdvice(checkFfmpeg(env)),
     checkMemory(),
-    checkProcessors(),
+    checkCpu(),
     await checkCacheFolder(cacheDirectory),
     await checkWorkingFolder(cwd),
     ...(readsSources ? [checkS3(s3)] : []),

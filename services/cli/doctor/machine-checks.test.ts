@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import os from 'node:os';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { processorLimit } from '../processes/processors.ts';
-import { pretendMachine } from '../processes/testing/pretended-machine.ts';
+import { cgroupCpuLimit } from '../processes/processors.ts';
+import { mockMachine } from '../processes/testing/pretended-machine.ts';
 import { checkNodeVersion } from './installed-parts.ts';
-import { checkCacheFolder, checkMemory, checkProcessors, checkWorkingFolder } from './machine-checks.ts';
+import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from './machine-checks.ts';
 
 describe('the limit on CPU cores', () => {
   const own = '/proc/self/cgroup';
@@ -31,7 +31,7 @@ describe('the limit on CPU cores', () => {
   ] as readonly [string, Readonly<Record<string, string>>, number | null][]) {
     it(what, () =>
       assert.equal(
-        processorLimit((file) => files[file] ?? null),
+        cgroupCpuLimit((file) => files[file] ?? null),
         expected,
       ),
     );
@@ -74,9 +74,9 @@ describe('processors', () => {
     [1.5, 'CPU cores: 8, cgroup limit 1.5 (Xeon)'],
   ] as const) {
     it(`are ${found}`, (context) => {
-      pretendMachine(context, { processors: 8, allowed });
+      mockMachine(context, { processors: 8, allowed });
       context.mock.method(os, 'cpus', () => [{ model: ' Xeon ' }]);
-      assert.equal(checkProcessors().found, found);
+      assert.equal(checkCpu().found, found);
     });
   }
 });
@@ -89,7 +89,7 @@ describe('folders', () => {
     [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB is enough'],
   ] as const) {
     it(`with ${free} free get ${advice ?? 'no advice'}`, async (context) => {
-      pretendMachine(context, { freeBytes });
+      mockMachine(context, { freeBytes });
       const { part: _, ...found } = await check(os.tmpdir());
       const verdict = advice ? { state: 'note', advice } : { state: 'ok' };
       assert.deepEqual(found, { found: `${os.tmpdir()}, ${free} free`, ...verdict });
@@ -98,7 +98,7 @@ describe('folders', () => {
 
   it('that are not there yet are missing where the one above them may not be written', async (context) => {
     const readOnly = await temporaryFolder(context);
-    pretendMachine(context, { readOnly });
+    mockMachine(context, { readOnly });
     const { state, found } = await checkCacheFolder(`${readOnly}/a/b`);
     assert.deepEqual([state, found], ['missing', `${readOnly}/a/b (not created yet): not writable`]);
   });

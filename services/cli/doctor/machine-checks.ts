@@ -6,7 +6,7 @@ import { access, statfs } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { processorLimit } from '../processes/processors.ts';
+import { cgroupCpuLimit } from '../processes/processors.ts';
 import type { Check } from './check.ts';
 
 /** Below this much memory, a trainer with a medium-sized model may not fit. */
@@ -25,8 +25,8 @@ export function checkMemory(): Check {
   return { part: 'memory', state: 'note', found, advice: 'use small models and one trainer, or raise the limit' };
 }
 
-export function checkProcessors(): Check {
-  const [cores, limit] = [os.availableParallelism(), processorLimit()];
+export function checkCpu(): Check {
+  const [cores, limit] = [os.availableParallelism(), cgroupCpuLimit()];
   const model = os.cpus()[0]?.model.trim() ?? 'unknown';
   const found = `CPU cores: ${cores}, ${limit === null ? 'no limit' : `cgroup limit ${limit}`} (${model})`;
   return { part: 'processors', state: 'ok', found };
@@ -44,21 +44,21 @@ export async function checkCacheFolder(directory: string): Promise<Check> {
     const advice = 'set THAW_CACHE to a writable folder';
     return { part, state: 'missing', found: `${found}: not writable`, advice };
   }
-  return room({ part, found, low: cacheBytesLow, directory: existing });
+  return checkDiskSpace({ part, found, low: cacheBytesLow, directory: existing });
 }
 
 export async function checkWorkingFolder(directory: string): Promise<Check> {
-  return room({ part: 'working folder', found: directory, low: outputBytesLow, directory });
+  return checkDiskSpace({ part: 'working folder', found: directory, low: outputBytesLow, directory });
 }
 
-interface Room {
+interface DiskSpaceCheck {
   readonly part: string;
   readonly found: string;
   readonly low: number;
   readonly directory: string;
 }
 
-async function room({ part, found, low, directory }: Room): Promise<Check> {
+async function checkDiskSpace({ part, found, low, directory }: DiskSpaceCheck): Promise<Check> {
   const { bavail, bsize } = await statfs(directory);
   const free = bavail * bsize;
   const described = `${found}, ${bytesText(free)} free`;
@@ -68,10 +68,10 @@ async function room({ part, found, low, directory }: Room): Promise<Check> {
 
 async function nearestExisting(directory: string): Promise<string> {
   for (let folder = directory; ; folder = path.dirname(folder)) {
-    const isThere = await access(folder).then(
+    const exists = await access(folder).then(
       () => true,
       () => false,
     );
-    if (isThere || folder === path.dirname(folder)) return folder;
+    if (exists || folder === path.dirname(folder)) return folder;
   }
 }

@@ -10,8 +10,9 @@ const part = 'S3';
 export function checkS3(environment: S3Environment): Check {
   try {
     const { url } = s3Bucket('BUCKET', environment);
-    const who = environment.accessKeyId === undefined ? 'with profile or role credentials, if any' : 'with credentials';
-    return { part, state: 'ok', found: `${decodeURI(url.href)}KEY, ${who}` };
+    const credentials =
+      environment.accessKeyId === undefined ? 'with profile or role credentials, if any' : 'with credentials';
+    return { part, state: 'ok', found: `${decodeURI(url.href)}KEY, ${credentials}` };
   } catch (thrown) {
     if (!(thrown instanceof ThawError)) throw thrown;
     return { part, state: 'note', found: thrown.message, advice: 's3:// sources cannot be read until this is fixed' };

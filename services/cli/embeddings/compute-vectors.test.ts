@@ -6,7 +6,7 @@ import type { Embed } from '@thaw/trainer/inference/inference-process.ts';
 import fc from 'fast-check';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
-import { type Computing, computeVectors, inOrder } from './compute-vectors.ts';
+import { computeEmbeddings, type EmbeddingRunOptions, inOrder } from './compute-vectors.ts';
 
 it('delivers chunks in order and holds at most one per loop', async () => {
   const sizes = fc.record({
@@ -35,7 +35,7 @@ it('delivers chunks in order and holds at most one per loop', async () => {
   await fc.assert(property, { seed: 1 });
 });
 
-interface Computed extends Partial<Omit<Computing, 'network'>> {
+interface Computed extends Partial<Omit<EmbeddingRunOptions, 'network'>> {
   readonly task?: string;
   /** The number of outputs of each layer. */
   readonly outputs?: readonly number[];
@@ -49,7 +49,7 @@ async function partsOf(count: number, { task = 'imageClassification', outputs = 
   const computing = { network, engine: 'cpu', ending: new AbortController().signal, ...options } as const;
   const sizes: number[] = [];
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/cache' });
-  await computeVectors(world, samples, computing, async (part) => void sizes.push(part.length));
+  await computeEmbeddings(world, samples, computing, async (part) => void sizes.push(part.length));
   return sizes;
 }
 
@@ -80,7 +80,7 @@ it('keeps embeddings that were computed alone out of the cache, as their last di
     embed: () => ({ embedded: [] }),
   });
   await partsOf(1);
-  await partsOf(1, { isSoon: true });
+  await partsOf(1, { isUnbatched: true });
   assert.deepEqual(caches, ['/cache', null]);
 });
 

@@ -5,27 +5,27 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { type Embed, withVectors } from '@thaw/trainer/inference/inference-process.ts';
+import { type Embed, withEmbedder } from '@thaw/trainer/inference/inference-process.ts';
 import type { Embedded } from '@thaw/trainer/inference/messages.ts';
 import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
 import type { NamedFile } from '../inference/list-files.ts';
 import { modelProcesses } from '../processes/model-processes.ts';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { engineComponents, ensureComponents } from '../processes/needed-parts.ts';
 import type { World } from '../world.ts';
-import type { VectorNetwork } from './vector-network.ts';
+import type { Embedder } from './vector-network.ts';
 
-export interface Computing {
-  readonly network: VectorNetwork;
+export interface EmbeddingRunOptions {
+  readonly network: Embedder;
   readonly engine: EngineChoice;
   /** Maximum number of processes. The default depends on CPU cores and memory. */
   readonly processesMax?: number | undefined;
   /** Whether to compute samples one at a time. This is faster for a few samples but changes the last digits. */
-  readonly isSoon?: boolean;
+  readonly isUnbatched?: boolean;
   /** Kills the processes. */
   readonly ending: AbortSignal;
 }
 
-export type TakePart = (samples: readonly NamedFile[], embedded: readonly Embedded[]) => Promise<void>;
+export type ChunkHandler = (samples: readonly NamedFile[], embedded: readonly Embedded[]) => Promise<void>;
 
 /** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
 const partTexts = 512;
@@ -37,27 +37,27 @@ const partsAtOnce = 2;
 const outputsAtOnce = 3;
 
 /** Calls `take` with each chunk in order. Rethrows errors from the processes and from `take`. */
-export async function computeVectors(
+export async function computeEmbeddings(
   world: World,
   samples: readonly NamedFile[],
-  { network, engine: choice, processesMax = placesFor(network), isSoon = false, ending }: Computing,
-  take: TakePart,
+  { network, engine: choice, processesMax = processLimit(network), isUnbatched = false, ending }: EmbeddingRunOptions,
+  take: ChunkHandler,
 ): Promise<void> {
   const engine = chosenEngine(choice, world);
-  await needParts(engineParts(engine), world.env);
+  await ensureComponents(engineComponents(engine), world.env);
   ending.throwIfAborted();
   const { task, graph, weights, preprocessing, loss, place } = network;
-  const cacheDirectory = isSoon ? null : world.cacheDirectory;
+  const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
   const model = { task, graph, weights, preprocessing, loss, place, engine, cacheDirectory };
   const blockSize = blockSizeOf(graph);
-  const partSize = modalityOf(task).standsInLists ? partTexts : blockSize;
+  const partSize = modalityOf(task).canBeInline ? partTexts : blockSize;
   const worthOne = Math.max(partSize, processBlocksMin * blockSize);
   const processes = Math.max(1, Math.min(processesMax, Math.floor(samples.length / worthOne)));
   const work = inOrder(samples, partSize, take);
   const failing = new AbortController();
   const signal = AbortSignal.any([ending, failing.signal]);
   const workAll = (embed: Embed) => Promise.all(Array.from({ length: partsAtOnce }, () => work(embed)));
-  const running = Array.from({ length: processes }, () => withVectors(model, world.env, workAll, signal));
+  const running = Array.from({ length: processes }, () => withEmbedder(model, world.env, workAll, signal));
   try {
     await Promise.all(running);
   } finally {
@@ -73,7 +73,7 @@ export async function computeVectors(
 export function inOrder(
   samples: readonly NamedFile[],
   partSize: number,
-  take: TakePart,
+  take: ChunkHandler,
 ): (embed: Embed) => Promise<void> {
   let next = 0;
   let taken: Promise<void> = Promise.resolve();
@@ -89,7 +89,7 @@ export function inOrder(
 }
 
 /** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */
-function placesFor({ graph }: VectorNetwork): number {
+function processLimit({ graph }: Embedder): number {
   const largest = graph.layers.reduce((most, layer) => Math.max(most, floatsOf(layer)), 0);
   const blockBytes = outputsAtOnce * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;
   return Math.min(modelProcesses({ graph }), Math.floor(availableMemory() / blockBytes));

@@ -12,7 +12,7 @@ import type { ModelScript } from '../testing/scripted-processes.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { embedSamples } from './embed-samples.ts';
 import { withScratch } from './named-samples.ts';
-import { openVectorSet } from './vector-files.ts';
+import { openEmbeddingSet } from './vector-files.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -26,8 +26,8 @@ it('records how the embeddings were made and where their paths begin, and report
   const embed = async (out: string, ...names: string[]) => {
     const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
     await withScratch(world, (work) => embedSamples(work, 'bert', names, { out, set, engine: 'cpu' }));
-    const { digest: _digest, ...about } = (await openVectorSet(cwd, out)).about;
-    return { about, said: (world.written() + world.complaints()).split('\n').slice(0, -1) };
+    const { digest: _digest, ...about } = (await openEmbeddingSet(cwd, out)).about;
+    return { about, said: (world.stdoutText() + world.stderrText()).split('\n').slice(0, -1) };
   };
   const about = { version: 1, model: 'bert', set, samples: 'text', width: 8 };
   const one = await embed('one.npy', 'a.txt', 'a typed text');
@@ -48,7 +48,7 @@ async function embeddedBy(context: TestContext, embed: NonNullable<ModelScript['
   Object.assign(world.stderr, { isTTY: true });
   const options = { out: 'sets/a.npy', set: [], engine: 'cpu' } as const;
   await withScratch(world, (work) => embedSamples(work, 'bert', ['a.txt', 'b.txt'], options)).catch(() => undefined);
-  return { files: readdirSync(path.join(cwd, 'sets')), shown: world.complaints() };
+  return { files: readdirSync(path.join(cwd, 'sets')), shown: world.stderrText() };
 }
 
 it('leaves no file behind when the model fails, or at Ctrl-C', async (context) => {

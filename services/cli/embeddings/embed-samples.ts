@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
@@ -14,13 +14,13 @@ import type { NamedFile } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
-import { type Computing, computeVectors } from './compute-vectors.ts';
-import { areClips, entryFields, entryOf, listSamples, type Work } from './named-samples.ts';
-import { besideNpy } from './npy-vectors.ts';
+import { computeEmbeddings, type EmbeddingRunOptions } from './compute-vectors.ts';
+import { areClips, type EmbeddingContext, entryFields, entryOf, listSamples } from './named-samples.ts';
+import { npySidecars } from './npy-vectors.ts';
 import { sampleNotes } from './sample-notes.ts';
-import { isNpy, requirePlace, vectorWriter } from './vector-files.ts';
-import { openVectorNetwork } from './vector-network.ts';
-import { type About, type VectorWriter, vectorsVersion } from './vector-set.ts';
+import { embeddingWriter, isNpy, requireOutputPath } from './vector-files.ts';
+import { openEmbedder } from './vector-network.ts';
+import { type EmbeddingMetadata, type EmbeddingWriter, embeddingsVersion } from './vector-set.ts';
 
 export interface EmbedOptions {
   readonly out: string;
@@ -29,22 +29,27 @@ export interface EmbedOptions {
   readonly engine: EngineChoice;
 }
 
-export async function embedSamples(work: Work, model: string, names: readonly string[], options: EmbedOptions) {
+export async function embedSamples(
+  work: EmbeddingContext,
+  model: string,
+  names: readonly string[],
+  options: EmbedOptions,
+) {
   const { world, ending } = work;
   const { out, set, engine, processes } = options;
-  await requirePlace(world.cwd, out);
-  const wishes = { folder: world.cwd, set, areClips: () => areClips(work, names) };
-  const network = await openVectorNetwork(world, model, wishes);
+  await requireOutputPath(world.cwd, out);
+  const modelOptions = { folder: world.cwd, set, areClips: () => areClips(work, names) };
+  const network = await openEmbedder(world, model, modelOptions);
   const modality = modalityOf(network.task);
   const { files, unreadable } = await listSamples(work, names, { of: modality, columns: network.columns });
-  const samples = eachOnce(files);
+  const samples = deduplicated(files);
   const notes = sampleNotes(world);
   for (const { name, reason } of unreadable) notes.refuse(name, reason);
   const nothing = new ThawError('DataInvalid', `found no readable ${modality.noun}, so ${out} was not written`);
   if (samples.length === 0) throw nothing;
   const file = path.resolve(world.cwd, out);
-  const about: About = {
-    version: vectorsVersion,
+  const about: EmbeddingMetadata = {
+    version: embeddingsVersion,
     model,
     set: [...set],
     commit: network.commit,
@@ -53,7 +58,7 @@ export async function embedSamples(work: Work, model: string, names: readonly st
     width: network.width,
     folder: path.relative(path.dirname(file), world.cwd) || '.',
   };
-  const writer = await vectorWriter(file, about, entryFields(work, samples, modality));
+  const writer = await embeddingWriter(file, about, entryFields(work, samples, modality));
   ending.addEventListener('abort', writer.discard);
   try {
     const computing = { network, engine, processesMax: processes, ending };
@@ -62,14 +67,14 @@ export async function embedSamples(work: Work, model: string, names: readonly st
     ending.removeEventListener('abort', writer.discard);
     await writer.finish();
     notes.end(samples.length + unreadable.length);
-    const ids = isNpy(out) ? `, their ids in ${plainText(besideNpy(out).ids)}` : '';
+    const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
     const numbers = `${plural(written, 'embedding')} of dimension ${network.width}`;
     writeText(
       world.stdout,
       `${numbers} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
     );
     if (kept > 0) writeText(world.stderr, `${kept} of them ${kept === 1 ? 'was' : 'were'} in the feature cache\n`);
-    const query = modality.standsInLists ? '"TEXT"' : 'FILE';
+    const query = modality.canBeInline ? '"TEXT"' : 'FILE';
     writeText(
       world.stderr,
       `next: ${world.command} nearest ${plainText(shellWord(out))} ${query} --page nearest.html\n`,
@@ -80,7 +85,7 @@ export async function embedSamples(work: Work, model: string, names: readonly st
 }
 
 /** Removes duplicate samples. Throws DataInvalid if two different samples share an id. */
-function eachOnce(files: readonly NamedFile[]): NamedFile[] {
+function deduplicated(files: readonly NamedFile[]): NamedFile[] {
   const byId = new Map<string, NamedFile>();
   for (const sample of files) {
     const other = byId.get(sample.name) ?? sample;
@@ -94,24 +99,28 @@ function eachOnce(files: readonly NamedFile[]): NamedFile[] {
 }
 
 /** Returns the stored name of a modality, which is part of the file format. */
-function sampleKindOf(modality: Modality): About['samples'] {
-  if (modality.standsInLists) return 'text';
-  return modality === clips ? 'clip' : 'picture';
+function sampleKindOf(modality: Modality): EmbeddingMetadata['samples'] {
+  if (modality.canBeInline) return 'text';
+  return modality === clipModality ? 'clip' : 'picture';
 }
 
-interface Writing {
-  readonly computing: Computing;
-  readonly writer: VectorWriter;
+interface WriteContext {
+  readonly computing: EmbeddingRunOptions;
+  readonly writer: EmbeddingWriter;
   readonly notes: ReturnType<typeof sampleNotes>;
 }
 
 /** Returns how many embeddings were written, and how many of them came from the cache. */
-async function writeAll(work: Work, samples: readonly NamedFile[], { computing, writer, notes }: Writing) {
+async function writeAll(
+  work: EmbeddingContext,
+  samples: readonly NamedFile[],
+  { computing, writer, notes }: WriteContext,
+) {
   const modality = modalityOf(computing.network.task);
   const progress = progressLine(work.world.stderr, systemClock);
   let [done, written, kept] = [0, 0, 0];
   progress.show('embedded', 0, samples.length);
-  await computeVectors(work.world, samples, computing, async (part, embedded) => {
+  await computeEmbeddings(work.world, samples, computing, async (part, embedded) => {
     if (embedded.some(({ kind }) => kind === 'unreadable')) progress.clear();
     const good = notes.readable(part, embedded);
     const entries = await Promise.all(good.map(({ sample }) => entryOf(work, sample, modality)));

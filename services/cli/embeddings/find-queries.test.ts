@@ -9,10 +9,10 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { findQueries } from './find-queries.ts';
 import { withScratch } from './named-samples.ts';
-import { writeVectors } from './testing/stored-vectors.ts';
-import { openVectorSet } from './vector-files.ts';
-import { openVectorNetwork } from './vector-network.ts';
-import type { About, Entry } from './vector-set.ts';
+import { writeEmbeddings } from './testing/stored-vectors.ts';
+import { openEmbeddingSet } from './vector-files.ts';
+import { openEmbedder } from './vector-network.ts';
+import type { EmbeddingMetadata, Entry } from './vector-set.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -20,12 +20,16 @@ const golden = goldenFile(import.meta.url);
 async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.npy') {
   const cwd = await temporaryFolder(context);
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
-  await writeVectors(
+  await writeEmbeddings(
     path.join(cwd, file),
     entries.map((entry, row) => [entry, Float32Array.of(row)]),
   );
-  const opened = await openVectorSet(cwd, file);
-  const find = async (names: readonly string[], about: Partial<About> = {}, options: { model?: string } = {}) => {
+  const opened = await openEmbeddingSet(cwd, file);
+  const find = async (
+    names: readonly string[],
+    about: Partial<EmbeddingMetadata> = {},
+    options: { model?: string } = {},
+  ) => {
     const set = { ...opened, about: { ...opened.about, ...about }, name: file, folder: cwd };
     const found: unknown[] = [];
     await withScratch(world, async (work) => {
@@ -45,7 +49,7 @@ it('takes the stored embedding of a text that the set has in that file or under 
   ]);
   await writeTinyEncoder(cwd, 'bert');
   await writeFiles(cwd, { 'c.txt': 'Three.', 'list.jsonl': '{"id":"b","text":"Two."}\n{"id":"a","text":"Other."}\n' });
-  const { digest } = await openVectorNetwork(world, 'bert', { folder: cwd, set: [], areClips: async () => false });
+  const { digest } = await openEmbedder(world, 'bert', { folder: cwd, set: [], areClips: async () => false });
   const computed = { kind: 'embedded', vector: Float32Array.of(-1), isKept: false } as const;
   scriptedModels(context, {
     openVectors({ model }) {
@@ -60,7 +64,7 @@ it('takes the stored embedding of a text that the set has in that file or under 
     ['b', 1],
     ...['a', ...typed].map((id) => [id, -1]),
   ]);
-  assert.equal(world.complaints(), '');
+  assert.equal(world.stderrText(), '');
 });
 
 it('compares no embeddings of two models, and advises --model only for one that is gone', async (context) => {
@@ -89,7 +93,7 @@ for (const [samples, name] of [
     const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
     await writeFiles(cwd, { 'photos/dog.png': '', 'photos/old/cat.png': '' });
     assert.deepEqual(await find([name], { samples }), []);
-    golden(name, world.complaints());
+    golden(name, world.stderrText());
   });
 }
 

@@ -4,27 +4,35 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { anySample } from '@thaw/common/tasks.ts';
-import { isFileOf } from '@thaw/datasets/formats/listed-place.ts';
+import { isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
-import { meantFile } from '../arguments/similar-file.ts';
+import { suggestSimilarFile } from '../arguments/similar-file.ts';
 import type { EngineChoice } from '../inference/engine-choice.ts';
-import { fromStdin, listExtensions, type NamedFile } from '../inference/list-files.ts';
+import { fromStdin, type NamedFile, tableExtensions } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
-import { computeVectors } from './compute-vectors.ts';
-import { entryOf, hasOwnText, isExample, listSamples, placedEntry, scratchSample, type Work } from './named-samples.ts';
+import { computeEmbeddings } from './compute-vectors.ts';
+import {
+  type EmbeddingContext,
+  entryOf,
+  entryWithoutText,
+  hasOwnText,
+  isExample,
+  listSamples,
+  scratchSample,
+} from './named-samples.ts';
 import type { Query } from './nearest-rows.ts';
 import { type SampleNotes, sampleNotes } from './sample-notes.ts';
-import { openVectorNetwork, type VectorNetwork } from './vector-network.ts';
-import type { About, Entry, VectorSet } from './vector-set.ts';
+import { type Embedder, openEmbedder } from './vector-network.ts';
+import type { EmbeddingMetadata, EmbeddingSet, Entry } from './vector-set.ts';
 
 /** An embedding set with the file name that the user gave. */
-export interface NamedSet extends VectorSet {
+export interface NamedSet extends EmbeddingSet {
   readonly name: string;
   /** Absolute base folder for the paths of the model and the samples. */
   readonly folder: string;
@@ -44,13 +52,13 @@ export interface FoundQuery extends Query {
 }
 
 /** A query without its embedding yet: a row of the set, or a sample to embed. */
-type Asked = { readonly entry: LocatedEntry; readonly row: number } | NamedFile;
+type PendingQuery = { readonly entry: LocatedEntry; readonly row: number } | NamedFile;
 
 /** Up to this many samples are computed one by one, which is faster than a padded block. */
 const fewSamplesMax = 8;
 
-export function modalityOfSet({ samples }: About): Modality {
-  return { picture: pictures, clip: clips, text: texts }[samples];
+export function modalityOfSet({ samples }: EmbeddingMetadata): Modality {
+  return { picture: imageModality, clip: clipModality, text: textModality }[samples];
 }
 
 export function located(entry: Entry, folder: string): LocatedEntry {
@@ -58,7 +66,12 @@ export function located(entry: Entry, folder: string): LocatedEntry {
 }
 
 /** Returns the readable queries in order and reports the rest. Throws if the model has changed. */
-export async function findQueries(work: Work, set: NamedSet, names: readonly string[], options: QueryOptions) {
+export async function findQueries(
+  work: EmbeddingContext,
+  set: NamedSet,
+  names: readonly string[],
+  options: QueryOptions,
+) {
   const notes = sampleNotes(work.world);
   const { asked, refused } = await listQueries(work, set, { names, notes });
   const rows = [...new Set(asked.flatMap((one) => ('row' in one ? one.row : [])))].sort((a, b) => a - b);
@@ -67,10 +80,10 @@ export async function findQueries(work: Work, set: NamedSet, names: readonly str
   const computed = new Map<NamedFile, FoundQuery>();
   if (samples.length > 0) {
     const { world, ending } = work;
-    const network = await networkOfSet(work, set, options.model);
-    const computing = { network, engine: options.engine, isSoon: samples.length <= fewSamplesMax, ending };
+    const network = await modelOfSet(work, set, options.model);
+    const computing = { network, engine: options.engine, isUnbatched: samples.length <= fewSamplesMax, ending };
     const progress = progressLine(world.stderr, systemClock);
-    await computeVectors(world, samples, computing, async (part, embedded) => {
+    await computeEmbeddings(world, samples, computing, async (part, embedded) => {
       if (embedded.some(({ kind }) => kind === 'unreadable')) progress.clear();
       for (const { sample, vector } of notes.readable(part, embedded)) {
         const entry = await entryOf(work, sample, modalityOfSet(set.about));
@@ -85,13 +98,13 @@ export async function findQueries(work: Work, set: NamedSet, names: readonly str
   );
 }
 
-interface Typed {
+interface QueryArguments {
   readonly names: readonly string[];
   readonly notes: SampleNotes;
 }
 
 /** Resolves each name as a file or folder, then as an id in the set, then as literal text if the set contains texts. */
-async function listQueries(work: Work, set: NamedSet, { names, notes }: Typed) {
+async function listQueries(work: EmbeddingContext, set: NamedSet, { names, notes }: QueryArguments) {
   const { cwd } = work.world;
   const modality = modalityOfSet(set.about);
   const typed: (string | { readonly sample: NamedFile; readonly key: string })[] = [];
@@ -109,7 +122,7 @@ async function listQueries(work: Work, set: NamedSet, { names, notes }: Typed) {
       typed.push(name);
       continue;
     }
-    if (modality.standsInLists && [pictures, clips].some((other) => isFileOf(other, name))) {
+    if (modality.canBeInline && [imageModality, clipModality].some((other) => isSampleFile(other, name))) {
       refuse(name, `is not a text; ${set.name} contains texts and needs a text query`);
       continue;
     }
@@ -117,36 +130,36 @@ async function listQueries(work: Work, set: NamedSet, { names, notes }: Typed) {
     for (const one of unreadable) refuse(one.name, one.reason);
     for (const sample of files) {
       const isListed = sample.piece !== undefined && hasOwnText(work, sample, modality);
-      const entry = isListed ? await entryOf(work, sample, modality).catch(() => null) : placedEntry(work, sample);
+      const entry = isListed ? await entryOf(work, sample, modality).catch(() => null) : entryWithoutText(work, sample);
       typed.push({ sample, key: entry && name !== fromStdin ? keyOf(located(entry, cwd)) : '' });
     }
   }
   const members = await membersOf(set, new Set(typed.map((one) => (typeof one === 'string' ? idKey(one) : one.key))));
-  const asked: Asked[] = [];
+  const asked: PendingQuery[] = [];
   for (const one of typed) {
     const member = members.get(typeof one === 'string' ? idKey(one) : one.key);
     if (member) asked.push(member);
     else if (typeof one !== 'string') asked.push(one.sample);
-    else if (modality.standsInLists && !looksLikeFile(one)) asked.push(await typedText(work, one));
-    else refuse(one, `is neither a file nor an id of ${set.name}${await whatIsMeant(work, set, one)}`);
+    else if (modality.canBeInline && !looksLikeFile(one)) asked.push(await typedText(work, one));
+    else refuse(one, `is neither a file nor an id of ${set.name}${await queryHint(work, set, one)}`);
   }
   return { asked, refused };
 }
 
-function typedText({ scratch }: Work, text: string): Promise<NamedFile> {
+function typedText({ scratch }: EmbeddingContext, text: string): Promise<NamedFile> {
   return scratchSample(scratch, text, Buffer.from(text));
 }
 
 /** Whether a name that matches no file looks like a file or FILE:LINE instead of literal text. */
 function looksLikeFile(name: string): boolean {
   const extension = path.extname(name.replace(/:\d+$/, '')).toLowerCase();
-  return !/\s/.test(name) && (anySample.extensions.has(extension) || listExtensions.has(extension));
+  return !/\s/.test(name) && (anySample.extensions.has(extension) || tableExtensions.has(extension));
 }
 
-async function whatIsMeant({ world }: Work, { about }: NamedSet, name: string): Promise<string> {
+async function queryHint({ world }: EmbeddingContext, { about }: NamedSet, name: string): Promise<string> {
   const isText = about.samples !== 'text' && path.extname(name) === '' && !name.includes(path.sep);
   const folder = name.slice(0, name.lastIndexOf(path.sep) + 1);
-  const meant = await meantFile(path.resolve(world.cwd, name), folder);
+  const meant = await suggestSimilarFile(path.resolve(world.cwd, name), folder);
   return meant || (isText ? `; ${modalityOfSet(about).noun} embeddings cannot be searched by text` : '');
 }
 
@@ -160,8 +173,8 @@ function keyOf({ id, text, file, offset }: LocatedEntry): string {
 }
 
 /** Finds the rows that match one of the keys, by id or by file location. */
-async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<string, Asked>> {
-  const members = new Map<string, Asked>();
+async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<string, PendingQuery>> {
+  const members = new Map<string, PendingQuery>();
   let row = 0;
   for await (const entries of set.entries()) {
     for (const stored of entries) {
@@ -174,15 +187,15 @@ async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<
 }
 
 /** Opens the model that produced the set. Throws SourceNotFound if it is missing and ModelInvalid if it has changed. */
-async function networkOfSet({ world }: Work, set: NamedSet, given: string | undefined): Promise<VectorNetwork> {
+async function modelOfSet({ world }: EmbeddingContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
   const { model, set: fields, commit, digest, samples } = set.about;
-  const wishes = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
-  const ofRecord = async (): Promise<VectorNetwork> => {
+  const modelOptions = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
+  const ofRecord = async (): Promise<Embedder> => {
     // Try the recorded commit first, because the branch may have moved. Some mirrors only support branches.
-    const atCommit = commit && (await openVectorNetwork(world, model, { ...wishes, commit }).catch(() => null));
-    return atCommit || openVectorNetwork(world, model, wishes);
+    const atCommit = commit && (await openEmbedder(world, model, { ...modelOptions, commit }).catch(() => null));
+    return atCommit || openEmbedder(world, model, modelOptions);
   };
-  const opening = given === undefined ? ofRecord() : openVectorNetwork(world, given, { ...wishes, folder: world.cwd });
+  const opening = given === undefined ? ofRecord() : openEmbedder(world, given, { ...modelOptions, folder: world.cwd });
   const network = await opening.catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
     const found = `cannot open its model from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;

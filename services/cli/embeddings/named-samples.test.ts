@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { areClips, entryFields, entryOf, listSamples, withScratch } from './named-samples.ts';
@@ -22,12 +22,12 @@ it('names the samples of an example from within it, and keeps the text of stdin 
   const example = 'cache/examples/licences-v1';
   await writeFiles(cwd, { [`${example}/licences.csv`]: 'path,family\nmit.txt,MIT\n', [`${example}/mit.txt`]: 'Free.' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache'), stdin: 'Piped.' }), async (work) => {
-    const { files } = await listSamples(work, ['example:licences', '-'], { of: texts });
-    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, texts))), [
+    const { files } = await listSamples(work, ['example:licences', '-'], { of: textModality });
+    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, textModality))), [
       { id: 'mit.txt', file: `${example}/mit.txt` },
       { id: '-', text: 'Piped.' },
     ]);
-    assert.deepEqual(entryFields(work, files, texts), ['id', 'file', 'text']);
+    assert.deepEqual(entryFields(work, files, textModality), ['id', 'file', 'text']);
   });
 });
 
@@ -49,8 +49,8 @@ it('stores texts from tables in a temporary folder and does not consume stdin ea
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Piped.' }), async (work) => {
     folder = work.scratch;
     await areClips(work, ['-']);
-    const { files } = await listSamples(work, ['my-example:a.jsonl', '-'], { of: texts });
-    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, texts))), [
+    const { files } = await listSamples(work, ['my-example:a.jsonl', '-'], { of: textModality });
+    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, textModality))), [
       { id: 'a', text: 'Listed.' },
       { id: '-', text: 'Piped.' },
     ]);
@@ -63,8 +63,11 @@ it('knows an image by its id alone where that is its path, or where it came by a
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
-    const { files } = await listSamples(work, ['photos/a.png', '-'], { of: pictures });
-    const entries = await Promise.all(files.map((file) => entryOf(work, file, pictures)));
-    assert.deepEqual([entries, entryFields(work, files, pictures)], [[{ id: 'photos/a.png' }, { id: '-' }], ['id']]);
+    const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });
+    const entries = await Promise.all(files.map((file) => entryOf(work, file, imageModality)));
+    assert.deepEqual(
+      [entries, entryFields(work, files, imageModality)],
+      [[{ id: 'photos/a.png' }, { id: '-' }], ['id']],
+    );
   });
 });

@@ -8,20 +8,20 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
-import { isFileOf } from '@thaw/datasets/formats/listed-place.ts';
+import { isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
 import { shownPath } from '../arguments/paths.ts';
 import { fromStdin, type ListedFiles, listFiles, type NamedFile } from '../inference/list-files.ts';
 import { unlessStopped } from '../job-control/unless-stopped.ts';
-import { sayFetching } from '../view/download-progress.ts';
+import { downloadReporter } from '../view/download-progress.ts';
 import type { World } from '../world.ts';
 import type { Entry, EntryField } from './vector-set.ts';
 
 /** Context of a running command. */
-export interface Work {
+export interface EmbeddingContext {
   readonly world: World;
   /** Temporary folder for texts extracted from tables and for stdin. */
   readonly scratch: string;
@@ -30,7 +30,7 @@ export interface Work {
 }
 
 /** Runs a command with a temporary folder. Returns false after Ctrl-C. */
-export async function withScratch(world: World, work: (work: Work) => Promise<void>): Promise<boolean> {
+export async function withScratch(world: World, work: (work: EmbeddingContext) => Promise<void>): Promise<boolean> {
   const scratch = mkdtempSync(path.join(tmpdir(), 'thaw-vectors-'));
   const ending = new AbortController();
   try {
@@ -51,7 +51,7 @@ interface Listing {
  * file.
  */
 export async function listSamples(
-  { world, scratch }: Work,
+  { world, scratch }: EmbeddingContext,
   names: readonly string[],
   { of, columns }: Listing,
 ): Promise<ListedFiles> {
@@ -61,7 +61,7 @@ export async function listSamples(
       listed.push({ files: [await scratchSample(scratch, name, await buffer(world.stdin))], unreadable: [] });
       continue;
     }
-    const { cwd, given } = isExample(name) ? await examplePlace(world, name) : { cwd: world.cwd, given: name };
+    const { cwd, given } = isExample(name) ? await exampleLocation(world, name) : { cwd: world.cwd, given: name };
     const { files, unreadable } = await listFiles([given], { cwd, cacheDirectory: scratch, columns }, of);
     listed.push({ files, unreadable: unreadable.map(({ reason }) => ({ name, reason })) });
   }
@@ -73,16 +73,16 @@ export function isExample(name: string): boolean {
 }
 
 /** Prepares an example dataset. Paths are relative to it, so that ids do not contain the cache folder. */
-async function examplePlace(world: World, name: string): Promise<{ readonly cwd: string; readonly given: string }> {
+async function exampleLocation(world: World, name: string): Promise<{ readonly cwd: string; readonly given: string }> {
   const { exampleData } = await import('@thaw/datasets/examples/example-data.ts');
   const { cacheDirectory } = world;
-  const place = await exampleData(name.slice('example:'.length), name, {
+  const location = await exampleData(name.slice('example:'.length), name, {
     cacheDirectory,
-    fetching: sayFetching(world),
+    fetching: downloadReporter(world),
   });
-  return statSync(place).isDirectory()
-    ? { cwd: place, given: '.' }
-    : { cwd: path.dirname(place), given: path.basename(place) };
+  return statSync(location).isDirectory()
+    ? { cwd: location, given: '.' }
+    : { cwd: path.dirname(location), given: path.basename(location) };
 }
 
 /** Writes an in-memory sample to a temporary file, because samples are read from files. */
@@ -93,37 +93,44 @@ export async function scratchSample(scratch: string, name: string, bytes: Uint8A
 }
 
 /** Whether the names refer to clips and not to any images. */
-export async function areClips(work: Work, names: readonly string[]): Promise<boolean> {
+export async function areClips(work: EmbeddingContext, names: readonly string[]): Promise<boolean> {
   const given = names.filter((name) => name !== fromStdin);
-  const of = { noun: 'image or clip', extensions: new Set([...pictures.extensions, ...clips.extensions]) };
+  const of = { noun: 'image or clip', extensions: new Set([...imageModality.extensions, ...clipModality.extensions]) };
   const { files } = await listSamples(work, given, { of });
-  return files.some(({ name }) => isFileOf(clips, name)) && !files.some(({ name }) => isFileOf(pictures, name));
+  return (
+    files.some(({ name }) => isSampleFile(clipModality, name)) &&
+    !files.some(({ name }) => isSampleFile(imageModality, name))
+  );
 }
 
 /** The entry of a sample, without its text. */
-export function placedEntry({ world, scratch }: Work, { name, file, piece }: NamedFile): Entry {
+export function entryWithoutText({ world, scratch }: EmbeddingContext, { name, file, piece }: NamedFile): Entry {
   const isOwn = file.startsWith(scratch + path.sep) || (!piece && path.resolve(world.cwd, name) === file);
   return isOwn ? { id: name } : { id: name, file: shownPath(world, file), ...piece };
 }
 
 /** Builds the entry of a readable sample. A text without its own file is stored in the entry. */
-export async function entryOf(work: Work, sample: NamedFile, modality: Modality): Promise<Entry> {
-  const entry = placedEntry(work, sample);
+export async function entryOf(work: EmbeddingContext, sample: NamedFile, modality: Modality): Promise<Entry> {
+  const entry = entryWithoutText(work, sample);
   if (!hasOwnText(work, sample, modality)) return entry;
   const bytes = await readSampleFile({ file: sample.file, bytes: undefined, content: undefined, ...sample.piece });
   return { ...entry, text: readText(bytes) };
 }
 
 /** Returns the union of the fields of the samples' entries. */
-export function entryFields(work: Work, samples: readonly NamedFile[], modality: Modality): EntryField[] {
+export function entryFields(work: EmbeddingContext, samples: readonly NamedFile[], modality: Modality): EntryField[] {
   const fields = new Set<string>(['id']);
   for (const sample of samples) {
     if (hasOwnText(work, sample, modality)) fields.add('text');
-    for (const field of Object.keys(placedEntry(work, sample))) fields.add(field);
+    for (const field of Object.keys(entryWithoutText(work, sample))) fields.add(field);
   }
   return [...fields] as EntryField[];
 }
 
-export function hasOwnText({ scratch }: Work, { file }: NamedFile, { standsInLists = false }: Modality): boolean {
+export function hasOwnText(
+  { scratch }: EmbeddingContext,
+  { file }: NamedFile,
+  { canBeInline: standsInLists = false }: Modality,
+): boolean {
   return standsInLists && file.startsWith(scratch + path.sep);
 }

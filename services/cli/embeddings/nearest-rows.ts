@@ -6,7 +6,7 @@ export interface Query {
   readonly row?: number | undefined;
 }
 
-export interface Near {
+export interface Neighbor {
   readonly row: number;
   /** Cosine similarity from -1 to 1; 0 if either vector is all zeros. */
   readonly similarity: number;
@@ -17,24 +17,24 @@ export async function nearestRows(
   parts: AsyncIterable<Float32Array> | Iterable<Float32Array>,
   queries: readonly Query[],
   top: number,
-): Promise<Near[][]> {
-  const searches = queries.map((query) => ({ ...query, found: [] as Near[], least: Number.NEGATIVE_INFINITY }));
+): Promise<Neighbor[][]> {
+  const searches = queries.map((query) => ({ ...query, found: [] as Neighbor[], least: Number.NEGATIVE_INFINITY }));
   const width = queries[0]?.vector.length ?? 1;
-  const keepBest = (found: Near[]): Near[] => found.sort((a, b) => b.similarity - a.similarity).slice(0, top);
+  const keepBest = (found: Neighbor[]): Neighbor[] => found.sort((a, b) => b.similarity - a.similarity).slice(0, top);
   let first = 0;
   for await (const part of parts) {
     const lengths = Float64Array.from({ length: part.length / width }, (_, row) =>
-      lengthOf(part.subarray(row * width, (row + 1) * width)),
+      normOf(part.subarray(row * width, (row + 1) * width)),
     );
     for (const search of searches) {
-      const length = lengthOf(search.vector);
+      const length = normOf(search.vector);
       for (let row = 0; row < lengths.length; row++) {
         const scale = length * (lengths[row] as number);
         const similarity = scale === 0 ? 0 : Math.max(-1, Math.min(1, dot(search.vector, part, row * width) / scale));
         if (!(similarity > search.least) || first + row === search.row) continue;
         if (search.found.push({ row: first + row, similarity }) < 2 * top) continue;
         search.found = keepBest(search.found);
-        search.least = (search.found.at(-1) as Near).similarity;
+        search.least = (search.found.at(-1) as Neighbor).similarity;
       }
     }
     first += lengths.length;
@@ -42,7 +42,7 @@ export async function nearestRows(
   return searches.map(({ found }) => keepBest(found));
 }
 
-function lengthOf(vector: Float32Array): number {
+function normOf(vector: Float32Array): number {
   return Math.sqrt(dot(vector, vector, 0));
 }
 

@@ -7,16 +7,16 @@ import { closeSync, createReadStream, fsyncSync, openSync, rmSync, writeFileSync
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { putInPlace, temporaryName, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { putInPlace, temporaryName, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
 import {
-  type About,
+  type EmbeddingMetadata,
+  type EmbeddingSet,
+  type EmbeddingWriter,
   type Entry,
   entrySchema,
-  notAsWritten,
-  parseAbout,
-  type VectorSet,
-  type VectorWriter,
+  invalidEmbeddingFile,
+  parseMetadata,
 } from './vector-set.ts';
 
 /** Header size. It fits any shape, because the row count is known only at the end. */
@@ -27,14 +27,14 @@ const partBytes = 4 * 2 ** 20;
 const contentsSchema = z.object({ count: z.int().nonnegative(), vectorsSha256: z.string(), idsSha256: z.string() });
 
 /** Returns the names of the sidecar files. */
-export function besideNpy(file: string): { readonly ids: string; readonly about: string } {
+export function npySidecars(file: string): { readonly ids: string; readonly about: string } {
   const stem = file.slice(0, -'.npy'.length);
   return { ids: `${stem}.ids.jsonl`, about: `${stem}.about.json` };
 }
 
-export function npyWriter(file: string, about: About): VectorWriter {
-  const beside = besideNpy(file);
-  const [matrix, ids] = [growingFile(file), growingFile(beside.ids)];
+export function npyWriter(file: string, about: EmbeddingMetadata): EmbeddingWriter {
+  const sidecars = npySidecars(file);
+  const [matrix, ids] = [growingFile(file), growingFile(sidecars.ids)];
   writeFileSync(matrix.descriptor, headerOf(0, about.width));
   let count = 0;
   return {
@@ -46,8 +46,8 @@ export function npyWriter(file: string, about: About): VectorWriter {
     async finish() {
       writeSync(matrix.descriptor, headerOf(count, about.width), 0, headerBytes, 0);
       const contents = { count, vectorsSha256: matrix.end(), idsSha256: ids.end() };
-      await writeJsonWhole(beside.about, { ...about, ...contents }, 'writing the embeddings');
-      await Promise.all([putInPlace(ids.temporary, beside.ids), putInPlace(matrix.temporary, file)]);
+      await writeJsonAtomic(sidecars.about, { ...about, ...contents }, 'writing the embeddings');
+      await Promise.all([putInPlace(ids.temporary, sidecars.ids), putInPlace(matrix.temporary, file)]);
     },
     discard() {
       matrix.discard();
@@ -92,17 +92,18 @@ function headerOf(count: number, width: number): Buffer {
 }
 
 /** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */
-export async function openNpy(file: string, shown: string): Promise<VectorSet> {
-  const names = besideNpy(shown);
-  const said = await readFile(besideNpy(file).about, 'utf8')
+export async function openNpy(file: string, shown: string): Promise<EmbeddingSet> {
+  const names = npySidecars(shown);
+  const metadata = await readFile(npySidecars(file).about, 'utf8')
     .then((text) => JSON.parse(text) as unknown)
     .catch((cause: NodeJS.ErrnoException) => {
-      if (cause.code !== 'ENOENT') throw notAsWritten(names.about, `unreadable content (${cause.message})`, cause);
-      throw notAsWritten(shown, `no metadata file ${path.basename(names.about)} next to it`, cause);
+      if (cause.code !== 'ENOENT')
+        throw invalidEmbeddingFile(names.about, `unreadable content (${cause.message})`, cause);
+      throw invalidEmbeddingFile(shown, `no metadata file ${path.basename(names.about)} next to it`, cause);
     });
-  const about = parseAbout(said, names.about);
-  const contents = contentsSchema.safeParse(said).data;
-  if (!contents) throw notAsWritten(names.about, 'no row count or file digests');
+  const about = parseMetadata(metadata, names.about);
+  const contents = contentsSchema.safeParse(metadata).data;
+  if (!contents) throw invalidEmbeddingFile(names.about, 'no row count or file digests');
   const { count, vectorsSha256, idsSha256 } = contents;
   const rowBytes = about.width * Float32Array.BYTES_PER_ELEMENT;
   const { header, size } = await withFile(file, async (handle) => ({
@@ -110,7 +111,7 @@ export async function openNpy(file: string, shown: string): Promise<VectorSet> {
     size: (await handle.stat()).size,
   }));
   if (!header.equals(headerOf(count, about.width)) || size !== headerBytes + count * rowBytes) {
-    throw notAsWritten(
+    throw invalidEmbeddingFile(
       shown,
       `${size} bytes that do not match the ${count} x ${about.width} float32 matrix in ${names.about}`,
     );
@@ -120,7 +121,7 @@ export async function openNpy(file: string, shown: string): Promise<VectorSet> {
   return {
     about,
     count,
-    entries: () => readEntries(besideNpy(file).ids, { shown: names.ids, record: names.about, sha256: idsSha256 }),
+    entries: () => readEntries(npySidecars(file).ids, { shown: names.ids, record: names.about, sha256: idsSha256 }),
     async *vectors() {
       const rows = Math.ceil(partBytes / rowBytes);
       const [handle, hash, part] = [await open(file), createHash('sha256'), new Float32Array(rows * about.width)];
@@ -134,7 +135,7 @@ export async function openNpy(file: string, shown: string): Promise<VectorSet> {
         await handle.close();
       }
       if (hash.digest('hex') !== vectorsSha256)
-        throw notAsWritten(shown, `embeddings that do not match the digest in ${names.about}`);
+        throw invalidEmbeddingFile(shown, `embeddings that do not match the digest in ${names.about}`);
     },
     vectorsAt: (rows) =>
       withFile(file, (handle) => Promise.all(rows.map((row) => readRows(handle, row, new Float32Array(about.width))))),
@@ -162,9 +163,9 @@ async function* readEntries(file: string, { shown, record, sha256 }: ExpectedIds
     const { code, message } = cause as NodeJS.ErrnoException;
     const found =
       code === 'ENOENT' ? 'no such file' : code ? `an unreadable file (${message})` : 'a line without an id';
-    throw notAsWritten(shown, found, cause);
+    throw invalidEmbeddingFile(shown, found, cause);
   }
-  if (hash.digest('hex') !== sha256) throw notAsWritten(shown, `ids that do not match the digest in ${record}`);
+  if (hash.digest('hex') !== sha256) throw invalidEmbeddingFile(shown, `ids that do not match the digest in ${record}`);
 }
 
 async function withFile<T>(file: string, work: (handle: FileHandle) => Promise<T>): Promise<T> {

@@ -7,14 +7,14 @@ import { putInPlace, temporaryName } from '@thaw/common/system/write-file.ts';
 import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type SchemaElement } from 'hyparquet';
 import { fileWriter, ParquetWriter } from 'hyparquet-writer';
 import {
-  type About,
+  type EmbeddingMetadata,
+  type EmbeddingSet,
+  type EmbeddingWriter,
   type Entry,
   type EntryField,
   entrySchema,
-  notAsWritten,
-  parseAbout,
-  type VectorSet,
-  type VectorWriter,
+  invalidEmbeddingFile,
+  parseMetadata,
 } from './vector-set.ts';
 
 const recordKey = 'thaw';
@@ -36,7 +36,7 @@ const vectorColumn: readonly SchemaElement[] = [
 ];
 
 /** Starts the file. `fields` is the union of all entries' fields. */
-export function parquetWriter(file: string, about: About, fields: readonly EntryField[]): VectorWriter {
+export function parquetWriter(file: string, about: EmbeddingMetadata, fields: readonly EntryField[]): EmbeddingWriter {
   const temporary = temporaryName(file);
   const ofEntries = fields.map((name) => ({ name, ...entryColumns[name] }));
   const writer = new ParquetWriter({
@@ -79,20 +79,25 @@ function stored(value: Entry[EntryField]): string | bigint | null {
 }
 
 /** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */
-export async function openParquet(place: string, shown: string): Promise<VectorSet> {
+export async function openParquet(location: string, shown: string): Promise<EmbeddingSet> {
   const reading = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work();
     } catch (cause) {
       if (cause instanceof ThawError) throw cause;
-      throw notAsWritten(shown, `unreadable content (${(cause as Error).message.replaceAll(/\s+/g, ' ')})`, cause);
+      throw invalidEmbeddingFile(
+        shown,
+        `unreadable content (${(cause as Error).message.replaceAll(/\s+/g, ' ')})`,
+        cause,
+      );
     }
   };
-  const file = await reading(() => asyncBufferFromFile(place));
+  const file = await reading(() => asyncBufferFromFile(location));
   const metadata = await reading(() => parquetMetadataAsync(file));
   const { value } = metadata.key_value_metadata?.find(({ key }) => key === recordKey) ?? {};
-  if (value === undefined) throw notAsWritten(shown, 'no metadata about the model that produced the embeddings');
-  const about = await reading(async () => parseAbout(JSON.parse(value), shown));
+  if (value === undefined)
+    throw invalidEmbeddingFile(shown, 'no metadata about the model that produced the embeddings');
+  const about = await reading(async () => parseMetadata(JSON.parse(value), shown));
   const { width } = about;
   const fields = Object.keys(entryColumns).filter((field) => metadata.schema.some(({ name }) => name === field));
   let count = 0;
@@ -112,7 +117,7 @@ export async function openParquet(place: string, shown: string): Promise<VectorS
       const vectors = new Float32Array(rows.length * width);
       for (const [row, { vector }] of rows.entries()) {
         if (vector?.length !== width)
-          throw notAsWritten(shown, `no embedding of dimension ${width} in row ${group.rowStart + row}`);
+          throw invalidEmbeddingFile(shown, `no embedding of dimension ${width} in row ${group.rowStart + row}`);
         vectors.set(vector, row * width);
       }
       return vectors;

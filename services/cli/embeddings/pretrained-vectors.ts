@@ -2,32 +2,32 @@
 // follow sentence-transformers.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { saidOfSamples } from '@thaw/common/job/cross-checks.ts';
+import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
 import { isWithin, parseJobFile } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { setField } from '@thaw/common/job/set-fields.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
-import { textPlaces } from '@thaw/common/model/text-places.ts';
+import { contextLengthOf } from '@thaw/common/model/text-places.ts';
 import { lastTokenStates } from '@thaw/common/model/vector-place.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
-import { forSamples } from '@thaw/models/sources/for-samples.ts';
+import { inflateForClips } from '@thaw/models/sources/for-samples.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { type SentenceOptions, sentenceModules } from '@thaw/models/transformers/sentence-modules.ts';
-import type { VectorModel } from '@thaw/trainer/inference/messages.ts';
-import { sayFetching } from '../view/download-progress.ts';
+import type { EmbeddingModel } from '@thaw/trainer/inference/messages.ts';
+import { downloadReporter } from '../view/download-progress.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-export interface OpenedNetwork extends Omit<VectorModel, 'engine' | 'cacheDirectory'> {
+export interface OpenedEmbedder extends Omit<EmbeddingModel, 'engine' | 'cacheDirectory'> {
   /** The commit of a hub model. */
   readonly commit?: string | undefined;
 }
 
-export interface NetworkWishes {
+export interface EmbedderOptions {
   /** Base folder for relative paths. */
   readonly folder: string;
   /** The values of `--set`. */
@@ -41,19 +41,19 @@ export interface NetworkWishes {
 type SampleTask = 'imageClassification' | 'videoClassification' | 'textClassification';
 
 /** Sequence length of the shortest bucket. Each further bucket doubles it. */
-const shortRowTokens = 16;
+const shortestBucketTokens = 16;
 /** Placeholder file name of the job built from the command line. */
 const noFile = 'command';
 
 /** Opens the model. Errors name fields in the form that `--set` takes. */
-export async function openPretrainedVectors(
+export async function openPretrainedEmbedder(
   world: World,
   named: string,
-  wishes: NetworkWishes,
-): Promise<OpenedNetwork> {
+  request: EmbedderOptions,
+): Promise<OpenedEmbedder> {
   const source = sourceOfPage(named);
   try {
-    return await openNetwork(world, source, wishes);
+    return await openBackbone(world, source, request);
   } catch (thrown) {
     if (!(thrown instanceof ThawError)) throw thrown;
     const message = thrown.message
@@ -65,10 +65,10 @@ export async function openPretrainedVectors(
   }
 }
 
-async function openNetwork(world: World, name: string, wishes: NetworkWishes): Promise<OpenedNetwork> {
-  const { folder, set, commit } = wishes;
+async function openBackbone(world: World, name: string, request: EmbedderOptions): Promise<OpenedEmbedder> {
+  const { folder, set, commit } = request;
   const { cacheDirectory, s3, hub } = world;
-  const options = { baseDirectory: folder, cacheDirectory, s3, hub, commit, fetching: sayFetching(world) };
+  const options = { baseDirectory: folder, cacheDirectory, s3, hub, commit, fetching: downloadReporter(world) };
   const likely = likelyTask(set);
   const { model, train } = specOf(name, likely, set);
   const { input = {}, weights } = model;
@@ -80,12 +80,12 @@ async function openNetwork(world: World, name: string, wishes: NetworkWishes): P
     seed: train.seed,
   });
   const axes = inputShapeOf(source.graph).length;
-  const areClips = axes === 4 || (axes === 3 && (await wishes.areClips()));
+  const areClips = axes === 4 || (axes === 3 && (await request.areClips()));
   const task = axes === 1 ? 'textClassification' : areClips ? 'videoClassification' : 'imageClassification';
   const spec = specOf(name, task, set);
-  const { warnings, ...network } = axes === 1 ? await forTexts(source, spec, options) : forPictures(source, spec);
+  const { warnings, ...backbone } = axes === 1 ? await forTexts(source, spec, options) : forImages(source, spec);
   for (const warning of [...(source.warnings ?? []), ...warnings]) writeText(world.stderr, `warning: ${warning}\n`);
-  return { ...network, task, loss: plainCrossEntropy, commit: source.pretrained?.commit };
+  return { ...backbone, task, loss: plainCrossEntropy, commit: source.pretrained?.commit };
 }
 
 /** Guesses the task from the `--set` fields before the model is opened. */
@@ -105,11 +105,11 @@ function specOf(source: string, task: SampleTask, set: readonly string[]): JobSp
   return parseJobFile(JSON.stringify({ task, model: { source }, data: 'samples' }), noFile, set).job.spec;
 }
 
-type Cut = Pick<OpenedNetwork, 'graph' | 'weights' | 'preprocessing' | 'place'> & {
+type Cut = Pick<OpenedEmbedder, 'graph' | 'weights' | 'preprocessing' | 'place'> & {
   readonly warnings: readonly string[];
 };
 
-function forPictures(opened: ModelSource, spec: JobSpec): Cut {
+function forImages(opened: ModelSource, spec: JobSpec): Cut {
   const modality = modalityOf(spec.task);
   const facts = {
     source: spec.model.source,
@@ -117,10 +117,10 @@ function forPictures(opened: ModelSource, spec: JobSpec): Cut {
     name: opened.modelName,
     stated: opened.preprocessing,
   };
-  const { settings, warnings } = modality.settle(saidOfSamples(spec), facts);
+  const { settings, warnings } = modality.resolve(sampleSettingsOf(spec), facts);
   const cut = spec.model.cut ?? opened.defaultCut;
   const inputShape = modality.inputShape(settings);
-  const source = forSamples(opened, { cut, sampleShape: inputShape });
+  const source = inflateForClips(opened, { cut, sampleShape: inputShape });
   const trunk = replaceHead(source.graph, { cut, head: [], inputShape });
   // The flatten layer takes the head's output name, so that the pooling layer has the same name as in a job.
   const head = [{ kind: 'globalAveragePooling' }, { kind: 'flatten' }] as const;
@@ -139,8 +139,8 @@ async function forTexts(source: ModelSource, { model }: JobSpec, options: Senten
   }
   const { tokensMax: usualMax, ...steps } = await sentenceModules(model.source, options);
   const { tokens: wantedMax = usualMax } = (model.input ?? {}) as { readonly tokens?: number };
-  const tokensMax = wantedMax !== undefined && wantedMax < textPlaces(whole) ? wantedMax : undefined;
-  const tokens = Math.min(shortRowTokens, tokensMax ?? textPlaces(whole));
+  const tokensMax = wantedMax !== undefined && wantedMax < contextLengthOf(whole) ? wantedMax : undefined;
+  const tokens = Math.min(shortestBucketTokens, tokensMax ?? contextLengthOf(whole));
   const graph = replaceHead(whole, { cut: model.cut ?? lastTokenStates(whole), head: [], inputShape: [tokens] });
   const preprocessing = { tokens, tokenizer, ...(tokensMax !== undefined && { tokensMax }) };
   return { graph, weights, preprocessing, place: { ...steps, layer: graph.output }, warnings: [] };

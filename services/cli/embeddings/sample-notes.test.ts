@@ -15,6 +15,6 @@ for (const [names, said] of [
     for (const name of names) assert.equal(notes.readable([{ name, file: name }], [cut]).length, 1);
     notes.end(names.length);
     assert.equal(world.status(), 0);
-    assert.match(world.complaints(), said);
+    assert.match(world.stderrText(), said);
   });
 }

@@ -6,12 +6,12 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { capturedWorld } from '../testing/captured-world.ts';
 import { withScratch } from './named-samples.ts';
 import { showNearest } from './show-nearest.ts';
-import { writeVectors } from './testing/stored-vectors.ts';
+import { writeEmbeddings } from './testing/stored-vectors.ts';
 
 it('shows a text that is its own id once, and replaces its own page but no other', async (context) => {
   const cwd = await temporaryFolder(context);
   const whole = '🦊'.repeat(2000);
-  await writeVectors(path.join(cwd, 'a.npy'), [
+  await writeEmbeddings(path.join(cwd, 'a.npy'), [
     [{ id: 'One.', text: 'One.' }, Float32Array.of(1, 0)],
     [{ id: 'b', text: whole }, Float32Array.of(0, 1)],
   ]);
@@ -19,7 +19,7 @@ it('shows a text that is its own id once, and replaces its own page but no other
   const show = async (page: string, json: boolean) => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await withScratch(world, (work) => showNearest(work, 'a.npy', ['One.'], { engine: 'cpu', top: 1, json, page }));
-    return world.written();
+    return world.stdoutText();
   };
   assert.match(await show('near.html', false), /^One\.\n {3}0\.000 {2}b {2}🦊/);
   assert.deepEqual(JSON.parse(await show('near.html', true)), {
@@ -33,7 +33,7 @@ it('shows a text that is its own id once, and replaces its own page but no other
 it('names the samples of every group of rows, whole in a pipe, and the set on its page', async (context) => {
   const cwd = await temporaryFolder(context);
   const [long, wide] = ['a'.repeat(2 ** 19), 'b'.repeat(100)];
-  await writeVectors(path.join(cwd, 'a.parquet'), [
+  await writeEmbeddings(path.join(cwd, 'a.parquet'), [
     [{ id: 'a', text: long }, Float32Array.of(0, 1)],
     [{ id: 'b', text: wide }, Float32Array.of(4, 3)],
     [{ id: 'One.', text: 'One.' }, Float32Array.of(1, 0)],
@@ -41,8 +41,8 @@ it('names the samples of every group of rows, whole in a pipe, and the set on it
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   const options = { engine: 'cpu', top: 2, json: false, page: 'near.html' } as const;
   await withScratch(world, (work) => showNearest(work, 'a.parquet', ['One.'], options));
-  assert.equal(world.written(), `One.\n   0.800  b  ${wide}\n   0.000  a  ${long.slice(0, 2000)}\n`);
-  assert.match(world.complaints(), /^.* near\.html\n$/);
+  assert.equal(world.stdoutText(), `One.\n   0.800  b  ${wide}\n   0.000  a  ${long.slice(0, 2000)}\n`);
+  assert.match(world.stderrText(), /^.* near\.html\n$/);
   const page = await readFile(path.join(cwd, 'near.html'), 'utf8');
   assert.match(page, / 3 texts in <code>a\.parquet<\/code>.*<code>out<\/code>/);
   assert.deepEqual(page.match(/(?<=<p class="file">)[^<]*/g), ['', 'b', 'a']);

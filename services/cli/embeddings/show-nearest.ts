@@ -7,7 +7,7 @@ import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { nearestPage, type ShownSample } from '@thaw/pages/nearest-page.ts';
 import { makeThumbnails, type Thumbnail } from '@thaw/pages/report/page/thumbnails.ts';
 import { defaultColumns, elideEnd, elideStart, widest } from '../inference/text-columns.ts';
@@ -21,9 +21,9 @@ import {
   type NamedSet,
   type QueryOptions,
 } from './find-queries.ts';
-import type { Work } from './named-samples.ts';
+import type { EmbeddingContext } from './named-samples.ts';
 import { nearestRows } from './nearest-rows.ts';
-import { openVectorSet } from './vector-files.ts';
+import { openEmbeddingSet } from './vector-files.ts';
 
 export interface NearestOptions extends QueryOptions {
   readonly top: number;
@@ -31,7 +31,7 @@ export interface NearestOptions extends QueryOptions {
   readonly page?: string;
 }
 
-interface Answer {
+interface QueryResult {
   readonly query: LocatedEntry;
   readonly nearest: readonly { readonly entry: LocatedEntry; readonly similarity: number }[];
 }
@@ -41,26 +41,31 @@ const pageSamplesMax = 2000;
 /** Maximum number of characters of a text on a page. */
 const quotedCharactersMax = 2000;
 
-export async function showNearest(work: Work, name: string, names: readonly string[], options: NearestOptions) {
+export async function showNearest(
+  work: EmbeddingContext,
+  name: string,
+  names: readonly string[],
+  options: NearestOptions,
+) {
   const { world } = work;
   if (options.page !== undefined) await requirePage(world.cwd, options.page);
-  const opened = await openVectorSet(world.cwd, name);
+  const opened = await openEmbeddingSet(world.cwd, name);
   const set = { ...opened, name, folder: path.resolve(world.cwd, path.dirname(name), opened.about.folder) };
   const queries = await findQueries(work, set, names, options);
   if (queries.length === 0) return;
   const found = await nearestRows(set.vectors(), queries, options.top);
   const entries = await entriesAt(set, new Set(found.flat().map(({ row }) => row)));
-  const answers = queries.map(({ entry: query }, i) => ({
+  const results = queries.map(({ entry: query }, i) => ({
     query,
     nearest: (found[i] ?? []).map(({ row, similarity }) => ({ entry: entries.get(row) as LocatedEntry, similarity })),
   }));
   work.ending.throwIfAborted();
   const { isTTY, columns = defaultColumns } = world.stdout;
-  for (const [i, answer] of answers.entries()) {
-    const text = options.json ? jsonOf(answer) : `${i > 0 ? '\n' : ''}${linesOf(answer, isTTY ? columns : Infinity)}`;
+  for (const [i, result] of results.entries()) {
+    const text = options.json ? jsonOf(result) : `${i > 0 ? '\n' : ''}${linesOf(result, isTTY ? columns : Infinity)}`;
     writeText(world.stdout, `${text}\n`);
   }
-  if (options.page !== undefined) await writePage(work, options.page, { set, answers });
+  if (options.page !== undefined) await writePage(work, options.page, { set, results });
 }
 
 /** Refuses to overwrite an unrelated file, such as a query that was mistaken for the value of --page. */
@@ -84,7 +89,7 @@ async function entriesAt(set: NamedSet, rows: ReadonlySet<number>): Promise<Map<
   return found;
 }
 
-function jsonOf({ query, nearest }: Answer): string {
+function jsonOf({ query, nearest }: QueryResult): string {
   return JSON.stringify({
     query: query.id,
     nearest: nearest.map(({ entry: { id, text }, similarity }) => ({ id, similarity, text: text ?? undefined })),
@@ -92,7 +97,7 @@ function jsonOf({ query, nearest }: Answer): string {
 }
 
 /** Formats a query with one line per neighbor. Texts are truncated at the end, and ids at the start. */
-function linesOf({ query, nearest }: Answer, columns: number): string {
+function linesOf({ query, nearest }: QueryResult, columns: number): string {
   const oneLine = (text: string): string =>
     plainText(text.slice(0, quotedCharactersMax).trim().replaceAll(/\s+/g, ' '));
   const room = columns - '  -0.000  '.length;
@@ -110,12 +115,16 @@ function linesOf({ query, nearest }: Answer, columns: number): string {
   return [title, ...(lines.length > 0 ? lines : ['  the file contains no other sample'])].join('\n');
 }
 
-interface Searched {
+interface SearchResults {
   readonly set: NamedSet;
-  readonly answers: readonly Answer[];
+  readonly results: readonly QueryResult[];
 }
 
-async function writePage({ world, ending }: Work, page: string, { set, answers }: Searched): Promise<void> {
+async function writePage(
+  { world, ending }: EmbeddingContext,
+  page: string,
+  { set, results }: SearchResults,
+): Promise<void> {
   const thumbnails = new Map<LocatedEntry, Thumbnail>();
   const show = async (entry: LocatedEntry): Promise<ShownSample> => {
     ending.throwIfAborted();
@@ -125,7 +134,7 @@ async function writePage({ world, ending }: Work, page: string, { set, answers }
   };
   const queries = [];
   let room = pageSamplesMax;
-  for (const { query, nearest } of answers) {
+  for (const { query, nearest } of results) {
     if (queries.length > 0 && nearest.length >= room) break;
     const shown = [];
     for (const { entry, similarity } of nearest.slice(0, room)) shown.push({ ...(await show(entry)), similarity });
@@ -134,9 +143,9 @@ async function writePage({ world, ending }: Work, page: string, { set, answers }
   }
   const { model } = set.about;
   const { noun } = modalityOfSet(set.about);
-  const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: answers.length });
-  await writeFileWhole(path.resolve(world.cwd, page), html, 'writing the page');
-  const part = queries.length < answers.length ? `, with the first ${queries.length} of ${answers.length} queries` : '';
+  const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: results.length });
+  await writeFileAtomic(path.resolve(world.cwd, page), html, 'writing the page');
+  const part = queries.length < results.length ? `, with the first ${queries.length} of ${results.length} queries` : '';
   const [lost] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
   if (lost) {
     const remedy = `paths are relative to the folder of ${set.name}, so move that file together with its samples`;

@@ -7,9 +7,9 @@ import fc from 'fast-check';
 import { parquetWriteFile } from 'hyparquet-writer';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { replace } from '../testing/scripted-processes.ts';
-import { about, type Rows, writeVectors } from './testing/stored-vectors.ts';
-import { openVectorSet, requirePlace, vectorWriter } from './vector-files.ts';
-import { type Entry, parseAbout } from './vector-set.ts';
+import { about, type Rows, writeEmbeddings } from './testing/stored-vectors.ts';
+import { embeddingWriter, openEmbeddingSet, requireOutputPath } from './vector-files.ts';
+import { type Entry, parseMetadata } from './vector-set.ts';
 
 const twoRows: Rows = [
   [{ id: 'a' }, Float32Array.of(1, 2, 3)],
@@ -17,7 +17,7 @@ const twoRows: Rows = [
 ];
 
 async function read(folder: string, name: string): Promise<Rows> {
-  const set = await openVectorSet(folder, name);
+  const set = await openEmbeddingSet(folder, name);
   const { width } = set.about;
   const [entries, vectors]: [Entry[], Float32Array[]] = [[], []];
   for await (const some of set.entries()) entries.push(...some);
@@ -42,7 +42,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     );
     const vector = fc.float32Array({ minLength: 3, maxLength: 3, noNaN: true });
     const property = fc.asyncProperty(fc.array(fc.tuple(entry, vector), { minLength: 1 }), async (rows) => {
-      await writeVectors(path.join(folder, name), rows);
+      await writeEmbeddings(path.join(folder, name), rows);
       assert.deepEqual(await read(folder, name), rows);
     });
     await fc.assert(property, { seed: 1, numRuns: 25 });
@@ -54,16 +54,16 @@ for (const name of ['set.npy', 'set.parquet']) {
       { id: String(row), text: 'é🦊'.repeat(2500) },
       new Float32Array(4000).fill(row),
     ]);
-    await writeVectors(path.join(folder, name), rows);
+    await writeEmbeddings(path.join(folder, name), rows);
     assert.deepEqual(await read(folder, name), rows);
   });
 
   it(`${name}: discarding keeps the previous embeddings and leaves no other file`, async (context) => {
     const folder = await temporaryFolder(context);
-    await writeVectors(path.join(folder, name), twoRows);
+    await writeEmbeddings(path.join(folder, name), twoRows);
     const before = await readdir(folder);
-    await requirePlace(folder, name);
-    const writer = await vectorWriter(path.join(folder, name), about, ['id']);
+    await requireOutputPath(folder, name);
+    const writer = await embeddingWriter(path.join(folder, name), about, ['id']);
     writer.add([{ id: 'c' }], [Float32Array.of(7, 8, 9)]);
     writer.discard();
     assert.deepEqual([await readdir(folder), await read(folder, name)], [before, twoRows]);
@@ -80,20 +80,20 @@ for (const name of ['set.npy', 'set.parquet']) {
     const folder = await temporaryFolder(context);
     const file = path.join(folder, name);
     await writeFile(file, 'mine');
-    await assert.rejects(requirePlace(folder, name), { code: 'OutputConflict' });
+    await assert.rejects(requireOutputPath(folder, name), { code: 'OutputConflict' });
     await assert.rejects(read(folder, name), { code: 'DataInvalid' });
-    await writeVectors(file, twoRows, { version: 2 });
+    await writeEmbeddings(file, twoRows, { version: 2 });
     await assert.rejects(read(folder, name), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
-    await writeVectors(file, twoRows);
+    await writeEmbeddings(file, twoRows);
     await truncate(file, 140);
-    await assert.rejects(openVectorSet(folder, name), { code: 'DataInvalid' });
+    await assert.rejects(openEmbeddingSet(folder, name), { code: 'DataInvalid' });
   });
 }
 
 it('writes the header of NumPy, and refuses ids or embeddings of another run', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, ids] = [path.join(folder, 'set.npy'), path.join(folder, 'set.ids.jsonl')];
-  await writeVectors(file, twoRows);
+  await writeEmbeddings(file, twoRows);
   const bytes = await readFile(file);
   const header = "\x93NUMPY\x01\x00v\x00{'descr': '<f4', 'fortran_order': False, 'shape': (2, 3), }";
   assert.equal(bytes.toString('latin1', 0, 128), `${header.padEnd(127)}\n`);
@@ -125,18 +125,24 @@ it('reports an unexpected file in place of the embeddings or their folder', asyn
     ['torn.npy', 'DataInvalid', /^torn\.about\.json: found unreadable/],
     ['bare.npy', 'DataInvalid', /^bare\.about\.json: found no row count/],
   ] as const) {
-    await assert.rejects(openVectorSet(folder, name), { code, message });
+    await assert.rejects(openEmbeddingSet(folder, name), { code, message });
   }
-  await assert.rejects(requirePlace(folder, 'set.csv/below/a.npy'), { code: 'StorageFailed' });
-  await assert.rejects(vectorWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
+  await assert.rejects(requireOutputPath(folder, 'set.csv/below/a.npy'), { code: 'StorageFailed' });
+  await assert.rejects(embeddingWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
 });
 
 it('never overwrites an unrelated file with a sidecar, and Parquet needs no sidecars', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
-  await assert.rejects(requirePlace(folder, 'a.npy'), { code: 'OutputConflict', message: /^--out: a\.ids\.jsonl / });
-  await assert.rejects(requirePlace(folder, 'b.NPY'), { code: 'OutputConflict', message: /^--out: b\.about\.json / });
-  await requirePlace(folder, 'c.parquet');
+  await assert.rejects(requireOutputPath(folder, 'a.npy'), {
+    code: 'OutputConflict',
+    message: /^--out: a\.ids\.jsonl /,
+  });
+  await assert.rejects(requireOutputPath(folder, 'b.NPY'), {
+    code: 'OutputConflict',
+    message: /^--out: b\.about\.json /,
+  });
+  await requireOutputPath(folder, 'c.parquet');
 });
 
 it('refuses a Parquet file of another program, and one whose embeddings are not as its record says', async (context) => {
@@ -145,8 +151,8 @@ it('refuses a Parquet file of another program, and one whose embeddings are not 
   await assert.rejects(read(folder, 'other.parquet'), /other\.parquet: .*no metadata/);
   // The long text fills a group of rows, so that the next row is the first of another one.
   const long: Rows = [[{ id: 'long', text: 'a'.repeat(2 ** 19) }, Float32Array.of(7, 8, 9)], ...twoRows];
-  await writeVectors(path.join(folder, 'set.parquet'), [...long, [{ id: 'short' }, Float32Array.of(1)]]);
-  const set = await openVectorSet(folder, 'set.parquet');
+  await writeEmbeddings(path.join(folder, 'set.parquet'), [...long, [{ id: 'short' }, Float32Array.of(1)]]);
+  const set = await openEmbeddingSet(folder, 'set.parquet');
   assert.deepEqual(await set.vectorsAt([0]), [Float32Array.of(7, 8, 9)]);
   await assert.rejects(set.vectorsAt([1]), /set\.parquet: .*dimension 3 in row 3;/);
 });
@@ -154,7 +160,7 @@ it('refuses a Parquet file of another program, and one whose embeddings are not 
 it('names the field of a record that is not as it was written', () => {
   const commit = 'a1'.repeat(20);
   for (const samples of ['picture', 'clip', 'text']) {
-    assert.deepEqual(parseAbout({ ...about, samples, commit }, 'a.json'), { ...about, samples, commit });
+    assert.deepEqual(parseMetadata({ ...about, samples, commit }, 'a.json'), { ...about, samples, commit });
   }
   for (const [field, value] of [
     ['version', null],
@@ -165,12 +171,12 @@ it('names the field of a record that is not as it was written', () => {
     ['set.0', { ...about, set: [1] }],
   ] as const) {
     const message = new RegExp(`^a\\.json: found no valid "${field}"`);
-    assert.throws(() => parseAbout(value, 'a.json'), { code: 'DataInvalid', message });
+    assert.throws(() => parseMetadata(value, 'a.json'), { code: 'DataInvalid', message });
   }
 });
 
 it('reports that the disk is full where embeddings cannot be added', async (context) => {
-  const writer = await vectorWriter(path.join(await temporaryFolder(context), 'set.npy'), about, ['id']);
+  const writer = await embeddingWriter(path.join(await temporaryFolder(context), 'set.npy'), about, ['id']);
   replace(context, fs, 'writeFileSync', () => {
     throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
   });

@@ -6,9 +6,9 @@ import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
-import { meantFile } from '../arguments/similar-file.ts';
-import { besideNpy, npyWriter, openNpy } from './npy-vectors.ts';
-import type { About, EntryField, VectorSet, VectorWriter } from './vector-set.ts';
+import { suggestSimilarFile } from '../arguments/similar-file.ts';
+import { npySidecars, npyWriter, openNpy } from './npy-vectors.ts';
+import type { EmbeddingMetadata, EmbeddingSet, EmbeddingWriter, EntryField } from './vector-set.ts';
 
 const doing = 'writing the embeddings';
 
@@ -21,13 +21,14 @@ function isParquet(name: string): boolean {
 }
 
 /** Opens an embeddings file. Throws SourceNotFound, DataInvalid or VersionUnknown. */
-export async function openVectorSet(cwd: string, name: string): Promise<VectorSet> {
+export async function openEmbeddingSet(cwd: string, name: string): Promise<EmbeddingSet> {
   const file = path.resolve(cwd, name);
   const expected = 'expected a .npy or .parquet file written by `thaw embed`';
   const found = await access(file, constants.R_OK)
     .then(() => stat(file))
     .catch(async (cause: NodeJS.ErrnoException) => {
-      const what = cause.code === 'ENOENT' ? `does not exist; ${expected}${await meantFile(file)}` : cause.message;
+      const what =
+        cause.code === 'ENOENT' ? `does not exist; ${expected}${await suggestSimilarFile(file)}` : cause.message;
       throw new ThawError('SourceNotFound', `${name}: ${what}`, { cause });
     });
   if (found.isFile() && isNpy(name)) return openNpy(file, name);
@@ -42,13 +43,13 @@ export async function openVectorSet(cwd: string, name: string): Promise<VectorSe
  * Validates the output path before any computation. Existing embeddings may be overwritten. Throws NotSupported,
  * OutputConflict or StorageFailed.
  */
-export async function requirePlace(cwd: string, name: string): Promise<void> {
+export async function requireOutputPath(cwd: string, name: string): Promise<void> {
   if (!isNpy(name) && !isParquet(name)) {
     throw new ThawError('NotSupported', `--out: found ${name}; expected a name that ends in .npy or .parquet`);
   }
-  const names = isNpy(name) ? [name, ...Object.values(besideNpy(name))] : [name];
+  const names = isNpy(name) ? [name, ...Object.values(npySidecars(name))] : [name];
   const there = names.find((one) => existsSync(path.resolve(cwd, one)));
-  if (there !== undefined && !(await areVectors(cwd, name))) {
+  if (there !== undefined && !(await isEmbeddingFile(cwd, name))) {
     const found = `${there} exists and was not written by \`thaw embed\``;
     throw new ThawError('OutputConflict', `--out: ${found}; choose another name, or remove the file first`);
   }
@@ -60,10 +61,10 @@ export async function requirePlace(cwd: string, name: string): Promise<void> {
 }
 
 /** Whether the path contains Thaw embeddings. Damaged files count too if their metadata sidecar exists. */
-function areVectors(cwd: string, name: string): Promise<boolean> {
+function isEmbeddingFile(cwd: string, name: string): Promise<boolean> {
   const asking = isNpy(name)
-    ? readFile(besideNpy(path.resolve(cwd, name)).about, 'utf8').then((text) => text.includes('"vectorsSha256"'))
-    : openVectorSet(cwd, name).then(() => true);
+    ? readFile(npySidecars(path.resolve(cwd, name)).about, 'utf8').then((text) => text.includes('"vectorsSha256"'))
+    : openEmbeddingSet(cwd, name).then(() => true);
   return asking.catch(() => false);
 }
 
@@ -71,11 +72,15 @@ function areVectors(cwd: string, name: string): Promise<boolean> {
  * Starts an embeddings file. `fields` is the union of all entries' fields. This function and the writer throw
  * StorageFailed.
  */
-export async function vectorWriter(file: string, about: About, fields: readonly EntryField[]): Promise<VectorWriter> {
+export async function embeddingWriter(
+  file: string,
+  about: EmbeddingMetadata,
+  fields: readonly EntryField[],
+): Promise<EmbeddingWriter> {
   const fail = (thrown: unknown): never => {
     throw storageFailed(thrown, file, doing);
   };
-  const begin = async (): Promise<VectorWriter> => {
+  const begin = async (): Promise<EmbeddingWriter> => {
     await makeFolder(path.dirname(file));
     return isNpy(file)
       ? npyWriter(file, about)

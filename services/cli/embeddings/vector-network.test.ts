@@ -4,18 +4,18 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeClipNetwork, writePictureNetwork } from '../../../test/support/fixtures/clip-networks.ts';
+import { writeClipModel, writeImageModel } from '../../../test/support/fixtures/clip-networks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { openVectorNetwork } from './vector-network.ts';
+import { openEmbedder } from './vector-network.ts';
 
 async function aFolder(context: TestContext) {
   const folder = await temporaryFolder(context);
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   const open = (model: string, set: readonly string[] = [], areClips = false) =>
-    openVectorNetwork(world, model, { folder, set, areClips: async () => areClips });
+    openEmbedder(world, model, { folder, set, areClips: async () => areClips });
   return { folder, world, open };
 }
 
@@ -46,12 +46,12 @@ it('embeds an image or clip at the cut, mean-pooling feature maps', async (conte
 
 it('takes samples for clips where the model was made for them, and passes on what it warns of', async (context) => {
   const { folder, world, open } = await aFolder(context);
-  await writeClipNetwork(path.join(folder, 'clips'), 'VideoMAE');
+  await writeClipModel(path.join(folder, 'clips'), 'VideoMAE');
   assert.equal((await open('clips')).task, 'videoClassification');
-  await writePictureNetwork(path.join(folder, 'vit'));
+  await writeImageModel(path.join(folder, 'vit'));
   await writeFiles(folder, { 'vit/preprocessor_config.json': '{"size": 32, "resample": 2}' });
   await open('vit');
-  assert.match(world.complaints(), /^warning: .* bilinear.* bicubic$/m);
+  assert.match(world.stderrText(), /^warning: .* bilinear.* bicubic$/m);
 });
 
 it('buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {

@@ -9,18 +9,18 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { headInput } from '@thaw/common/model/head.ts';
-import { classifierInput, upToVector, vectorWidth } from '@thaw/common/model/vector-place.ts';
+import { classifierInput, embeddingDimension, upToEmbedding } from '@thaw/common/model/vector-place.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
-import { digestOfNetwork } from '@thaw/models/sources/network-digest.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
+import { digestOfModel } from '@thaw/models/sources/network-digest.ts';
 import { asSource } from '../arguments/options.ts';
-import { meantFile } from '../arguments/similar-file.ts';
-import { openResult, readsPairs } from '../inference/open-result.ts';
+import { suggestSimilarFile } from '../arguments/similar-file.ts';
+import { openTrainedModel, readsPairs } from '../inference/open-result.ts';
 import type { World } from '../world.ts';
-import { type NetworkWishes, type OpenedNetwork, openPretrainedVectors } from './pretrained-vectors.ts';
+import { type EmbedderOptions, type OpenedEmbedder, openPretrainedEmbedder } from './pretrained-vectors.ts';
 
-export interface VectorNetwork extends OpenedNetwork {
+export interface Embedder extends OpenedEmbedder {
   /** The embedding dimension. */
   readonly width: number;
   readonly digest: Digest;
@@ -29,23 +29,23 @@ export interface VectorNetwork extends OpenedNetwork {
 }
 
 /** Opens the model named on the command line. Errors include that name. */
-export async function openVectorNetwork(world: World, model: string, wishes: NetworkWishes): Promise<VectorNetwork> {
+export async function openEmbedder(world: World, model: string, options: EmbedderOptions): Promise<Embedder> {
   const source = asSource(model);
-  const place = source.startsWith('file:') ? path.resolve(wishes.folder, source.slice('file:'.length)) : null;
+  const place = source.startsWith('file:') ? path.resolve(options.folder, source.slice('file:'.length)) : null;
   if (place !== null && !existsSync(place)) {
     const ofHub = /^\w[\w.-]*\/\w[\w.-]*$/.test(model) && !existsSync(path.dirname(place)) && !model.startsWith('out/');
-    const remedy = ofHub ? `; for a model on the hub, write hf:${model}` : await meantFile(place);
+    const remedy = ofHub ? `; for a model on the hub, write hf:${model}` : await suggestSimilarFile(place);
     const expected = 'expected the output folder of a finished run, or a model such as hf:timm/resnet18.a1_in1k';
     throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
   }
   const isResult = place !== null && [resultFiles(place).report, resultFiles(place).jobMark].some(existsSync);
   const whole = isResult
-    ? await openResultVectors(world, { model, out: place, set: wishes.set })
-    : await openPretrainedVectors(world, source, wishes);
-  const graph = upToVector(whole.graph, whole.place.layer);
+    ? await openTrainedEmbedder(world, { model, out: place, set: options.set })
+    : await openPretrainedEmbedder(world, source, options);
+  const graph = upToEmbedding(whole.graph, whole.place.layer);
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
-  const network = { ...whole, graph, weights: new Map([...whole.weights].filter(([name]) => names.has(name))) };
-  return { ...network, width: vectorWidth(graph, whole.place), digest: await digestOfVectors(network, world) };
+  const embedder = { ...whole, graph, weights: new Map([...whole.weights].filter(([name]) => names.has(name))) };
+  return { ...embedder, width: embeddingDimension(graph, whole.place), digest: await embedderDigest(embedder, world) };
 }
 
 interface NamedResult {
@@ -54,18 +54,18 @@ interface NamedResult {
   readonly set: readonly string[];
 }
 
-async function openResultVectors(
+async function openTrainedEmbedder(
   world: World,
   { model, out, set: [field] }: NamedResult,
-): Promise<OpenedNetwork & Pick<VectorNetwork, 'columns'>> {
+): Promise<OpenedEmbedder & Pick<Embedder, 'columns'>> {
   if (field !== undefined) {
     const found = `${model} is a trained model, whose preprocessing is fixed`;
     throw new ThawError('NotSupported', `--set ${field}: ${found}; remove --set, or use a pretrained model`);
   }
-  const result = await openResult(out, world);
+  const result = await openTrainedModel(out, world);
   const { task, graph, weights, preprocessing, loss, columns } = result;
-  const { answers, labels, grid } = objectiveOf(task);
-  if (answers.areTexts || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
+  const { predictions: answers, labels, grid } = objectiveOf(task);
+  if (answers.isGenerative || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
     const found = `found a model for ${task}${readsPairs(result) ? ' on text pairs' : ''}`;
     const expected = 'expected one that predicts labels for a single image, clip or text, or the pretrained base model';
     throw new ThawError('NotSupported', `${model}: ${found}; ${expected}`);
@@ -75,10 +75,10 @@ async function openResultVectors(
   return { task, graph, weights, preprocessing, loss, columns, place: { layer, pooling: 'mean', isNormalised: false } };
 }
 
-async function digestOfVectors({ graph, weights, preprocessing, place }: OpenedNetwork, world: World): Promise<Digest> {
+async function embedderDigest({ graph, weights, preprocessing, place }: OpenedEmbedder, world: World): Promise<Digest> {
   const { tokenizer, ...settings } = preprocessing as Partial<TextSettings>;
   return digestOfJson({
-    network: digestOfNetwork(graph, weights, weightFindings(world)),
+    network: digestOfModel(graph, weights, weightDigestCache(world)),
     tokenizer: tokenizer ? digestOf(await readFile(tokenizer.tokenizer)) : null,
     settings,
     place,

@@ -5,10 +5,10 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
 
 /** Version of the metadata, the entries and the file layout. */
-export const vectorsVersion = 1;
+export const embeddingsVersion = 1;
 
-const aboutSchema = z.object({
-  version: z.literal(vectorsVersion),
+const metadataSchema = z.object({
+  version: z.literal(embeddingsVersion),
   /** The model as given on the command line, with the `--set` values and its hub commit. */
   model: z.string(),
   set: z.array(z.string()),
@@ -23,7 +23,7 @@ const aboutSchema = z.object({
   /** Base folder of the model and sample paths, relative to the folder of the embeddings file. */
   folder: z.string(),
 });
-export type About = Readonly<z.infer<typeof aboutSchema>>;
+export type EmbeddingMetadata = Readonly<z.infer<typeof metadataSchema>>;
 
 export const entrySchema = z.object({
   id: z.string(),
@@ -38,7 +38,7 @@ export const entrySchema = z.object({
 export type Entry = Readonly<z.infer<typeof entrySchema>>;
 export type EntryField = keyof Entry;
 
-export interface VectorWriter {
+export interface EmbeddingWriter {
   /** Adds samples. `vectors`: one for each entry. */
   add(entries: readonly Entry[], vectors: readonly Float32Array[]): void;
   /** Renames the temporary files to their final names. */
@@ -47,8 +47,8 @@ export interface VectorWriter {
   discard(): void;
 }
 
-export interface VectorSet {
-  readonly about: About;
+export interface EmbeddingSet {
+  readonly about: EmbeddingMetadata;
   readonly count: number;
   /** Yields all entries in order, in chunks. Throws DataInvalid. */
   entries(): AsyncIterable<readonly Entry[]>;
@@ -62,20 +62,20 @@ export interface VectorSet {
 }
 
 /** Validates metadata read from `file`. Throws VersionUnknown or DataInvalid. */
-export function parseAbout(value: unknown, file: string): About {
-  const { version } = z.object({ version: z.number() }).safeParse(value).data ?? { version: vectorsVersion };
-  if (version !== vectorsVersion) {
+export function parseMetadata(value: unknown, file: string): EmbeddingMetadata {
+  const { version } = z.object({ version: z.number() }).safeParse(value).data ?? { version: embeddingsVersion };
+  if (version !== embeddingsVersion) {
     throw new ThawError(
       'VersionUnknown',
-      `${file} has version ${version}; this version of Thaw supports version ${vectorsVersion}`,
+      `${file} has version ${version}; this version of Thaw supports version ${embeddingsVersion}`,
     );
   }
-  const { data, error } = aboutSchema.safeParse(value);
+  const { data, error } = metadataSchema.safeParse(value);
   if (data) return data;
-  throw notAsWritten(file, `no valid "${error.issues[0]?.path.join('.') || 'version'}" in the metadata`);
+  throw invalidEmbeddingFile(file, `no valid "${error.issues[0]?.path.join('.') || 'version'}" in the metadata`);
 }
 
-export function notAsWritten(file: string, found: string, cause?: unknown): ThawError {
+export function invalidEmbeddingFile(file: string, found: string, cause?: unknown): ThawError {
   const expected = 'expected unmodified output of `thaw embed`: run it again';
   return new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`, { cause });
 }

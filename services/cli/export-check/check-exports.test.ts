@@ -6,14 +6,14 @@ import { json } from 'node:stream/consumers';
 import { after, it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { checkCommand, checkedEnding, checkWritten } from '../commands/model-check.ts';
+import { checkCommand, checkNewExports, withExportChecks } from '../commands/model-check.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { type Spawned, scriptedModels, scriptedPrograms } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import { checkExports } from './check-exports.ts';
-import type { ProgramAnswer } from './export-program.ts';
+import type { RuntimeOutput } from './export-program.ts';
 import { llamaCpp } from './llama-cpp.ts';
 
 const folder = await temporaryFolder({ after });
@@ -48,7 +48,7 @@ function thawSaysYes(context: TestContext): readonly unknown[] {
 }
 
 /** Fakes a program that reads its questions from a file, and writes its answers to another one. */
-async function answerByFiles({ args, child }: Spawned, changes: readonly Partial<ProgramAnswer>[] = []) {
+async function answerByFiles({ args, child }: Spawned, changes: readonly Partial<RuntimeOutput>[] = []) {
   const [asked = '', answered = ''] = args.slice(-2);
   const wanted = JSON.parse(await readFile(asked, 'utf8'));
   const answers = questions.map(({ text, tokens }, i) => {
@@ -103,7 +103,7 @@ it('numbers the differing prompts and counts no tokens for one that was tokenize
     ['1 weights', '3 tokenizer'],
   );
   const message = /^safetensors in transformers differs .* 2 of 3 prompts .*weights .*: prompt 1, /;
-  await assert.rejects(checkWritten(aWorld(), out, ['safetensors']), { code: 'ExportDiffers', message });
+  await assert.rejects(checkNewExports(aWorld(), out, ['safetensors']), { code: 'ExportDiffers', message });
 });
 
 it('leaves an export unchecked whose program was killed, and ends that program at Ctrl-C', async (context) => {
@@ -158,7 +158,7 @@ it('asks llama.cpp token by token up to the end, without the settings of its use
   await checkCommand(world).parseAsync(['out', '--format', 'gguf', '--questions', '2', '--engine', 'cpu'], {
     from: 'user',
   });
-  assert.match(world.written(), /^gguf in llama\.cpp matches .* 2 prompts, 4 tokens\n$/);
+  assert.match(world.stdoutText(), /^gguf in llama\.cpp matches .* 2 prompts, 4 tokens\n$/);
   assert.deepEqual(prompts, ['u:Aa:', 'u:Aa:y', 'Hi', 'Hiy']);
   assert.deepEqual(
     started.map(({ env, child }) => [env, child.signal]),
@@ -215,7 +215,7 @@ it('fails the command where an export differs, and says nothing of checks after 
   });
   await assert.rejects(checking, { code: 'ExportDiffers', message: / 1 of 3 prompts .*tokenizer/ });
   const ending = { kind: 'succeeded' } as RunEnding;
-  assert.deepEqual(await checkedEnding(aWorld(), folder, ending, {} as RunView), ending);
+  assert.deepEqual(await withExportChecks(aWorld(), folder, ending, {} as RunView), ending);
 });
 
 it('has Thaw read each answer that differs, keeps transformers off the hub, and leaves no folder', async (context) => {

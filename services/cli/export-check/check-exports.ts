@@ -7,8 +7,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { answerEnds, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { textPlaces } from '@thaw/common/model/text-places.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { contextLengthOf } from '@thaw/common/model/text-places.ts';
 import type { Difference, ExportCheck } from '@thaw/common/results/export-check.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 import {
@@ -19,21 +19,21 @@ import {
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import type { TopLogprobs } from '@thaw/trainer/generation/likeliest-tokens.ts';
 import { withInference } from '@thaw/trainer/inference/inference-process.ts';
 import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
-import { openResult, type Result } from '../inference/open-result.ts';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { openTrainedModel, type TrainedModel } from '../inference/open-result.ts';
+import { engineComponents, ensureComponents } from '../processes/needed-parts.ts';
 import { watchSignals } from '../processes/signals.ts';
 import type { World } from '../world.ts';
-import { compareAnswer, compareQuestion, type Reading } from './compare-answers.ts';
-import type { Asking, ExportProgram, ProgramAnswer } from './export-program.ts';
-import { exportPrograms } from './programs.ts';
+import { compareOutput, comparePrompt, type TokenDecoder } from './compare-answers.ts';
+import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-program.ts';
+import { exportRuntimes } from './programs.ts';
 
 /** Maximum number of generated tokens to compare, and number of top tokens compared at each position. */
 const [answerTokensMax, listed] = [32, 8];
 /** Number of prompts in the automatic check after an export. */
-export const questionsAfterWriting = 5;
+export const promptsAfterExport = 5;
 
 export interface CheckOptions {
   /** Formats to check, if they were exported. Defaults to all. */
@@ -46,13 +46,13 @@ export interface CheckOptions {
 }
 
 /** Returns the runtimes for the exports in the output folder `out` (an absolute path). */
-export function programsOf(out: string, formats?: readonly Format[]): ExportProgram[] {
+export function programsOf(out: string, formats?: readonly Format[]): ExportRuntime[] {
   const files = resultFiles(out);
   if (!existsSync(files.questions)) return [];
-  return exportPrograms.filter((one) => (formats?.includes(one.format) ?? true) && one.files(files).every(existsSync));
+  return exportRuntimes.filter((one) => (formats?.includes(one.format) ?? true) && one.files(files).every(existsSync));
 }
 
-/** Returns one check for each export. Throws as openResult() does; Cancelled after Ctrl-C. */
+/** Returns one check for each export. Throws as openTrainedModel() does; Cancelled after Ctrl-C. */
 export async function checkExports(world: World, out: string, options: CheckOptions): Promise<ExportCheck[]> {
   const programs = programsOf(out, options.formats);
   if (programs.length === 0) return [];
@@ -60,22 +60,29 @@ export async function checkExports(world: World, out: string, options: CheckOpti
   const format = { schema: storedQuestionsSchema, version: storedQuestionsVersion };
   const questions = (await readVersionedFile(files.questions, format)).questions.slice(0, options.questions);
   // llama.cpp reserves the last position of the context.
-  const most = textPlaces(await readGraph(files.graph)) - 1;
-  const places = Math.min(most, Math.max(...questions.map(({ tokens }) => tokens.length)) + answerTokensMax);
+  const most = contextLengthOf(await readGraph(files.graph)) - 1;
+  const contextLength = Math.min(most, Math.max(...questions.map(({ tokens }) => tokens.length)) + answerTokensMax);
   const asked = questions.map(({ turns, text }) => ({ asked: turns ?? text, tokensMax: answerTokensMax }));
   const stopping = watchSignals(world.env);
   const ending = new AbortController();
   void stopping.requested.then((name) => ending.abort(new ThawError('Cancelled', `${name} stopped the check`)));
   const { signal } = ending;
   try {
-    const said: Said[] = [];
+    const outcomes: RuntimeOutcome[] = [];
     for (const program of programs) {
       options.tell(`checking ${program.format} in ${program.name}`);
-      said.push(await ask(program, { files, questions: asked, places, listed, env: world.env, signal }));
+      outcomes.push(
+        await runPrompts(program, { files, questions: asked, places: contextLength, listed, env: world.env, signal }),
+      );
     }
-    if (said.every((one) => 'outcome' in one)) return said;
+    if (outcomes.every((one) => 'outcome' in one)) return outcomes;
     options.tell("comparing the outputs with Thaw's");
-    return await compareAll(world, await openResult(out, world), { said, questions, signal, engine: options.engine });
+    return await compareAll(world, await openTrainedModel(out, world), {
+      outcomes,
+      questions,
+      signal,
+      engine: options.engine,
+    });
   } catch (thrown) {
     signal.throwIfAborted();
     throw thrown;
@@ -84,10 +91,10 @@ export async function checkExports(world: World, out: string, options: CheckOpti
   }
 }
 
-type Answered = Pick<ExportCheck, 'format' | 'program'> & { readonly answers: readonly ProgramAnswer[] };
-type Said = Answered | ExportCheck;
+type RuntimeOutputs = Pick<ExportCheck, 'format' | 'program'> & { readonly answers: readonly RuntimeOutput[] };
+type RuntimeOutcome = RuntimeOutputs | ExportCheck;
 
-async function ask(program: ExportProgram, asking: Omit<Asking, 'folder'>): Promise<Said> {
+async function runPrompts(program: ExportRuntime, asking: Omit<RuntimeRequest, 'folder'>): Promise<RuntimeOutcome> {
   const about = { format: program.format, program: program.name };
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
   try {
@@ -102,55 +109,55 @@ async function ask(program: ExportProgram, asking: Omit<Asking, 'folder'>): Prom
   }
 }
 
-interface Comparing {
-  readonly said: readonly Said[];
+interface ComparisonContext {
+  readonly outcomes: readonly RuntimeOutcome[];
   readonly questions: readonly HeldOutQuestion[];
   readonly engine: EngineChoice | undefined;
   readonly signal: AbortSignal;
 }
 
-async function compareAll(world: World, result: Result, comparing: Comparing): Promise<ExportCheck[]> {
-  const { said, questions, signal } = comparing;
+async function compareAll(world: World, result: TrainedModel, comparing: ComparisonContext): Promise<ExportCheck[]> {
+  const { outcomes, questions, signal } = comparing;
   const engine = chosenEngine(comparing.engine ?? 'auto', world);
-  await needParts(engineParts(engine), world.env);
-  const reading = await readingOf(result.preprocessing as Required<TextSettings>);
+  await ensureComponents(engineComponents(engine), world.env);
+  const reading = await tokenDecoderOf(result.preprocessing as Required<TextSettings>);
   signal.throwIfAborted();
   const work: Parameters<typeof withInference<ExportCheck[]>>[2] = async ({ likeliest }) => {
     // Runtimes that match Thaw generate the same tokens, so Thaw scores each sequence only once.
-    const known = new Map<string, readonly Likeliest[]>();
-    const own: Own = async ({ question, answer }) => {
+    const known = new Map<string, readonly TopLogprobs[]>();
+    const own: ReferenceScorer = async ({ question, answer }) => {
       const key = `${question} ${answer}`;
       known.set(key, known.get(key) ?? (await likeliest({ question, answer, listed })));
       return known.get(key) ?? [];
     };
     const checks: ExportCheck[] = [];
-    for (const one of said) checks.push('outcome' in one ? one : await compare(one, questions, own, reading));
+    for (const one of outcomes) checks.push('outcome' in one ? one : await compare(one, questions, own, reading));
     return checks;
   };
   return withInference({ ...result, engine }, world.env, work, signal);
 }
 
-async function readingOf({ tokenizer, chat }: Required<TextSettings>): Promise<Reading> {
+async function tokenDecoderOf({ tokenizer, chat }: Required<TextSettings>): Promise<TokenDecoder> {
   const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
   const { decode, end } = await openTokenizer(tokenizer);
-  return { decode, ends: [end, ...(chat ? answerEnds(chat) : [])].filter((token) => token !== undefined) };
+  return { decode, ends: [end, ...(chat ? stopTokensOf(chat) : [])].filter((token) => token !== undefined) };
 }
 
-type Own = (answer: ProgramAnswer) => Promise<readonly Likeliest[]>;
+type ReferenceScorer = (answer: RuntimeOutput) => Promise<readonly TopLogprobs[]>;
 
 async function compare(
-  { answers, ...about }: Answered,
+  { answers, ...about }: RuntimeOutputs,
   questions: readonly HeldOutQuestion[],
-  own: Own,
-  reading: Reading,
+  own: ReferenceScorer,
+  reading: TokenDecoder,
 ): Promise<ExportCheck> {
   const differences: Difference[] = [];
   const counted = { questions: questions.length, tokens: 0, ties: 0, largestDifference: 0 };
   for (const [index, question] of questions.entries()) {
-    const answer = answers[index] as ProgramAnswer;
-    let difference = compareQuestion(question, answer, reading);
+    const answer = answers[index] as RuntimeOutput;
+    let difference = comparePrompt(question, answer, reading);
     if (!difference) {
-      const compared = compareAnswer(await own(answer), answer, reading);
+      const compared = compareOutput(await own(answer), answer, reading);
       counted.tokens += answer.answer.length;
       counted.ties += compared.ties;
       counted.largestDifference = Math.max(counted.largestDifference, compared.largestDifference);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import type { TopLogprobs } from '@thaw/trainer/generation/likeliest-tokens.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { compareAnswer, compareQuestion } from './compare-answers.ts';
-import type { ProgramAnswer } from './export-program.ts';
+import { compareOutput, comparePrompt } from './compare-answers.ts';
+import type { RuntimeOutput } from './export-program.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -20,12 +20,12 @@ function assertDifference(
 /** The tokens 0 and 9 are special, and 0 ends an answer. */
 const reading = { decode: (tokens: readonly number[]) => tokens.map((id) => ' abcdefgh'[id]?.trim() ?? '').join(''), ends: [0] }; // biome-ignore format: one line
 const question = { text: '<s>ab', tokens: [9, 1, 2] };
-const said = (own: Partial<ProgramAnswer>): ProgramAnswer => ({
+const said = (own: Partial<RuntimeOutput>): RuntimeOutput => ({
   ...{ text: question.text, question: question.tokens, answer: [], likeliest: [], isEnded: false },
   ...own,
 });
 /** Two tokens, of which the second is less likely by `behind`. */
-const two = (first: number, second: number, behind = 2): Likeliest => [[first, -0.5], [second, -0.5 - behind]]; // biome-ignore format: a table
+const two = (first: number, second: number, behind = 2): TopLogprobs => [[first, -0.5], [second, -0.5 - behind]]; // biome-ignore format: a table
 
 for (const [name, other, fault, place] of [
   ['the same tokens, where the tokenizer adds the first', { text: 'ab' }, undefined, undefined],
@@ -37,7 +37,7 @@ for (const [name, other, fault, place] of [
   ['a token more at the end', { question: [9, 1, 2, 0] }, 'tokenizer', 4],
 ] as const) {
   it(`a question with ${name}: ${fault ?? 'no fault'}`, () => {
-    const found = compareQuestion(question, said(other), reading);
+    const found = comparePrompt(question, said(other), reading);
     assert.deepEqual([found?.fault, found?.place], [fault, place]);
   });
 }
@@ -62,13 +62,13 @@ for (const [name, own, other, expected] of [
   ['an end at another special token', [two(9, 2)], { answer: [9], likeliest: [two(9, 2)], isEnded: true }, [0]],
 ] as const) {
   it(`an answer with ${name}: ${expected[1] ?? 'no fault'}`, () => {
-    const { ties, difference } = compareAnswer(own, said(other), reading);
+    const { ties, difference } = compareOutput(own, said(other), reading);
     assert.deepEqual([ties, ...(difference ? [difference.fault, difference.place] : [])], expected);
   });
 } // biome-ignore format: a table
 
 it('names the first differing token', () => {
-  const { difference } = compareAnswer([two(1, 2)], said({ answer: [2], likeliest: [two(2, 1)] }), reading);
+  const { difference } = compareOutput([two(1, 2)], said({ answer: [2], likeliest: [two(2, 1)] }), reading);
   assert.match(difference?.message ?? '', /^token 1 .*: found "b" \(2\); expected "a" \(1\)$/);
 });
 
@@ -76,13 +76,13 @@ it('names the first differing prompt token and quotes twenty characters on each 
   const around = (sign: string, before: number, after: number): string =>
     `${'a'.repeat(before)}${sign}${'b'.repeat(after)}`;
   const own = { ...question, text: around('X', 25, 25) };
-  assertDifference('template', compareQuestion(own, said({ text: around('Y', 25, 25), question: [9, 1] }), reading), {
+  assertDifference('template', comparePrompt(own, said({ text: around('Y', 25, 25), question: [9, 1] }), reading), {
     fault: 'template',
     place: 3,
     found: null,
     expected: 2,
   });
-  assertDifference('tokenizer', compareQuestion(question, said({ question: [9, 9, 1, 2] }), reading), {
+  assertDifference('tokenizer', comparePrompt(question, said({ question: [9, 9, 1, 2] }), reading), {
     fault: 'tokenizer',
     place: 2,
     found: 9,
@@ -92,7 +92,7 @@ it('names the first differing prompt token and quotes twenty characters on each 
 
 it('reports how far the probabilities of the expected token are apart', () => {
   const other = said({ answer: [1, 1], likeliest: [two(1, 2, 2.25), two(1, 2, 2.5)] });
-  const { difference, ...counts } = compareAnswer([two(1, 2), two(1, 2)], other, reading);
+  const { difference, ...counts } = compareOutput([two(1, 2), two(1, 2)], other, reading);
   assert.deepEqual(counts, { ties: 0, largestDifference: 0.5 });
   assertDifference('weights', difference, { fault: 'weights', place: 1, found: 1, expected: 1 });
 });
@@ -105,7 +105,7 @@ for (const [what, answer, isEnded, expected] of [
 ] as const) {
   it(`where a letter ends an answer, a program that ${what} has ${expected ? 'a' : 'no'} fault`, () => {
     const likeliest = answer.map((token) => two(token, 8));
-    const { difference } = compareAnswer(likeliest, said({ answer, likeliest, isEnded }), { ...reading, ends: [3] });
+    const { difference } = compareOutput(likeliest, said({ answer, likeliest, isEnded }), { ...reading, ends: [3] });
     assertDifference(what, difference, expected && { fault: 'ends', ...expected });
   });
 }

@@ -4,9 +4,9 @@
 import type { Format } from '@thaw/common/results/formats.ts';
 import type { HeldOutQuestion } from '@thaw/common/results/held-out-questions.ts';
 import type { ResultFiles } from '@thaw/common/results/result-files.ts';
-import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import type { TopLogprobs } from '@thaw/trainer/generation/likeliest-tokens.ts';
 
-export interface ExportProgram {
+export interface ExportRuntime {
   readonly format: Format;
   readonly name: string;
   /** The runtime's prerequisite, phrased to complete "found no …". */
@@ -17,12 +17,12 @@ export interface ExportProgram {
    * Generates with greedy decoding. Returns null if the runtime is not installed. Throws ExportDiffers if it fails, or
    * OutOfMemory.
    */
-  ask(asking: Asking): Promise<readonly ProgramAnswer[] | null>;
+  ask(request: RuntimeRequest): Promise<readonly RuntimeOutput[] | null>;
 }
 
-export interface Asking {
+export interface RuntimeRequest {
   readonly files: ResultFiles;
-  readonly questions: readonly AskedQuestion[];
+  readonly questions: readonly RuntimePrompt[];
   /** Context length: maximum number of prompt and output tokens combined. */
   readonly places: number;
   /** Number of top tokens to return per position. */
@@ -33,14 +33,14 @@ export interface Asking {
   readonly signal: AbortSignal;
 }
 
-export interface AskedQuestion {
+export interface RuntimePrompt {
   /** A conversation or a text prompt. */
   readonly asked: NonNullable<HeldOutQuestion['turns']> | string;
   /** Maximum number of new tokens. Fewer may fit if the runtime's prompt has more tokens than Thaw's. */
   readonly tokensMax: number;
 }
 
-export interface ProgramAnswer {
+export interface RuntimeOutput {
   /** The conversation as rendered by the runtime's template, or the text prompt. */
   readonly text: string;
   /** The prompt tokens. */
@@ -48,7 +48,7 @@ export interface ProgramAnswer {
   /** The generated tokens, including the stop token. */
   readonly answer: readonly number[];
   /** Top tokens for each generated position; empty if the runtime does not report them. */
-  readonly likeliest: readonly Likeliest[];
+  readonly likeliest: readonly TopLogprobs[];
   /** Whether the runtime treated the last token as a stop token; null if unknown. */
   readonly isEnded: boolean | null;
 }

@@ -4,11 +4,11 @@ import { request } from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import type { TopLogprobs } from '@thaw/trainer/generation/likeliest-tokens.ts';
 import { z } from 'zod';
 import type { Child } from '../processes/child.ts';
-import type { AskedQuestion, Asking, ExportProgram, ProgramAnswer } from './export-program.ts';
-import { refusalOf, withOutsideProcess } from './outside-process.ts';
+import type { ExportRuntime, RuntimeOutput, RuntimePrompt, RuntimeRequest } from './export-program.ts';
+import { loadErrorOf, withExternalProcess } from './outside-process.ts';
 
 const pollMilliseconds = 50;
 /**
@@ -17,9 +17,18 @@ const pollMilliseconds = 50;
  */
 const startsMax = 4;
 /** Use a float32 KV cache and attention on the CPU, so that differences do not come from llama.cpp's rounding. */
-const exactly = ['--cache-type-k', 'f32', '--cache-type-v', 'f32', '--flash-attn', 'off', '--device', 'none'];
+const fullPrecisionFlags = [
+  '--cache-type-k',
+  'f32',
+  '--cache-type-v',
+  'f32',
+  '--flash-attn',
+  'off',
+  '--device',
+  'none',
+];
 
-export const llamaCpp: ExportProgram = {
+export const llamaCpp: ExportRuntime = {
   format: 'gguf',
   name: 'llama.cpp',
   needs: 'llama-server on PATH',
@@ -27,23 +36,32 @@ export const llamaCpp: ExportProgram = {
   ask: (asking) => askServer(asking, 1),
 };
 
-async function askServer(asking: Asking, start: number): Promise<ProgramAnswer[] | null> {
+async function askServer(asking: RuntimeRequest, start: number): Promise<RuntimeOutput[] | null> {
   // A failed server leaves a stale socket, so each attempt needs its own.
   const socket = path.join(asking.folder, `llama${start}.sock`);
   const model = ['--model', asking.files.gguf, '--ctx-size', `${asking.places}`, '--parallel', '1', '--jinja'];
   // The user's LLAMA_* variables could select another template or model, or require an API key.
   const env = Object.fromEntries(Object.entries(asking.env).filter(([name]) => !name.startsWith('LLAMA_')));
   // Several threads wait for each other at every layer, which takes very long on a busy machine.
-  const command = ['llama-server', ...model, ...exactly, '--threads', '1', '--host', socket, '--offline'] as const;
+  const command = [
+    'llama-server',
+    ...model,
+    ...fullPrecisionFlags,
+    '--threads',
+    '1',
+    '--host',
+    socket,
+    '--offline',
+  ] as const;
   let isReasonLost = false;
   try {
-    return await withOutsideProcess(command, { ...asking, env }, async (child) => {
+    return await withExternalProcess(command, { ...asking, env }, async (child) => {
       if (!(await becomesReady(child, socket))) {
-        isReasonLost = child.exit?.code === 1 && !refusalOf(child);
+        isReasonLost = child.exit?.code === 1 && !loadErrorOf(child);
         throw new Error('the server exited');
       }
-      const answers: ProgramAnswer[] = [];
-      for (const question of asking.questions) answers.push(await answerOf(socket, question, asking));
+      const answers: RuntimeOutput[] = [];
+      for (const question of asking.questions) answers.push(await generate(socket, question, asking));
       return answers;
     });
   } catch (thrown) {
@@ -61,7 +79,11 @@ async function becomesReady(child: Child, socket: string): Promise<boolean> {
 }
 
 /** Runs the steps of a chat completion separately, because only then does the server report the tokens. */
-async function answerOf(socket: string, { asked, tokensMax }: AskedQuestion, asking: Asking): Promise<ProgramAnswer> {
+async function generate(
+  socket: string,
+  { asked, tokensMax }: RuntimePrompt,
+  asking: RuntimeRequest,
+): Promise<RuntimeOutput> {
   const { prompt: text } =
     typeof asked === 'string'
       ? { prompt: asked }
@@ -78,7 +100,7 @@ async function answerOf(socket: string, { asked, tokensMax }: AskedQuestion, ask
 
 interface Step {
   readonly token: number;
-  readonly likeliest: Likeliest;
+  readonly likeliest: TopLogprobs;
   readonly isEnd: boolean;
 }
 
@@ -93,10 +115,10 @@ const completion = z.object({
 
 async function nextToken(socket: string, prompt: readonly number[], listed: number): Promise<Step> {
   const greedy = { prompt, n_predict: 1, temperature: 0, repeat_penalty: 1, n_probs: listed, return_tokens: true };
-  const { data: said } = completion.safeParse(await call(socket, '/completion', greedy).catch(() => null));
-  if (said) {
-    const [{ top_logprobs: likeliest }] = said.completion_probabilities;
-    return { token: said.tokens[0], likeliest, isEnd: said.stop_type === 'eos' };
+  const { data: reply } = completion.safeParse(await call(socket, '/completion', greedy).catch(() => null));
+  if (reply) {
+    const [{ top_logprobs: likeliest }] = reply.completion_probabilities;
+    return { token: reply.tokens[0], likeliest, isEnd: reply.stop_type === 'eos' };
   }
   // For a token that is a partial UTF-8 character, the server returns no probabilities or fails. When forced to
   // generate a letter instead, it still returns the model's top tokens.
@@ -109,9 +131,9 @@ function call(socketPath: string, route: string, body?: object): Promise<unknown
   return new Promise((resolve, reject) => {
     const options = { socketPath, path: route, method: body ? 'POST' : 'GET', agent: false };
     const sent = request({ ...options, headers: { 'content-type': 'application/json' } }, (response) => {
-      json(response).then((said) => {
-        if (response.statusCode === 200) return resolve(said);
-        reject(new Error(`${route}: ${JSON.stringify(said)}`));
+      json(response).then((reply) => {
+        if (response.statusCode === 200) return resolve(reply);
+        reject(new Error(`${route}: ${JSON.stringify(reply)}`));
       }, reject);
     });
     sent.on('error', reject).end(body && JSON.stringify(body));

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { it } from 'node:test';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
-import { withOutsideProcess } from './outside-process.ts';
+import { withExternalProcess } from './outside-process.ts';
 
 const asking = { env: { LANG: 'C', HF_TOKEN: 'mine' }, signal: new AbortController().signal };
 
 it("gives a program none of the user's secrets, and ends it where the work with it fails", async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
-  const working = withOutsideProcess(['server'], asking, () => Promise.reject(new Error('it said no JSON')));
+  const working = withExternalProcess(['server'], asking, () => Promise.reject(new Error('it said no JSON')));
   await assert.rejects(working, { code: 'ExportDiffers', message: 'server: it said no JSON' });
   assert.deepEqual([started[0]?.env, started[0]?.child.signal], [{ LANG: 'C' }, 'SIGKILL']);
 });
@@ -19,7 +19,7 @@ it('ends a program that has not answered within an hour', async (context) => {
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const late = new AbortController();
   const timeout = context.mock.method(AbortSignal, 'timeout', () => late.signal);
-  const working = withOutsideProcess(['server'], asking, ({ exited }) => exited.then(() => assert.fail('no answer')));
+  const working = withExternalProcess(['server'], asking, ({ exited }) => exited.then(() => assert.fail('no answer')));
   late.abort();
   await assert.rejects(working, { code: 'ExportDiffers', message: /^server .*an hour$/ });
   assert.deepEqual(timeout.mock.calls[0]?.arguments, [3_600_000]);
@@ -30,7 +30,7 @@ it('starts no program after Ctrl-C, and does not blame memory for one that Ctrl-
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const stopping = new AbortController();
   const work = () =>
-    withOutsideProcess(['server'], { ...asking, signal: stopping.signal }, async ({ exited }) => {
+    withExternalProcess(['server'], { ...asking, signal: stopping.signal }, async ({ exited }) => {
       stopping.abort(new Error('enough'));
       await exited;
       throw new Error('no answer');

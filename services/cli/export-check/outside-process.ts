@@ -3,7 +3,7 @@
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Child, describeExit, startChild } from '../processes/child.ts';
-import type { Asking } from './export-program.ts';
+import type { RuntimeRequest } from './export-program.ts';
 
 /** The shell's exit code for "command not found". The check scripts also use it for a missing library. */
 export const missingCode = 127;
@@ -24,9 +24,9 @@ const exitMilliseconds = 1000;
  * `work` must throw or return once the child has exited. Returns null if the program is missing. Throws ExportDiffers
  * with the program's last output, or OutOfMemory.
  */
-export async function withOutsideProcess<T>(
+export async function withExternalProcess<T>(
   [name, ...args]: readonly [string, ...string[]],
-  { env, signal }: Pick<Asking, 'env' | 'signal'>,
+  { env, signal }: Pick<RuntimeRequest, 'env' | 'signal'>,
   work: (child: Child) => Promise<T>,
 ): Promise<T | null> {
   signal.throwIfAborted();
@@ -46,7 +46,7 @@ export async function withOutsideProcess<T>(
     if (!exit) throw new ThawError('ExportDiffers', `${name}: ${(cause as Error).message}`, { cause });
     if (exit.code === missingCode) return null;
     if (exit.signal === 'SIGKILL') throw new ThawError('OutOfMemory', `${name} ${describeExit(exit)}`, { cause });
-    const words = refusalOf(child) ?? child.lastWords();
+    const words = loadErrorOf(child) ?? child.errorSummary();
     throw new ThawError('ExportDiffers', `${name} ${describeExit(exit)}: ${words}`, { cause });
   } finally {
     for (const one of [signal, late]) one.removeEventListener('abort', stop);
@@ -55,6 +55,6 @@ export async function withOutsideProcess<T>(
 }
 
 /** Returns the log line that explains why the program could not load the model. */
-export function refusalOf(child: Child): string | undefined {
+export function loadErrorOf(child: Child): string | undefined {
   return child.lastLines().find((line) => /error loading|template parsing error/.test(line));
 }

@@ -5,8 +5,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fixedDate } from '@thaw/common/modalities/texts/chat-template.ts';
 import { repositoryRoot } from '../../setup/locations.mjs';
-import type { ExportProgram, ProgramAnswer } from './export-program.ts';
-import { missingCode, withOutsideProcess } from './outside-process.ts';
+import type { ExportRuntime, RuntimeOutput } from './export-program.ts';
+import { missingCode, withExternalProcess } from './outside-process.ts';
 
 const library = '@huggingface/transformers';
 
@@ -73,7 +73,7 @@ answerAll().catch((thrown) => {
 });
 `;
 
-export const transformersJs: ExportProgram = {
+export const transformersJs: ExportRuntime = {
   format: 'onnx',
   name: 'transformers.js',
   needs: `${library} next to Thaw or on NODE_PATH`,
@@ -84,9 +84,9 @@ export const transformersJs: ExportProgram = {
     const wanted = { folder: files.modelFolder, beside, questions, places, listed, fixedDate };
     await writeFile(asked, JSON.stringify(wanted));
     const command = [process.execPath, '--input-type=commonjs', '--eval', script, asked, answered] as const;
-    return withOutsideProcess(command, { env, signal }, async (child) => {
+    return withExternalProcess(command, { env, signal }, async (child) => {
       await child.exited;
-      return JSON.parse(await readFile(answered, 'utf8')) as ProgramAnswer[];
+      return JSON.parse(await readFile(answered, 'utf8')) as RuntimeOutput[];
     });
   },
 };

@@ -3,8 +3,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fixedDate } from '@thaw/common/modalities/texts/chat-template.ts';
-import type { ExportProgram, ProgramAnswer } from './export-program.ts';
-import { missingCode, withOutsideProcess } from './outside-process.ts';
+import type { ExportRuntime, RuntimeOutput } from './export-program.ts';
+import { missingCode, withExternalProcess } from './outside-process.ts';
 
 /** Reads prompts from the file in the first argument and writes outputs to the file in the second. */
 const script = `
@@ -53,7 +53,7 @@ with open(sys.argv[2], "w", encoding="utf-8") as file:
     json.dump(answers, file)
 `;
 
-export const transformers: ExportProgram = {
+export const transformers: ExportRuntime = {
   format: 'safetensors',
   name: 'transformers',
   needs: 'python3 with transformers and torch on PATH',
@@ -62,9 +62,9 @@ export const transformers: ExportProgram = {
     const [asked, answered] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
     await writeFile(asked, JSON.stringify({ folder: files.modelFolder, questions, places, listed, fixedDate }));
     const offline = { env: { ...env, HF_HUB_OFFLINE: '1' }, signal };
-    return withOutsideProcess(['python3', '-c', script, asked, answered], offline, async (child) => {
+    return withExternalProcess(['python3', '-c', script, asked, answered], offline, async (child) => {
       await child.exited;
-      return JSON.parse(await readFile(answered, 'utf8')) as ProgramAnswer[];
+      return JSON.parse(await readFile(answered, 'utf8')) as RuntimeOutput[];
     });
   },
 };

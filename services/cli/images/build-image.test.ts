@@ -7,11 +7,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
-import { noteSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import { cacheListing } from '@thaw/fetching/hub/open-snapshot.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { cachedFfmpeg, cachedNatsServer, engineDirectory } from '../../setup/locations.mjs';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
@@ -23,7 +23,7 @@ import { partsKey, writeParts } from './image-parts.ts';
 
 const image = { ...thawImage, packages: ['commander'], hasExamples: false };
 const trainer = { ...trainerImage, packages: [] };
-const skip = withoutEngine({}) ?? false;
+const skip = engineUnavailableReason({}) ?? false;
 
 async function aCache(context: TestContext) {
   const env = { THAW_CACHE: await temporaryFolder(context), THAW_TENSORFLOW_GPU: '0' };
@@ -164,7 +164,7 @@ test('the image of coordinators has the examples with their model, a cache folde
   const examples = ['examples/mnist-digits-500-v1/0/a.png', 'examples/nsfwjs-mobilenet-v2-v1/model.json'];
   await writeFiles(env.THAW_CACHE, Object.fromEntries(examples.map((name) => [name, ''])));
   const snapshot = { commit: hub.commit, licence: null, files: [] };
-  const note = await noteSnapshot(env.THAW_CACHE, parseHubName(exampleNetwork), snapshot);
+  const note = await cacheListing(env.THAW_CACHE, parseHubName(exampleModelSource), snapshot);
   const left = watchScratch(context);
   await writeParts({ ...thawImage, packages: [] }, env, folder);
   const made = await filesBelow(path.join(folder, 'packages/made'));

@@ -6,19 +6,23 @@ import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '../../setup/locations.mjs';
 import type { Builder } from './builder.ts';
-import { evenOut } from './copy-files.ts';
+import { normalizeMetadata } from './copy-files.ts';
 import type { ImageContents } from './image-list.ts';
 import { partsKey, writeParts } from './image-parts.ts';
 import { writePrograms } from './image-programs.ts';
 
-export interface Wanted {
+export interface BuildOptions {
   readonly base: string;
   readonly tag: string;
   readonly env: NodeJS.ProcessEnv;
 }
 
 /** Builds the image and returns its name. Throws SetupMissing and the builder's errors. */
-export async function buildImage(image: ImageContents, builder: Builder, { base, tag, env }: Wanted): Promise<string> {
+export async function buildImage(
+  image: ImageContents,
+  builder: Builder,
+  { base, tag, env }: BuildOptions,
+): Promise<string> {
   const baseId = (await builder.idOf(base)) ?? (await builder.pull(base));
   const key = createHash('sha256')
     .update(`${baseId} ${await partsKey(image, env)}`)
@@ -28,14 +32,14 @@ export async function buildImage(image: ImageContents, builder: Builder, { base,
   if ((await builder.idOf(parts)) === null) {
     await withContext(env, `${image.name}-parts`, async (context) => {
       await writeParts(image, env, context);
-      await evenOut(context);
+      await normalizeMetadata(context);
       await builder.build(context, { base, tag: parts });
     });
   }
   const name = `localhost/${image.name}:${tag}`;
   await withContext(env, image.name, async (context) => {
     await writePrograms(image, env, context);
-    await evenOut(context);
+    await normalizeMetadata(context);
     await builder.build(context, { base: parts, tag: name });
   });
   return name;

@@ -82,7 +82,7 @@ function builder(name: BuilderName, env: NodeJS.ProcessEnv): Builder {
       if ((await idOf(image)) === null) {
         throw new ThawError('SourceNotFound', `${name} has no image ${image}; build it first: thaw k8s images build`);
       }
-      return isDocker ? pushByDocker(image, target, env) : pushItself(name, { image, target, env });
+      return isDocker ? pushByDocker(image, target, env) : pushWithoutDaemon(name, { image, target, env });
     },
   };
 }
@@ -103,12 +103,12 @@ interface Push {
   readonly env: NodeJS.ProcessEnv;
 }
 
-async function pushItself(name: BuilderName, { image, target, env }: Push): Promise<string> {
+async function pushWithoutDaemon(name: BuilderName, { image, target, env }: Push): Promise<string> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-push-'));
   const digestFile = path.join(folder, 'digest');
   // As with docker, a local registry may use plain HTTP.
-  const isNear = /^(localhost|127\.[\d.]+)[:/]/.test(target);
-  const options = ['--digestfile', digestFile, ...(isNear ? ['--tls-verify=false'] : [])];
+  const isLocal = /^(localhost|127\.[\d.]+)[:/]/.test(target);
+  const options = ['--digestfile', digestFile, ...(isLocal ? ['--tls-verify=false'] : [])];
   try {
     await run(name, ['push', ...options, image, `docker://${target}`], { env });
     return (await readFile(digestFile, 'utf8')).trim();

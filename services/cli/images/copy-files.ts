@@ -9,12 +9,12 @@ const isLoaded = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^licen[cs]e/i;
 const isCudaCompiler = /^(ptxas|libdevice\.\d+\.bc)$/;
 
 /** Copies the files of a package that programs load. */
-export async function copyLoaded(from: string, to: string): Promise<void> {
+export async function copyRuntimeFiles(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [path.join(from, entry.name), path.join(to, entry.name)];
     const isNeeded = isLoaded.test(entry.name) || isCudaCompiler.test(entry.name);
     // Nested packages are copied separately.
-    if (entry.isDirectory() && entry.name !== 'node_modules') await copyLoaded(source, target);
+    if (entry.isDirectory() && entry.name !== 'node_modules') await copyRuntimeFiles(source, target);
     else if (!entry.isDirectory() && isNeeded) await copyOne(source, target);
   }
 }
@@ -31,12 +31,12 @@ export async function linkOrCopy(from: string, to: string): Promise<void> {
 }
 
 /** Normalizes modes and timestamps recursively. */
-export async function evenOut(folder: string): Promise<void> {
+export async function normalizeMetadata(folder: string): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const place = path.join(folder, entry.name);
-    if (entry.isDirectory()) await evenOut(place);
-    else await chmod(place, ((await stat(place)).mode & 0o100) === 0 ? 0o644 : 0o755);
-    await lutimes(place, 0, 0);
+    const location = path.join(folder, entry.name);
+    if (entry.isDirectory()) await normalizeMetadata(location);
+    else await chmod(location, ((await stat(location)).mode & 0o100) === 0 ? 0o644 : 0o755);
+    await lutimes(location, 0, 0);
   }
   await chmod(folder, 0o755);
   await lutimes(folder, 0, 0);

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { findBuilder } from './builder.ts';
 import { imageContainerfile, partsContainerfile } from './containerfile.ts';
-import { copyLoaded, evenOut, linkOrCopy } from './copy-files.ts';
+import { copyRuntimeFiles, linkOrCopy, normalizeMetadata } from './copy-files.ts';
 import { thawImage } from './image-list.ts';
 
 test('of a package only what programs load is copied, and its license', async (context) => {
@@ -24,7 +24,7 @@ test('of a package only what programs load is copied, and its license', async (c
   ];
   const left = ['README.md', 'a/b.d.ts', 'binding.gyp', 'node_modules/c/index.js', 'src/a.c', 'x.so.txt'];
   await writeFiles(path.join(folder, 'from'), Object.fromEntries([...kept, ...left].map((name) => [name, name])));
-  await copyLoaded(path.join(folder, 'from'), path.join(folder, 'to'));
+  await copyRuntimeFiles(path.join(folder, 'from'), path.join(folder, 'to'));
   const entries = await readdir(path.join(folder, 'to'), { recursive: true, withFileTypes: true });
   const names = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => path.join(parentPath, name));
   assert.deepEqual(names.map((name) => path.relative(path.join(folder, 'to'), name)).sort(), kept);
@@ -37,7 +37,7 @@ test('the same files get the same modes and times, whoever made them', async (co
   await chmod(path.join(folder, 'a/run'), 0o700);
   await chmod(path.join(folder, 'a'), 0o700);
   await linkOrCopy(path.join(folder, 'a/run'), path.join(folder, 'b/c/run'));
-  await evenOut(folder);
+  await normalizeMetadata(folder);
   for (const [name, mode] of Object.entries({
     '.': 0o755,
     a: 0o755,

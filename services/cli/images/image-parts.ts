@@ -11,11 +11,11 @@ import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { nsfwMobileNet } from '@thaw/models/sources/example-model.ts';
 import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
-import { withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../setup/engine.mjs';
 import {
   cacheDirectory,
   cachedFfmpeg,
@@ -26,7 +26,7 @@ import {
 } from '../../setup/locations.mjs';
 import { run } from '../../setup/run.mjs';
 import { partsContainerfile } from './containerfile.ts';
-import { copyLoaded, copyOne, linkOrCopy } from './copy-files.ts';
+import { copyOne, copyRuntimeFiles, linkOrCopy } from './copy-files.ts';
 import type { ImageContents } from './image-list.ts';
 import { packageClosure } from './package-closure.ts';
 
@@ -36,7 +36,9 @@ const baseCheck = fileURLToPath(new URL('./check-base.cjs', import.meta.url));
 
 /** Returns a 16-digit hex key that changes whenever the image's dependencies change. */
 export async function partsKey(image: ImageContents, env: NodeJS.ProcessEnv): Promise<string> {
-  const packages = packageClosure(repositoryRoot, image.packages).map(({ place, version }) => `${place}@${version}`);
+  const packages = packageClosure(repositoryRoot, image.packages).map(
+    ({ installPath, version }) => `${installPath}@${version}`,
+  );
   const found = [layoutVersion, image.name, packages, natsServer(image, env), cachedFfmpeg(env), engineOf(image, env)];
   const key = createHash('sha256').update(JSON.stringify(found)).update(containerfileOf(image, env));
   return key
@@ -74,7 +76,7 @@ export async function writeParts(image: ImageContents, env: NodeJS.ProcessEnv, c
 
 /** The engine's folder; null for an image without TensorFlow, or a machine without it. */
 function engineOf({ hasTensorflow }: ImageContents, env: NodeJS.ProcessEnv): string | null {
-  return hasTensorflow && withoutEngine(env) === null ? engineDirectory(env) : null;
+  return hasTensorflow && engineUnavailableReason(env) === null ? engineDirectory(env) : null;
 }
 
 async function writeEngine(engine: string, target: string): Promise<void> {
@@ -83,7 +85,7 @@ async function writeEngine(engine: string, target: string): Promise<void> {
     await linkOrCopy(stripped, path.join(target, 'tensorflow', library));
   }
   if (existsSync(path.join(engine, 'nvidia'))) {
-    await copyLoaded(path.join(engine, 'nvidia'), path.join(target, 'nvidia'));
+    await copyRuntimeFiles(path.join(engine, 'nvidia'), path.join(target, 'nvidia'));
   }
 }
 
@@ -99,26 +101,26 @@ async function strip(library: string): Promise<string> {
 }
 
 async function writePackages(image: ImageContents, env: NodeJS.ProcessEnv, target: string): Promise<void> {
-  for (const { folder, place } of packageClosure(repositoryRoot, image.packages)) {
-    await copyLoaded(folder, path.join(target, place));
+  for (const { folder, installPath } of packageClosure(repositoryRoot, image.packages)) {
+    await copyRuntimeFiles(folder, path.join(target, installPath));
   }
   if (image.hasExamples) {
     const cache = cacheDirectory(env);
     for (const folder of [await exampleDigits(cache), await nsfwMobileNet({ cacheDirectory: cache })]) {
       await cp(folder, path.join(target, 'made', 'examples', path.basename(folder)), { recursive: true });
     }
-    await writeExampleNetwork(path.join(target, 'made', 'hub'), env);
+    await writeExampleModel(path.join(target, 'made', 'hub'), env);
   }
   const server = natsServer(image, env);
   if (server !== null) await copyOne(server, path.join(target, 'bin', 'nats-server'));
 }
 
 /** Copies the example model in its cache layout, for pods that cannot reach the hub. */
-async function writeExampleNetwork(target: string, env: NodeJS.ProcessEnv): Promise<void> {
+async function writeExampleModel(target: string, env: NodeJS.ProcessEnv): Promise<void> {
   const scratch = await mkdtemp(path.join(tmpdir(), 'thaw-image-'));
   try {
     const options = { cacheDirectory: cacheDirectory(env), hub: hubEnvironment(env), names: hubModelFiles, scratch };
-    for (const file of await packSnapshot(exampleNetwork, options))
+    for (const file of await packSnapshot(exampleModelSource, options))
       await copyOne(file.place, path.join(target, file.path));
   } finally {
     await rm(scratch, { recursive: true, force: true });

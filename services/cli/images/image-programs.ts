@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { copyPrograms } from '../../setup/copy-programs.mjs';
-import { withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { repositoryRoot } from '../../setup/locations.mjs';
 import { imageContainerfile, imageRoot } from './containerfile.ts';
 import type { ImageContents } from './image-list.ts';
@@ -33,7 +33,7 @@ export async function writePrograms(image: ImageContents, env: NodeJS.ProcessEnv
     name: image.name,
     purpose: image.purpose,
     programs: image.programs,
-    trainerEngines: withoutEngine(env) === null ? ['tensorflow', 'wasm'] : ['wasm'],
+    trainerEngines: engineUnavailableReason(env) === null ? ['tensorflow', 'wasm'] : ['wasm'],
   };
   await writeFile(path.join(target, 'image.json'), `${JSON.stringify(about, null, 2)}\n`);
   await writeFile(path.join(context, 'Containerfile'), imageContainerfile(image));

@@ -17,7 +17,7 @@ test('a package comes with what it depends on, each in the version that Node wou
   await install(root, 'node_modules/b', {});
   await install(root, 'node_modules/@s/c', { dependencies: { a: '1' } });
   await install(root, 'node_modules/d-linux', {});
-  const places = (from: string): string[] => packageClosure(from, ['a']).map(({ place }) => place);
+  const places = (from: string): string[] => packageClosure(from, ['a']).map(({ installPath: place }) => place);
   const expected = ['node_modules/@s/c', 'node_modules/a', 'node_modules/a/node_modules/b', 'node_modules/d-linux'];
   assert.deepEqual(places(root), expected);
   await install(root, 'node_modules/thaw', {});

@@ -13,7 +13,7 @@ interface PackageFile {
 export interface InstalledPackage {
   readonly folder: string;
   /** The package's path relative to the image root: `node_modules/a/node_modules/b`. */
-  readonly place: string;
+  readonly installPath: string;
   readonly version: string;
 }
 
@@ -28,14 +28,14 @@ export function packageClosure(root: string, names: readonly string[]): Installe
     if (found.has(folder)) continue;
     const file = JSON.parse(readFileSync(path.join(folder, 'package.json'), 'utf8')) as PackageFile;
     const { dependencies = {}, optionalDependencies = {}, version = '' } = file;
-    found.set(folder, { folder, place: folderInImage(root, folder), version });
+    found.set(folder, { folder, installPath: folderInImage(root, folder), version });
     for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
       const next = folderOf(folder, name);
       if (next !== null) waiting.push(next);
       else if (!(name in optionalDependencies)) missing(name, folder);
     }
   }
-  return [...found.values()].sort((a, b) => (a.place < b.place ? -1 : 1));
+  return [...found.values()].sort((a, b) => (a.installPath < b.installPath ? -1 : 1));
 }
 
 /** Resolves a package's folder like Node: in the importer's node_modules, then in those of its ancestors. */

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { paint } from '../view/styled-line.ts';
-import { answerLines } from './answer-lines.ts';
+import { detailedPredictionLines } from './answer-lines.ts';
 
 const shown = [['Ada', '91.0 %']] as const;
 const quote = { question: 'Who wrote it?', before: 'it was ', found: 'Ada', after: ' who' };
 
-const textOf = (...asked: Parameters<typeof answerLines>) => answerLines(...asked)?.map((spans) => paint(spans, false));
+const textOf = (...asked: Parameters<typeof detailedPredictionLines>) =>
+  detailedPredictionLines(...asked)?.map((spans) => paint(spans, false));
 
 test('an answer follows its question and is highlighted in its context', () => {
   assert.deepEqual(textOf([{ name: '1', shown, quote }], false), [
@@ -19,7 +20,7 @@ test('an answer follows its question and is highlighted in its context', () => {
     'Who wrote it?',
     '  (none)  60.0 %',
   ]);
-  assert.equal(answerLines([{ name: '1', shown }], true), null);
+  assert.equal(detailedPredictionLines([{ name: '1', shown }], true), null);
 });
 
 test('each video lists its action segments, or a placeholder', () => {

@@ -4,27 +4,27 @@ import { test } from 'node:test';
 import type { Prediction } from '@thaw/trainer/inference/messages.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
-import { answerSamples, type SampleAnswer } from './answer-samples.ts';
-import type { AskedSample } from './asked-rows.ts';
-import type { FoundRegions } from './found-regions.ts';
-import type { Result } from './open-result.ts';
+import { predictSamples, type SamplePrediction } from './answer-samples.ts';
+import type { InputSample } from './asked-rows.ts';
+import type { Localizer } from './found-regions.ts';
+import type { TrainedModel } from './open-result.ts';
 
 interface Asking {
-  readonly samples?: readonly AskedSample[];
-  readonly regions?: FoundRegions;
+  readonly samples?: readonly InputSample[];
+  readonly regions?: Localizer;
 }
 
-const aSample = (name: string): AskedSample => ({ name, file: name, rows: [name] });
+const aSample = (name: string): InputSample => ({ name, file: name, rows: [name] });
 
 /** Returns the predictions of a constant model and the size of each request. */
-async function ask(model: Partial<Result>, said: Prediction, { samples = [aSample('a')], regions }: Asking = {}) {
-  const result = { graph: { layers: [] }, labels: ['cat', 'dog'], ...model } as Result;
-  const [answers, sizes]: [SampleAnswer[], number[]] = [[], []];
+async function ask(model: Partial<TrainedModel>, said: Prediction, { samples = [aSample('a')], regions }: Asking = {}) {
+  const result = { graph: { layers: [] }, labels: ['cat', 'dog'], ...model } as TrainedModel;
+  const [answers, sizes]: [SamplePrediction[], number[]] = [[], []];
   const predict = async (rows: readonly unknown[]) => {
     sizes.push(rows.length);
     return rows.map(() => said);
   };
-  for await (const one of answerSamples(samples, { result, inference: { predict }, regions: regions ?? null })) {
+  for await (const one of predictSamples(samples, { result, inference: { predict }, regions: regions ?? null })) {
     answers.push(one);
   }
   return { answers, sizes, fields: answers[0]?.answer?.fields };

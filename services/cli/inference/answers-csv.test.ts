@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answersCsv } from './answers-csv.ts';
+import { predictionsCsv } from './answers-csv.ts';
 
 test('each class has a column, and texts stay texts', () => {
   const probabilities = { '=1+1': 0.25, 'a "b"': 0.75 };
-  const text = answersCsv([{ name: '-x,\n.png', fields: { label: 'a "b"', probability: 0.75, probabilities } }], '/');
+  const text = predictionsCsv(
+    [{ name: '-x,\n.png', fields: { label: 'a "b"', probability: 0.75, probabilities } }],
+    '/',
+  );
   assert.equal(
     text,
     `"file","label","probability","probabilities: =1+1","probabilities: a ""b"""\n"'-x,\n.png","a ""b""",0.75,0.25,0.75\n`,
@@ -13,7 +16,7 @@ test('each class has a column, and texts stay texts', () => {
 
 test('multiple labels share one cell', () => {
   const answers = [['run', 'jump'], []].map((labels) => ({ name: 'a.png', fields: { labels } }));
-  assert.equal(answersCsv(answers, '/'), '"file","labels"\n"a.png","run|jump"\n"a.png",""\n');
+  assert.equal(predictionsCsv(answers, '/'), '"file","labels"\n"a.png","run|jump"\n"a.png",""\n');
 });
 
 test('each object has a row, and an image without one too', () => {
@@ -21,7 +24,7 @@ test('each object has a row, and an image without one too', () => {
     { class: 'cat', score: 0.9, box: [1, 2, 3, 4] },
     { class: 'dog', score: 0.5, box: [5, 6, 7, 8] },
   ];
-  const text = answersCsv(
+  const text = predictionsCsv(
     [
       { name: 'a.jpg', fields: { objects } },
       { name: 'b.jpg', fields: { objects: [] } },
@@ -49,12 +52,12 @@ test('keypoints have columns, and RLE masks do not', () => {
     },
   ];
   assert.equal(
-    answersCsv([{ name: 'a', fields: { objects } }], '/'),
+    predictionsCsv([{ name: 'a', fields: { objects } }], '/'),
     '"file","class","ear: x","ear: y","tail: x","tail: y"\n"a","cat",1,2,3,4\n',
   );
 });
 
 test('a text from a table follows its name, and a missing value is an empty cell', () => {
-  const text = answersCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
+  const text = predictionsCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
   assert.equal(text, '"file","text","answer","score"\n"a.csv:2","Who?",,0.5\n');
 });

@@ -1,28 +1,28 @@
 // Formats predictions as CSV: one row per sample, or per detected object or action segment.
 
 import { type Cell, csvText } from '@thaw/common/text/csv-text.ts';
-import { type AnsweredVideo, momentsCsv } from './moments-csv.ts';
+import { segmentsCsv, type VideoPrediction } from './moments-csv.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-export interface NamedAnswer {
+export interface NamedPrediction {
   readonly name: string;
   /** The sample's text, if it came from a table. */
   readonly text?: string | undefined;
   /** The fields that `--json` prints too. */
   readonly fields: Fields;
   /** A video's action segments, which are written in the dataset format. */
-  readonly video?: AnsweredVideo | undefined;
+  readonly video?: VideoPrediction | undefined;
 }
 
 /** Column names of a bounding box, in COCO order. */
-const sidesOfBox = ['x', 'y', 'width', 'height'];
+const boxColumns = ['x', 'y', 'width', 'height'];
 
 /** Returns the CSV text. `folder` is where the file will be written. */
-export function answersCsv(answers: readonly NamedAnswer[], folder: string): string {
-  const videos = answers.flatMap(({ video }) => video ?? []);
-  if (videos.length > 0) return momentsCsv(videos, folder);
-  const rows = answers.flatMap(({ name, text, fields }) => {
+export function predictionsCsv(predictions: readonly NamedPrediction[], folder: string): string {
+  const videos = predictions.flatMap(({ video }) => video ?? []);
+  if (videos.length > 0) return segmentsCsv(videos, folder);
+  const rows = predictions.flatMap(({ name, text, fields }) => {
     const own: [string, Cell][] = text === undefined ? [] : [['text', text]];
     return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...own, ...row]));
   });
@@ -45,15 +45,15 @@ function cellsOf(fields: Fields): (readonly [string, Cell])[] {
   return Object.entries(fields).flatMap(([name, value]): (readonly [string, Cell])[] => {
     // Multiple labels share one cell, in the format that Thaw reads.
     if (Array.isArray(value) && name === 'labels') return [[name, value.join('|')]];
-    if (Array.isArray(value) && name === 'points') return value.flatMap(cellsOfPoint);
+    if (Array.isArray(value) && name === 'points') return value.flatMap(keypointCells);
     // A run-length encoded mask is too long for a cell.
     if (name === 'segmentation') return [];
-    if (Array.isArray(value)) return value.map((one, i) => [sidesOfBox[i] ?? `${name} ${i}`, one as Cell]);
+    if (Array.isArray(value)) return value.map((one, i) => [boxColumns[i] ?? `${name} ${i}`, one as Cell]);
     if (value === null || typeof value !== 'object') return [[name, value as Cell]];
     return Object.entries(value).map(([inner, one]) => [`${name}: ${inner}`, one as Cell]);
   });
 }
 
-function cellsOfPoint({ name, ...numbers }: Fields): (readonly [string, Cell])[] {
+function keypointCells({ name, ...numbers }: Fields): (readonly [string, Cell])[] {
   return Object.entries(numbers).map(([which, number]) => [`${name}: ${which}`, number as Cell]);
 }

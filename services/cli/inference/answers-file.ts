@@ -4,8 +4,8 @@ import { constants } from 'node:fs';
 import { access, lstat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { makeFolder, writeFileWhole } from '@thaw/common/system/write-file.ts';
-import { answersCsv, type NamedAnswer } from './answers-csv.ts';
+import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { type NamedPrediction, predictionsCsv } from './answers-csv.ts';
 
 const doing = 'writing the predictions';
 
@@ -13,7 +13,9 @@ const doing = 'writing the predictions';
  * Creates the parent folder and returns a function that writes the file. Throws StorageFailed if the path is not
  * writable.
  */
-export async function answersFile(file: string): Promise<(answers: readonly NamedAnswer[]) => Promise<void>> {
+export async function predictionsFile(
+  file: string,
+): Promise<(predictions: readonly NamedPrediction[]) => Promise<void>> {
   try {
     await makeFolder(path.dirname(file));
     const there = await lstat(file).catch(() => null);
@@ -21,9 +23,9 @@ export async function answersFile(file: string): Promise<(answers: readonly Name
     await access(there ? file : path.dirname(file), constants.W_OK);
     // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
     const isReplaced = there === null || there.isFile();
-    return async (answers) => {
-      const text = answersCsv(answers, path.dirname(file));
-      await (isReplaced ? writeFileWhole(file, text, doing) : writeFile(file, text));
+    return async (predictions) => {
+      const text = predictionsCsv(predictions, path.dirname(file));
+      await (isReplaced ? writeFileAtomic(file, text, doing) : writeFile(file, text));
     };
   } catch (thrown) {
     throw storageFailed(thrown, file, doing);

@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
-import { askModel } from './ask-model.ts';
+import { withInferenceSession } from './ask-model.ts';
 import type { UnreadableName } from './list-files.ts';
 
 /** Predicts this many files. `haste` records the flags for low-latency, unbatched inference. */
@@ -22,9 +22,13 @@ async function ask(context: TestContext, task: TaskName, count: number, unreadab
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const result = { task, graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
   const files = Array.from({ length: count }, (_, i) => ({ name: `${i}`, file: `/${i}` }));
-  await askModel(world, { result, engine: 'cpu', files, unreadable, folder: '/' }, async ({ inference }) => {
-    await inference.predict([]);
-  });
+  await withInferenceSession(
+    world,
+    { result, engine: 'cpu', files, unreadable, folder: '/' },
+    async ({ inference }) => {
+      await inference.predict([]);
+    },
+  );
   return { haste, world };
 }
 
@@ -42,7 +46,7 @@ for (const [task, count, isSoon] of [
 test('no model is opened where no file can be read', async (context) => {
   const { haste, world } = await ask(context, 'imageClassification', 0, [{ name: 'a.png', reason: 'does not exist' }]);
   assert.deepEqual(
-    [haste, world.complaints(), world.status()],
+    [haste, world.stderrText(), world.status()],
     [[], 'a.png does not exist\n1 of 1 could not be read\n', 1],
   );
 });

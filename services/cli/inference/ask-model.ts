@@ -4,25 +4,25 @@
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
 import { threadsOf } from '../processes/model-processes.ts';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { engineComponents, ensureComponents } from '../processes/needed-parts.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { type AskedSample, askedRows } from './asked-rows.ts';
+import { type InputSample, prepareInputs } from './asked-rows.ts';
 import { chosenEngine, type EngineChoice } from './engine-choice.ts';
 import type { ListedFiles } from './list-files.ts';
-import type { Result } from './open-result.ts';
+import type { TrainedModel } from './open-result.ts';
 
-export interface AskedFiles extends ListedFiles {
-  readonly result: Result;
+export interface InferenceInputs extends ListedFiles {
+  readonly result: TrainedModel;
   readonly engine: EngineChoice;
   /** Folder for temporary files. */
   readonly folder: string;
 }
 
-export interface AskedModel {
+export interface InferenceSession {
   readonly inference: Inference;
-  readonly samples: readonly AskedSample[];
+  readonly samples: readonly InputSample[];
   /** Reports a sample that turns out to be unreadable. The reason is printed after its name. */
   readonly refuse: (name: string, reason: string) => void;
 }
@@ -34,10 +34,10 @@ export interface AskedModel {
 const fewRowsMax = 4;
 
 /** Calls `work` with the open model, unless no file can be read. */
-export async function askModel(
+export async function withInferenceSession(
   world: World,
-  { result, engine: choice, files, unreadable, folder }: AskedFiles,
-  work: (asked: AskedModel) => Promise<void>,
+  { result, engine: choice, files, unreadable, folder }: InferenceInputs,
+  work: (asked: InferenceSession) => Promise<void>,
 ): Promise<void> {
   let refused = 0;
   const refuse = (name: string, reason: string): void => {
@@ -45,17 +45,18 @@ export async function askModel(
     writeText(world.stderr, `${plainText(name)} ${plainText(reason)}\n`);
   };
   for (const { name, reason } of unreadable) refuse(name, reason);
-  const { samples, preprocessing, unreadable: uncut } = await askedRows(files, result, folder);
+  const { samples, preprocessing, unreadable: uncut } = await prepareInputs(files, result, folder);
   for (const { name, reason } of uncut) refuse(name, reason);
   if (samples.length > 0) {
     const { task, graph, weights, temperature, testViews, loss } = result;
     const engine = chosenEngine(choice, world);
-    await needParts(engineParts(engine), world.env);
-    const isSoon = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
-    const threads = isSoon ? threadsOf(0, engine, result) : 1;
+    await ensureComponents(engineComponents(engine), world.env);
+    const isUnbatched = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
+    const threads = isUnbatched ? threadsOf(0, engine, result) : 1;
     const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, threads };
-    await withInference({ ...model, isBrief: isSoon, isExact: !isSoon }, world.env, (opened) => {
-      const predict: Inference['predict'] = (rows, _isSoon, tell) => opened.predict(rows, isSoon, tell);
+    await withInference({ ...model, isBrief: isUnbatched, isExact: !isUnbatched }, world.env, (opened) => {
+      const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) =>
+        opened.predict(rows, isUnbatched, onNotice);
       return work({ inference: { ...opened, predict }, samples, refuse });
     });
   }

@@ -2,36 +2,40 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
-import type { AskedWindow } from '@thaw/common/objectives/label.ts';
-import { oneAnswer } from '@thaw/common/objectives/question-answering/one-answer.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import type { ContextWindow } from '@thaw/common/objectives/label.ts';
+import { questionAnswering } from '@thaw/common/objectives/question-answering/one-answer.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyQuestions } from '../../../test/support/fixtures/tiny-texts.ts';
-import { type AskedRows, answersTo, askedRows } from './asked-rows.ts';
-import { type Asking, listQuestions } from './list-questions.ts';
-import type { Result } from './open-result.ts';
+import { computeOutputs, type ModelInputs, prepareInputs } from './asked-rows.ts';
+import { listQuestions, type QuestionOptions } from './list-questions.ts';
+import type { TrainedModel } from './open-result.ts';
 
 const tokens = 48;
-const graph = { layers: [], outputs: [] } as unknown as Result['graph'];
+const graph = { layers: [], outputs: [] } as unknown as TrainedModel['graph'];
 
 /** Inputs of a model whose tokens are bytes. `files` maps file names to texts. */
-async function ask(context: TestContext, files: Readonly<Record<string, string>>, asking: Asking): Promise<AskedRows> {
+async function ask(
+  context: TestContext,
+  files: Readonly<Record<string, string>>,
+  asking: QuestionOptions,
+): Promise<ModelInputs> {
   const folder = await temporaryFolder(context);
   await writeTinyQuestions(folder);
   const given = Object.keys(files).map((name) => ({ name, file: path.join(folder, name) }));
   for (const { name, file } of given) await writeFile(file, files[name] as string);
-  const place = { cwd: folder, cacheDirectory: folder, of: texts };
+  const place = { cwd: folder, cacheDirectory: folder, of: textModality };
   const { files: listed } = await listQuestions(given, asking, place);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
     path.join(folder, 'asked', name),
   );
   const preprocessing = { tokens, questions: { mayLack: false }, tokenizer: { tokenizer, config } };
-  return askedRows(listed, { task: 'questionAnswering', graph, preprocessing } as unknown as Result, folder);
+  return prepareInputs(listed, { task: 'questionAnswering', graph, preprocessing } as unknown as TrainedModel, folder);
 }
 
 /** Returns the outputs of a model that is confident about this word. */
-function sureOf(word: string, windows: readonly AskedWindow[]): Float32Array {
+function sureOf(word: string, windows: readonly ContextWindow[]): Float32Array {
   const outputs = new Float32Array(2 * tokens * windows.length).fill(-9);
   for (const [row, { text, words }] of windows.entries()) {
     const found = words.find(({ start, end }) => text.slice(start, end) === word);
@@ -53,7 +57,7 @@ test('answer offsets refer to the original text, whatever its line endings', asy
     const { samples } = await ask(t, files, asking);
     const windows = samples[0]?.windows ?? [];
     assert.ok(windows.length > 1, `${windows.length} windows`);
-    const { fields } = oneAnswer.answers.answer('a', sureOf('68', windows), [], { windows } as never);
+    const { fields } = questionAnswering.predictions.format('a', sureOf('68', windows), [], { windows } as never);
     const { answer, start, end } = fields as { answer: string; start: number; end: number };
     assert.equal(answer, '68');
     assert.equal([...text].slice(start, end).join(''), '68', JSON.stringify(Object.keys(files)));
@@ -86,7 +90,7 @@ test("a sample's inputs may span blocks, and an unreadable input affects no othe
   };
   const [told, answers]: [string[], string[]] = [[], []];
   const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
-  for await (const { outputs, reason } of answersTo(samples, { predict }, tell, 2))
+  for await (const { outputs, reason } of computeOutputs(samples, { predict }, tell, 2))
     answers.push(outputs?.join() ?? reason);
   assert.deepEqual(answers, ['1,-1', '2,-2,3,-3', 'is torn', '5,-5']);
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
@@ -98,7 +102,7 @@ test('a sample is its file, or its piece of one', async () => {
     { name: 'a', file: '/a' },
     { name: 'b', file: '/b', piece },
   ];
-  const { samples } = await askedRows(files, { task: 'textClassification' } as Result, '/');
+  const { samples } = await prepareInputs(files, { task: 'textClassification' } as TrainedModel, '/');
   assert.deepEqual(
     samples.map(({ rows }) => rows),
     [['/a'], [{ file: '/b', ...piece }]],
@@ -132,7 +136,7 @@ test('truncation is reported for the truncated text only', async () => {
   const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
   const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));
   const cuts: unknown[] = [];
-  for await (const one of answersTo(samples, { predict: async () => [{ ...whole, cut }, whole] }, () => undefined))
+  for await (const one of computeOutputs(samples, { predict: async () => [{ ...whole, cut }, whole] }, () => undefined))
     cuts.push(one.cut);
   assert.deepEqual(cuts, [cut, undefined]);
 });

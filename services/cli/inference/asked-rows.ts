@@ -2,53 +2,57 @@
 // context may exceed the sequence length.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import type { CutText } from '@thaw/common/modalities/modality.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
-import type { AskedWindow } from '@thaw/common/objectives/label.ts';
-import type { Seen } from '@thaw/common/objectives/objective.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
+import type { ContextWindow } from '@thaw/common/objectives/label.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
-import type { PlacedSample } from '@thaw/trainer/inference/messages.ts';
-import { cutRows, rowSettings } from './cut-rows.ts';
+import type { SampleInput } from '@thaw/trainer/inference/messages.ts';
+import { pretokenizedSettings, tokenizeSequences } from './cut-rows.ts';
 import type { NamedFile } from './list-files.ts';
-import type { Result } from './open-result.ts';
-import { unmoved } from './seen-words.ts';
+import type { TrainedModel } from './open-result.ts';
+import { identityPlacement } from './seen-words.ts';
 
-export interface AskedSample extends NamedFile {
-  readonly rows: readonly PlacedSample[];
+export interface InputSample extends NamedFile {
+  readonly rows: readonly SampleInput[];
   /** The windows of a question's context, one per input sequence. */
-  readonly windows?: readonly AskedWindow[];
+  readonly windows?: readonly ContextWindow[];
 }
 
-export interface AskedRows {
-  readonly samples: readonly AskedSample[];
+export interface ModelInputs {
+  readonly samples: readonly InputSample[];
   /** Preprocessing settings for these inputs. */
   readonly preprocessing: object;
   readonly unreadable: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** Returns the preprocessing settings for inputs prepared by askedRows. */
-export function askedSettings(result: Pick<Result, 'task' | 'preprocessing'>): object {
-  return objectiveOf(result.task).labels === 'answers' ? rowSettings(result) : result.preprocessing;
+/** Returns the preprocessing settings for inputs prepared by prepareInputs. */
+export function inputPreprocessing(result: Pick<TrainedModel, 'task' | 'preprocessing'>): object {
+  return objectiveOf(result.task).labels === 'answers' ? pretokenizedSettings(result) : result.preprocessing;
 }
 
 /** Prepares the inputs, writing tokenized sequences to `folder`. */
-export async function askedRows(files: readonly NamedFile[], result: Result, folder: string): Promise<AskedRows> {
+export async function prepareInputs(
+  files: readonly NamedFile[],
+  result: TrainedModel,
+  folder: string,
+): Promise<ModelInputs> {
   if (objectiveOf(result.task).labels !== 'answers') {
     const samples = files.map((one) => ({ ...one, rows: [one.piece ? { file: one.file, ...one.piece } : one.file] }));
     return { samples, preprocessing: result.preprocessing, unreadable: [] };
   }
   const data = {
-    ids: files.map((_, place) => String(place)),
+    ids: files.map((_, index) => String(index)),
     files: files.map(({ file }) => file),
     labels: files.map(() => 0),
     pieces: files.flatMap(({ piece }) => piece ?? []),
   };
-  const { samples: cut, preprocessing, badSamples } = await cutRows(data, { result, folder, tell: () => {} });
-  const found = new Map<string, { rows: PlacedSample[]; windows: AskedWindow[] }>();
+  const { samples: cut, preprocessing, badSamples } = await tokenizeSequences(data, { result, folder, tell: () => {} });
+  const found = new Map<string, { rows: SampleInput[]; windows: ContextWindow[] }>();
   for (const [row, id] of cut.ids.entries()) {
-    const region = unpackRegions(cut.regions?.[row] as Uint8Array);
+    const region = unpackAnnotations(cut.regions?.[row] as Uint8Array);
     const [sample = ''] = id.split('#');
     const own = found.get(sample) ?? { rows: [], windows: [] };
     found.set(sample, own);
@@ -63,8 +67,8 @@ export async function askedRows(files: readonly NamedFile[], result: Result, fol
   };
 }
 
-export interface AnsweredSample {
-  readonly sample: AskedSample;
+export interface SampleOutputs {
+  readonly sample: InputSample;
   /** Concatenated outputs for the sample's inputs; null if any input is unreadable. */
   readonly outputs: Float32Array | null;
   readonly reason: string;
@@ -73,32 +77,32 @@ export interface AnsweredSample {
 }
 
 /** Yields model outputs in sample order. `atOnce` is the number of inputs per request, one block by default. */
-export async function* answersTo(
-  samples: readonly AskedSample[],
+export async function* computeOutputs(
+  samples: readonly InputSample[],
   inference: Pick<Inference, 'predict'>,
-  tell: (done: number, total: number) => void,
+  onProgress: (done: number, total: number) => void,
   atOnce = blockSize,
-): AsyncGenerator<AnsweredSample> {
+): AsyncGenerator<SampleOutputs> {
   const rows = samples.flatMap((one) => one.rows);
   const outputs: Float32Array[] = [];
   let [asked, reason] = [0, ''];
-  let answers: Awaited<ReturnType<Inference['predict']>> = [];
+  let predictions: Awaited<ReturnType<Inference['predict']>> = [];
   for (const sample of samples) {
     outputs.length = 0;
     reason = '';
     let cut: CutText | undefined;
     for (const _ of sample.rows) {
       if (asked % atOnce === 0) {
-        if (asked > 0) tell(asked, rows.length);
-        answers = await inference.predict(rows.slice(asked, asked + atOnce), false, (notice) => {
-          if (notice.kind === 'progress') tell(notice.done, notice.total);
+        if (asked > 0) onProgress(asked, rows.length);
+        predictions = await inference.predict(rows.slice(asked, asked + atOnce), false, (notice) => {
+          if (notice.kind === 'progress') onProgress(notice.done, notice.total);
         });
       }
-      const answer = answers[asked++ % atOnce];
-      if (answer?.kind === 'predicted') {
-        outputs.push(answer.outputs);
-        cut = answer.cut;
-      } else reason = answer?.reason ?? 'has no prediction';
+      const prediction = predictions[asked++ % atOnce];
+      if (prediction?.kind === 'predicted') {
+        outputs.push(prediction.outputs);
+        cut = prediction.cut;
+      } else reason = prediction?.reason ?? 'has no prediction';
     }
     yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut };
   }
@@ -112,6 +116,9 @@ function joined(parts: readonly Float32Array[]): Float32Array {
   return all;
 }
 
-export function seenWindows({ graph }: Pick<Result, 'graph'>, windows: readonly AskedWindow[]): Seen {
-  return { ...networkOutput(graph), size: unmoved, placement: unmoved, windows };
+export function windowContext(
+  { graph }: Pick<TrainedModel, 'graph'>,
+  windows: readonly ContextWindow[],
+): PredictionContext {
+  return { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, windows };
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { graphVersion } from '@thaw/common/model/graph.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { cutRows, requireRows } from './cut-rows.ts';
+import { requireSequences, tokenizeSequences } from './cut-rows.ts';
 
 test('evaluation adds EOS tokens, except for older models trained without them', async (context) => {
   const folder = await temporaryFolder(context);
@@ -19,7 +19,11 @@ test('evaluation adds EOS tokens, except for older models trained without them',
   const countEnds = async (): Promise<number> => {
     const data = { ids: ['0', '1'], files, labels: [0, 0] };
     const result = { task: 'languageModeling', graph, preprocessing } as const;
-    const { samples } = await cutRows(data, { result, folder: await temporaryFolder(context), tell: () => {} });
+    const { samples } = await tokenizeSequences(data, {
+      result,
+      folder: await temporaryFolder(context),
+      tell: () => {},
+    });
     const bytes = Uint8Array.from(await readFile(samples.files[0] as string));
     return new Int32Array(bytes.buffer).filter((token) => token === 256).length;
   };
@@ -33,7 +37,7 @@ test('rejects texts that fill no sequence, naming the first unreadable one', () 
     (ids: string[], ...bad: string[]) =>
     () => {
       const badSamples = bad.map((id) => ({ id, reason: 'is empty' }));
-      requireRows({ samples: { ids, files: [], labels: [] }, preprocessing: { tokens: 8 }, badSamples });
+      requireSequences({ samples: { ids, files: [], labels: [] }, preprocessing: { tokens: 8 }, badSamples });
     };
   assert.doesNotThrow(requiring(['0'], 'a.txt'));
   assert.throws(requiring([]), { code: 'DataInvalid', message: /^DATA: .* 8 tokens; expected/ });
@@ -53,7 +57,10 @@ test('reports progress before each text and skips unreadable ones', async (conte
   const result = { task: 'languageModeling', graph: { layers: [] } as never, preprocessing } as const;
   const told: string[] = [];
   const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
-  const cut = await cutRows({ ids: ['a', 'b'], files: ['a', 'b'].map(at), labels: [0, 0] }, { result, folder, tell });
+  const cut = await tokenizeSequences(
+    { ids: ['a', 'b'], files: ['a', 'b'].map(at), labels: [0, 0] },
+    { result, folder, tell },
+  );
   assert.deepEqual([told, cut.badSamples.map(({ id }) => id)], [['0 of 2', '1 of 2'], ['a']]);
   assert.deepEqual([cut.samples.pieces, cut.preprocessing], [[{ offset: 0, bytes: 32 }], { tokens: 8 }]);
 });

@@ -10,27 +10,29 @@ import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { LabelledSamples } from '@thaw/trainer/inference/messages.ts';
+import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 import type { BadSample as ToldSample } from './evaluation.ts';
-import type { LabelledData } from './labelled-data.ts';
-import type { Result } from './open-result.ts';
+import type { LabeledData } from './labelled-data.ts';
+import type { TrainedModel } from './open-result.ts';
 
-export interface CutRows {
-  readonly samples: LabelledSamples;
+export interface TokenizedSequences {
+  readonly samples: LabeledSamples;
   /** Preprocessing settings for these sequences. */
   readonly preprocessing: object;
   readonly badSamples: readonly ToldSample[];
 }
 
-export interface CutOptions {
-  readonly result: Pick<Result, 'task' | 'graph' | 'preprocessing'>;
+export interface SequenceOptions {
+  readonly result: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>;
   /** An existing folder to write the sequences to. */
   readonly folder: string;
   readonly tell: (done: number, total: number) => void;
 }
 
 /** Returns the preprocessing settings for pre-tokenized sequences, which need no tokenizer. */
-export function rowSettings({ preprocessing }: Pick<Result, 'preprocessing'>): Omit<TextSettings, 'tokenizer'> {
+export function pretokenizedSettings({
+  preprocessing,
+}: Pick<TrainedModel, 'preprocessing'>): Omit<TextSettings, 'tokenizer'> {
   const { tokenizer: _, ...settings } = preprocessing as TextSettings;
   return settings;
 }
@@ -45,10 +47,13 @@ async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefi
 }
 
 /** Tokenizes the texts. Returns no sequences if the readable texts are too short to fill one. */
-export async function cutRows(data: LabelledData, { result, folder, tell }: CutOptions): Promise<CutRows> {
+export async function tokenizeSequences(
+  data: LabeledData,
+  { result, folder, tell }: SequenceOptions,
+): Promise<TokenizedSequences> {
   const { tokenizer } = result.preprocessing as TextSettings;
-  const preprocessing = rowSettings(result);
-  const { openCutter } = modalityOf(result.task);
+  const preprocessing = pretokenizedSettings(result);
+  const { openChunker: openCutter } = modalityOf(result.task);
   const { labels } = objectiveOf(result.task);
   invariant(
     tokenizer !== undefined && openCutter !== undefined,
@@ -72,11 +77,11 @@ export async function cutRows(data: LabelledData, { result, folder, tell }: CutO
   const badSamples: ToldSample[] = [];
   const handle = await open(file, 'wx');
   try {
-    for (const [place, id] of data.ids.entries()) {
-      tell(place, data.ids.length);
+    for (const [index, id] of data.ids.entries()) {
+      tell(index, data.ids.length);
       try {
-        const text = await readSampleFile({ ...pieceAt(data, place), content: undefined });
-        const rows = cut(id, text, data.regions?.[place]);
+        const text = await readSampleFile({ ...pieceAt(data, index), content: undefined });
+        const rows = cut(id, text, data.regions?.[index]);
         for (const row of rows) {
           ids.push(row.id);
           if (row.regions) regions.push(row.regions);
@@ -101,12 +106,12 @@ export async function cutRows(data: LabelledData, { result, folder, tell }: CutO
   return { samples, preprocessing, badSamples };
 }
 
-function pieceAt({ files, pieces }: LabelledData, place: number) {
-  return { file: files[place] as string, bytes: undefined, ...pieces?.[place] };
+function pieceAt({ files, pieces }: LabeledData, index: number) {
+  return { file: files[index] as string, bytes: undefined, ...pieces?.[index] };
 }
 
 /** Throws DataInvalid if there is no full sequence to evaluate. */
-export function requireRows({ samples, preprocessing, badSamples: [bad] }: CutRows): void {
+export function requireSequences({ samples, preprocessing, badSamples: [bad] }: TokenizedSequences): void {
   if (samples.ids.length > 0) return;
   const why = bad ? `; ${bad.id}: ${bad.reason}` : '';
   const found = `the readable texts do not fill one sequence of ${(preprocessing as TextSettings).tokens} tokens`;

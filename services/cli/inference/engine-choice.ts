@@ -1,6 +1,6 @@
 // Resolves `--engine` for commands that run a trained model, and warns about a fallback.
 
-import { tensorflowIsThere } from '@thaw/common/environment/tensorflow-library.ts';
+import { isTensorflowAvailable } from '@thaw/common/environment/tensorflow-library.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { Option } from 'commander';
 import { writeText } from '../view/write-text.ts';
@@ -18,7 +18,7 @@ export function engineOption(): Option {
 export function chosenEngine(
   choice: EngineChoice,
   { stderr }: Pick<World, 'stderr'>,
-  hasTensorflow: () => boolean = tensorflowIsThere,
+  hasTensorflow: () => boolean = isTensorflowAvailable,
 ): EngineKind {
   if (choice !== 'auto') return choice;
   if (hasTensorflow()) return 'tensorflow';

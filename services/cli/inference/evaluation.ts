@@ -3,19 +3,19 @@
 
 import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { type TestViews, testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
-import { definedOfClass } from '@thaw/common/objectives/classification/defined-figures.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
+import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/defined-figures.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
-import { figuresIn, metricText } from '@thaw/common/results/metric-text.ts';
-import { type ClassDetails, classifierTest, type FigureTable, type TestReport } from '@thaw/common/results/report.ts';
+import { metricText, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import { type ClassDetails, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { LabelledSamples } from '@thaw/trainer/inference/messages.ts';
+import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
 import { percentText } from '../view/number-text.ts';
 import { confusionText } from './confusion-text.ts';
-import type { Result } from './open-result.ts';
+import type { TrainedModel } from './open-result.ts';
 import { elideEnd, widest } from './text-columns.ts';
 
 export interface BadSample {
@@ -26,26 +26,22 @@ export interface BadSample {
 /** An evaluation in the format of the test section of report.json. */
 export type Evaluation = Omit<TestReport, 'epoch' | 'badSamples'> & { readonly badSamples: readonly BadSample[] };
 
-type ClassFigures = ClassDetails['perClass'][number];
+type ClassMetrics = ClassDetails['perClass'][number];
 
 const classWidthMax = 32;
 
 /** Computes the metrics. `ids` contains the sample id of each input. */
 export function evaluationOf(
   evaluated: Evaluated__Output,
-  { task, graph, labels: names, thresholds }: Pick<Result, 'task' | 'graph' | 'labels' | 'thresholds'>,
-  {
-    ids,
-    regions,
-    badSamples,
-  }: Pick<LabelledSamples, 'ids' | 'regions'> & { readonly badSamples: readonly BadSample[] },
+  { task, graph, labels: names, thresholds }: Pick<TrainedModel, 'task' | 'graph' | 'labels' | 'thresholds'>,
+  { ids, regions, badSamples }: Pick<LabeledSamples, 'ids' | 'regions'> & { readonly badSamples: readonly BadSample[] },
 ): Evaluation {
   const { evaluation } = objectiveOf(task);
   const sums = sumEvaluated([evaluated]);
-  const network = { ...networkOutput(graph), thresholds };
+  const model = { ...modelOutput(graph), thresholds };
   return {
-    ...evaluation.metrics(sums, network),
-    ...evaluation.details(sums, { ...network, names, ids, ...(regions && { regions }) }),
+    ...evaluation.metrics(sums, model),
+    ...evaluation.details(sums, { ...model, names, ids, ...(regions && { regions }) }),
     badSamples,
   };
 }
@@ -57,34 +53,34 @@ export function evaluationText(evaluation: Evaluation, noun = 'sample', views?: 
   const unreadable = badSamples.length > 0 ? `, ${badSamples.length} unreadable skipped` : '';
   const seen = views ? `, each in ${testViewsText(views)}` : '';
   const classifier = classifierTest(evaluation);
-  const figures = figuresIn(test).map(({ name, title, value }) => [title, metricText(name, value)] as const);
-  const cells = Math.max('samples'.length, widest(figures.map(([title]) => title))) + 2;
+  const metrics = namedMetricsIn(test).map(({ name, title, value }) => [title, metricText(name, value)] as const);
+  const cells = Math.max('samples'.length, widest(metrics.map(([title]) => title))) + 2;
   return [
     `${`${noun}s`.padEnd(cells)}${test.count}${seen}${unreadable}`,
-    ...figures.map(([title, text]) => `${title.padEnd(cells)}${text}`),
+    ...metrics.map(([title, text]) => `${title.padEnd(cells)}${text}`),
     '',
     ...(classifier ? [...classTable(classifier.perClass), '', ...confusionText(classifier), ''] : []),
-    ...tables.flatMap((table) => [...figureTable(table), '']),
+    ...tables.flatMap((table) => [...metricTable(table), '']),
   ].join('\n');
 }
 
-function figureTable({ title, columns, rows }: FigureTable): string[] {
+function metricTable({ title, columns, rows }: MetricTable): string[] {
   const shown = [columns, ...rows.map((row) => row.map(String))];
   const widths = columns.map((_, i) => widest(shown.map((row) => row[i] ?? '')));
   return [title, ...shown.map((row) => row.map((cell, i) => cell.padStart(widths[i] ?? 0)).join('  '))];
 }
 
-function classTable(perClass: readonly ClassFigures[]): string[] {
-  const names = perClass.map((figures) => elideEnd(plainText(figures.class), classWidthMax));
+function classTable(perClass: readonly ClassMetrics[]): string[] {
+  const names = perClass.map((metrics) => elideEnd(plainText(metrics.class), classWidthMax));
   const width = Math.max('class'.length, widest(names));
   const row = (name: string, cells: readonly string[]): string =>
     [padToWidth(name, width), ...cells.map((cell) => cell.padStart(9))].join('  ');
   return [
     row('class', ['precision', 'recall', 'F1', 'samples']),
     ...perClass.map((one, i) => {
-      const { precision, recall, f1 } = definedOfClass(one);
-      const figures = [percentText(precision), percentText(recall), fixedText(f1, 3), String(one.support)];
-      return row(names[i] as string, figures);
+      const { precision, recall, f1 } = withUndefinedAsNaN(one);
+      const metrics = [percentText(precision), percentText(recall), fixedText(f1, 3), String(one.support)];
+      return row(names[i] as string, metrics);
     }),
   ];
 }

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { rangeRateAt } from '@thaw/common/schedule/range-test.ts';
 import fc from 'fast-check';
 import { displayWidth } from '../view/display-width.ts';
-import { type FoundRate, foundRateJson, foundRateText } from './found-rate.ts';
+import { type RangeTestResult, rangeTestJson, rangeTestText } from './found-rate.ts';
 
 const range = { from: 1e-7, to: 10, steps: 100 };
 
-function found(smoothed: readonly number[], changes: Partial<FoundRate> = {}): FoundRate {
+function found(smoothed: readonly number[], changes: Partial<RangeTestResult> = {}): RangeTestResult {
   return {
     name: 'tiny',
     stage: 'head',
@@ -27,7 +27,7 @@ test('whatever the losses are, no line is wider than 80 columns and every point 
   const losses = fc.array(fc.double({ min: 0, max: 1e12, noNaN: true }), { minLength: 1, maxLength: 100 });
   fc.assert(
     fc.property(losses, (smoothed) => {
-      const lines = foundRateText(found(smoothed)).split('\n');
+      const lines = rangeTestText(found(smoothed)).split('\n');
       for (const line of lines) assert.ok(displayWidth(line) <= 80, line);
       const cells = lines.filter((line) => /^.{7} \|/.test(line));
       assert.equal(cells.length, 12);
@@ -39,7 +39,7 @@ test('whatever the losses are, no line is wider than 80 columns and every point 
 
 test('the chart falls from top left to bottom right, with the suggestion marked on the axis', () => {
   const rate = rangeRateAt(range, 50);
-  const text = foundRateText(
+  const text = rangeTestText(
     found(
       Array.from({ length: 100 }, (_, step) => 5 - step / 25),
       { suggestion: rate },
@@ -61,16 +61,16 @@ test('reports why it ended, and that there is nothing to suggest', () => {
     range: /All 100/,
   };
   for (const [ended, expected] of Object.entries(ends)) {
-    const text = foundRateText(found([1, 1, 1, 1, 9], { ended: ended as FoundRate['ended'] }));
+    const text = rangeTestText(found([1, 1, 1, 1, 9], { ended: ended as RangeTestResult['ended'] }));
     assert.match(text, expected);
     assert.match(text, /No suggestion: .* 0\.02\./);
   }
 });
 
 test('JSON has every step, and the suggestion as it would be written', () => {
-  const json = JSON.parse(foundRateJson(found([2, 1], { suggestion: 0.0031622 }))) as FoundRate;
+  const json = JSON.parse(rangeTestJson(found([2, 1], { suggestion: 0.0031622 }))) as RangeTestResult;
   assert.equal(json.suggestion, 0.0032);
-  assert.equal(JSON.parse(foundRateJson(found([2, 1]))).suggestion, null);
+  assert.equal(JSON.parse(rangeTestJson(found([2, 1]))).suggestion, null);
   assert.deepEqual(json.points[0], { learningRate: 1e-7, loss: 2, smoothedLoss: 2 });
 });
 
@@ -82,7 +82,7 @@ test('a short test has each step in the table and in the chart, whose ends are l
   ];
   const empty = (rows: number): string[] => Array(rows).fill('        |');
   assert.deepEqual(
-    foundRateText(found([], { points, ended: 'notFinite' }))
+    rangeTestText(found([], { points, ended: 'notFinite' }))
       .split('\n')
       .slice(0, -3),
     [
@@ -106,7 +106,7 @@ test('a short test has each step in the table and in the chart, whose ends are l
 });
 
 test('the table of a long test has the twelve steps that lie nearest to even distances', () => {
-  const rows = foundRateText(found([...Array(20).keys()]))
+  const rows = rangeTestText(found([...Array(20).keys()]))
     .split('\n\n')[1]
     ?.split('\n')
     .slice(1);

@@ -6,7 +6,7 @@ import { plainText } from '../view/display-width.ts';
 import { lossText } from '../view/number-text.ts';
 import { defaultColumns } from './text-columns.ts';
 
-export interface FoundRate {
+export interface RangeTestResult {
   readonly name: string;
   readonly stage: string;
   readonly optimizer: string;
@@ -31,12 +31,12 @@ function roundedRate(rate: number): number {
   return Number(rate.toPrecision(2));
 }
 
-export function foundRateJson({ points, suggestion, ...found }: FoundRate): string {
+export function rangeTestJson({ points, suggestion, ...found }: RangeTestResult): string {
   const rounded = suggestion === null ? null : roundedRate(suggestion);
   return `${JSON.stringify({ ...found, suggestion: rounded, points }, null, 2)}\n`;
 }
 
-export function foundRateText(found: FoundRate): string {
+export function rangeTestText(found: RangeTestResult): string {
   const { name, stage, optimizer, engine, batch, range, points } = found;
   const lines = [
     `${plainText(name)}  stage "${stage}", ${optimizer} on ${engine}, ${points.length} of ${range.steps} steps of ${batch} samples`,
@@ -70,7 +70,7 @@ function table(points: readonly RangePoint[]): string[] {
  * A chart of the smoothed losses over the logarithm of the rate, one column for each part of the range; `^` marks the
  * suggestion.
  */
-function chart({ points, range, suggestion }: FoundRate): string[] {
+function chart({ points, range, suggestion }: RangeTestResult): string[] {
   const width = defaultColumns - axisWidth;
   const columnOf = (rate: number): number =>
     Math.min(width - 1, Math.floor((Math.log(rate / range.from) / Math.log(range.to / range.from)) * width));
@@ -95,7 +95,7 @@ function chart({ points, range, suggestion }: FoundRate): string[] {
   ];
 }
 
-function endText({ ended, points, range }: FoundRate): string {
+function endText({ ended, points, range }: RangeTestResult): string {
   const at = shortText(points.at(-1)?.learningRate ?? range.from);
   switch (ended) {
     case 'diverged':
@@ -107,7 +107,7 @@ function endText({ ended, points, range }: FoundRate): string {
   }
 }
 
-function suggestionText({ suggestion, learningRate }: FoundRate): string {
+function suggestionText({ suggestion, learningRate }: RangeTestResult): string {
   const now = `the job uses ${shortText(learningRate)}`;
   if (suggestion === null) return `No suggestion: the loss does not decrease in this range; ${now}.`;
   return `Suggestion: learningRate ${shortText(roundedRate(suggestion))}, where the loss falls fastest; ${now}.`;

@@ -3,15 +3,15 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import { cellNumbers } from '@thaw/common/objectives/instance-segmentation/cells.ts';
+import { maskChannels } from '@thaw/common/objectives/instance-segmentation/cells.ts';
 import sharp from 'sharp';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { foundRegions } from './found-regions.ts';
+import { createLocalizer } from './found-regions.ts';
 
 test('--draw, --masks and --score apply only to the matching tasks', async () => {
   const refused = async (task: string, options: object): Promise<string> =>
-    foundRegions({ task } as never, options, '/').then(
+    createLocalizer({ task } as never, options, '/').then(
       () => '',
       ({ message }: Error) => message.split(':')[0] as string,
     );
@@ -26,7 +26,7 @@ test('--draw, --masks and --score apply only to the matching tasks', async () =>
   ] as const) {
     assert.equal(await refused(task, options), option, `${task} ${Object.keys(options)}`);
   }
-  assert.equal(await foundRegions({ task: 'imageClassification' } as never, {}, '/'), null);
+  assert.equal(await createLocalizer({ task: 'imageClassification' } as never, {}, '/'), null);
 });
 
 test("masks and drawings have the image's own size, and a second image of the same name gets a number", async (context) => {
@@ -36,7 +36,7 @@ test("masks and drawings have the image's own size, and a second image of the sa
   const graph = { layers: [{ path: 'out', outputShape: [2, 2, 2] }], output: 'out' };
   const preprocessing = { ...pixelPresets.unit, width: 2, height: 2, resize: 'squash' };
   const result = { task: 'semanticSegmentation', graph, preprocessing, labels: ['background', 'road'] };
-  const regions = await foundRegions(result as never, { draw: 'drawn', masks: 'new/masks' }, cwd);
+  const regions = await createLocalizer(result as never, { draw: 'drawn', masks: 'new/masks' }, cwd);
   assert.ok(regions);
   // Only the upper right of four grid cells is road.
   const outputs = Float32Array.of(1, 0, 0, 1, 1, 0, 1, 0);
@@ -61,7 +61,7 @@ test('the postprocessing context includes the confidence threshold', async (cont
   await sharp({ create: { width: 8, height: 2, channels: 3, background: 'black' } }).toFile(file);
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
   const result = { task: 'objectDetection', graph: { layers: [] }, preprocessing };
-  const regions = await foundRegions(result as never, { score: 0.25 }, '/');
+  const regions = await createLocalizer(result as never, { score: 0.25 }, '/');
   const { size, placement, scoreMin } = (await regions?.seen({ name: 'a', file }, new Float32Array())) ?? {};
   assert.deepEqual([size?.width, size?.height, placement?.map.xx, placement?.map.yy, scoreMin], [8, 2, 0.5, 2, 0.25]);
 });
@@ -72,7 +72,7 @@ test('an option that does not fit is refused with the tasks that it is for', asy
     masks: 'semanticSegmentation or instanceSegmentation',
     score: 'objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
   })) {
-    await assert.rejects(foundRegions({ task: 'chat' } as never, { [option]: 1 }, '/'), {
+    await assert.rejects(createLocalizer({ task: 'chat' } as never, { [option]: 1 }, '/'), {
       code: 'ModelInvalid',
       message: new RegExp(`^--${option}: .* chat; expected one of ${tasks}$`),
     });
@@ -86,7 +86,7 @@ async function written(context: TestContext, options: object, names: readonly st
   const graph = { layers: [{ path: 'out', outputShape: [1, 1, 2] }], output: 'out' };
   const preprocessing = { ...pixelPresets.unit, width: 1, height: 1, resize: 'squash' };
   const result = { task: 'semanticSegmentation', graph, preprocessing, labels: ['background', 'road'] };
-  const regions = await foundRegions(result as never, options, cwd);
+  const regions = await createLocalizer(result as never, options, cwd);
   const outputs = Float32Array.of(0, 1);
   for (const name of names) await regions?.write({ name, file }, outputs, await regions.seen({ name, file }, outputs));
   return (await readdir(cwd, { recursive: true })).sort();
@@ -102,7 +102,7 @@ test('the context of a long video has its duration and the confidence threshold'
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' };
   const result = { task: 'actionDetection', graph, preprocessing: { windows: 4, frames: 2, framesPerSecond: 4 } };
-  const regions = await foundRegions(result as never, { score: 0.25 }, '/');
+  const regions = await createLocalizer(result as never, { score: 0.25 }, '/');
   const { size, scoreMin } = (await regions?.seen({ name: 'a', file }, new Float32Array(24))) ?? {};
   assert.deepEqual([size?.width, scoreMin], [2, 0.25]);
 });
@@ -124,10 +124,10 @@ test('instance segmentation writes a mask with 0 for the background', async (con
   const file = path.join(cwd, 'a.png');
   await sharp({ create: { width: 3, height: 2, channels: 3, background: 'black' } }).toFile(file);
   // The single grid cell has one class score, a box and an instance mask.
-  const numbers = 1 + 4 + cellNumbers.outputs;
+  const numbers = 1 + 4 + maskChannels.outputs;
   const graph = { layers: [{ path: 'out', outputShape: [1, 1, numbers] }], output: 'out' };
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
-  const regions = await foundRegions(
+  const regions = await createLocalizer(
     { task: 'instanceSegmentation', graph, preprocessing } as never,
     { masks: 'm', score: 0.9 },
     cwd,

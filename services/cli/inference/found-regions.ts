@@ -4,16 +4,16 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
-import { objectMask } from '@thaw/common/objectives/instance-segmentation/object-mask.ts';
-import type { Objective, Seen } from '@thaw/common/objectives/objective.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
+import { instanceIdMap } from '@thaw/common/objectives/instance-segmentation/object-mask.ts';
+import type { Objective, PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { NamedFile } from './list-files.ts';
-import type { Result } from './open-result.ts';
-import { seenTimes } from './seen-times.ts';
+import type { TrainedModel } from './open-result.ts';
+import { timeContext } from './seen-times.ts';
 
-export interface RegionOptions {
+export interface LocalizationOptions {
   /** Folder for annotated images, or for the page of action segments. */
   readonly draw?: string | undefined;
   /** Folder for masks, in which each pixel is a class or instance index. */
@@ -22,20 +22,24 @@ export interface RegionOptions {
   readonly score?: number | undefined;
 }
 
-export interface FoundRegions {
+export interface Localizer {
   /** Returns the context needed to map these outputs to the sample's coordinates. */
-  seen(file: NamedFile, outputs: Float32Array): Promise<Seen>;
+  seen(file: NamedFile, outputs: Float32Array): Promise<PredictionContext>;
   /** Writes the requested images and masks. */
-  write(file: NamedFile, outputs: Float32Array, seen: Seen): Promise<void>;
+  write(file: NamedFile, outputs: Float32Array, seen: PredictionContext): Promise<void>;
 }
 
 /**
  * Returns null for models with one prediction per sample. Throws ModelInvalid if an option does not apply to the model.
  */
-export async function foundRegions(result: Result, options: RegionOptions, cwd: string): Promise<FoundRegions | null> {
-  const { answers } = objectiveOf(result.task);
+export async function createLocalizer(
+  result: TrainedModel,
+  options: LocalizationOptions,
+  cwd: string,
+): Promise<Localizer | null> {
+  const { predictions: answers } = objectiveOf(result.task);
   const modality = modalityOf(result.task);
-  requireFitting(options, result.task);
+  requireApplicable(options, result.task);
   const folders = { draw: options.draw, masks: options.masks };
   if (folders.draw && folders.masks && path.resolve(cwd, folders.draw) === path.resolve(cwd, folders.masks)) {
     const expected = 'use separate folders, because the file names would collide';
@@ -44,36 +48,36 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
   for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
   const windowing = modality.windows?.(result.preprocessing);
   if (windowing) {
-    const seen: FoundRegions['seen'] = ({ file }, outputs) =>
-      seenTimes({ ...result, windowing }, { file, outputs, scoreMin: options.score });
+    const seen: Localizer['seen'] = ({ file }, outputs) =>
+      timeContext({ ...result, windowing }, { file, outputs, scoreMin: options.score });
     return { seen, write: async () => undefined };
   }
-  if (!answers.found || !modality.placing || !modality.sizeOf) return null;
+  if (!answers.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
   const { sizeOf } = modality;
-  const placing = modality.placing({ settings: result.preprocessing, augment: [] });
-  const network = networkOutput(result.graph);
+  const placing = modality.coordinateTransformer({ settings: result.preprocessing, augment: [] });
+  const model = modelOutput(result.graph);
   const nameOf = uniqueNames();
   return {
     async seen({ file }) {
       const size = (await sizeOf(file)) ?? { width: 1, height: 1 };
-      return { ...network, size, placement: placing(size, null), scoreMin: options.score };
+      return { ...model, size, placement: placing(size, null), scoreMin: options.score };
     },
     async write(sample, outputs, seen) {
       if (!folders.draw && !folders.masks) return;
       const regions = answers.found?.(outputs, seen);
       if (!regions) return;
       const name = nameOf(sample.name);
-      if (folders.draw && modality.drawn) {
-        const drawn = await modality.drawn(
+      if (folders.draw && modality.drawOverlays) {
+        const drawn = await modality.drawOverlays(
           await readFile(sample.file),
-          [{ regions, skeleton: network.skeleton }],
+          [{ regions, skeleton: model.skeleton }],
           result.labels,
         );
         await writeFile(path.resolve(cwd, folders.draw, name), drawn);
       }
       if (folders.masks && (regions.kind === 'mask' || regions.kind === 'boxes')) {
         const { default: sharp } = await import('sharp');
-        const { width, height, classes } = regions.kind === 'mask' ? regions.mask : objectMask(regions);
+        const { width, height, classes } = regions.kind === 'mask' ? regions.mask : instanceIdMap(regions);
         const png = sharp(classes, { raw: { width, height, channels: 1 } })
           .toColourspace('b-w')
           .png();
@@ -84,21 +88,21 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
 }
 
 /** The label kinds to which each option applies. */
-const fitting: Readonly<Record<keyof RegionOptions, readonly Objective['labels'][]>> = {
+const applicableLabels: Readonly<Record<keyof LocalizationOptions, readonly Objective['labels'][]>> = {
   draw: ['boxes', 'points', 'outlines', 'masks', 'moments'],
   masks: ['masks', 'outlines'],
   score: ['boxes', 'points', 'outlines', 'moments'],
 };
 
 /** Whether an option applies to this task. */
-export function fits(option: keyof RegionOptions, task: TaskName): boolean {
-  return fitting[option].includes(objectiveOf(task).labels);
+export function optionApplies(option: keyof LocalizationOptions, task: TaskName): boolean {
+  return applicableLabels[option].includes(objectiveOf(task).labels);
 }
 
-function requireFitting(options: RegionOptions, task: TaskName): void {
+function requireApplicable(options: LocalizationOptions, task: TaskName): void {
   for (const option of ['draw', 'masks', 'score'] as const) {
-    if (options[option] === undefined || fits(option, task)) continue;
-    const tasks = taskNames.filter((name) => fits(option, name));
+    if (options[option] === undefined || optionApplies(option, task)) continue;
+    const tasks = taskNames.filter((name) => optionApplies(option, name));
     const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(tasks)}`;
     throw new ThawError('ModelInvalid', `--${option}: found a model for ${task}; ${expected}`);
   }

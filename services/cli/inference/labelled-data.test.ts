@@ -4,9 +4,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
-import { readLabelledData } from './labelled-data.ts';
+import { readLabeledData } from './labelled-data.ts';
 
 let folder = '';
 const options = (labels: readonly string[]) => ({
@@ -47,7 +47,7 @@ for (const [data, expected] of [
   ['file:list.csv', inCsv],
 ] as const) {
   it(`lists every sample of ${data}, by id, with the model's labels`, async () => {
-    const { ids, files, labels } = await readLabelledData(data, options(['cat', 'dog']));
+    const { ids, files, labels } = await readLabeledData(data, options(['cat', 'dog']));
     assert.deepEqual(
       ids.map((id, i) => [id, labels[i]]),
       expected,
@@ -60,7 +60,7 @@ for (const [data, expected] of [
 
 it('reads a table with inline texts and returns their byte ranges', async () => {
   await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
-  const asked = readLabelledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
+  const asked = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
   const { ids, labels, files, pieces = [] } = await asked;
   assert.deepEqual([ids, labels], [['reviews.csv:2', 'reviews.csv:3'], [0, 1]]); // biome-ignore format: one line
   const texts = pieces.map(({ offset, bytes }, i) => readFileSync(files[i] as string).subarray(offset, offset + bytes));
@@ -70,7 +70,7 @@ it('reads a table with inline texts and returns their byte ranges', async () => 
 it('keeps each text with its sample, although line 10 sorts before line 2', async () => {
   const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
   await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
-  const asked = readLabelledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
+  const asked = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
   const { ids, files, pieces = [] } = await asked;
   const texts = pieces.map(({ offset, bytes }, i) => readFileSync(files[i] as string).subarray(offset, offset + bytes));
   assert.deepEqual(ids.slice(0, 2), ['long.csv:10', 'long.csv:2']);
@@ -81,19 +81,19 @@ it('keeps each time range with its sample, in any row order', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
-  const asked = readLabelledData('clips.csv', { ...options(['cat', 'dog']), task: 'videoClassification' });
+  const asked = readLabeledData('clips.csv', { ...options(['cat', 'dog']), task: 'videoClassification' });
   const { ids, labels, stretches } = await asked;
   assert.deepEqual([ids, labels], [['a.mp4 5-7', 'b.mp4 0-1', 'b.mp4 3-4'], [1, 0, 1]]); // biome-ignore format: one line
   assert.deepEqual(stretches, [5000, 7000, 0, 1000, 3000, 4000]);
 });
 
 it('takes an absolute path', async () => {
-  const { ids } = await readLabelledData(path.join(folder, 'images'), options(['cat', 'dog']));
+  const { ids } = await readLabeledData(path.join(folder, 'images'), options(['cat', 'dog']));
   assert.equal(ids.length, 3);
 });
 
 it('takes data in which a class of the model does not occur', async () => {
-  const { labels } = await readLabelledData('images', options(['cat', 'emu', 'dog']));
+  const { labels } = await readLabeledData('images', options(['cat', 'emu', 'dog']));
   assert.deepEqual(labels, [0, 0, 2]);
 });
 
@@ -118,7 +118,7 @@ describe('refuses', () => {
     ['an unknown example', 'example:cats', ['cat'], 'SourceNotFound', /^DATA: unknown example.* "cats"/],
     ['a file that is no CSV', 'images/cat/a.png', ['cat'], 'DataInvalid', /a\.png: .*empty; expected a table/],
   ] as const) {
-    it(what, () => assert.rejects(readLabelledData(data, options(labels)), { code, message }));
+    it(what, () => assert.rejects(readLabeledData(data, options(labels)), { code, message }));
   }
 });
 
@@ -133,11 +133,11 @@ it("maps annotation classes to the model's indices and names a sample with an un
   await writeFile(path.join(folder, 'names.jsonl'), JSON.stringify(line));
   const read = (...types: string[]) => {
     const tags = ['O', ...types.flatMap((type) => [`B-${type}`, `I-${type}`])];
-    return readLabelledData('names.jsonl', { ...options(tags), task: 'tokenClassification' });
+    return readLabeledData('names.jsonl', { ...options(tags), task: 'tokenClassification' });
   };
   const found = await read('LOC', 'ORG', 'PER');
   assert.deepEqual(found.labels, [0]);
-  const [regions] = (found.regions ?? []).map(unpackRegions);
+  const [regions] = (found.regions ?? []).map(unpackAnnotations);
   assert.deepEqual(regions?.kind === 'boxes' && regions.boxes.map(({ label }) => label), [2, 0]);
   const message = /names\.jsonl:1 .*"LOC".*; expected ORG, PER$/;
   await assert.rejects(read('ORG', 'PER'), { code: 'DataInvalid', message });
@@ -145,15 +145,15 @@ it("maps annotation classes to the model's indices and names a sample with an un
 
 it('keeps regression targets unchanged', async () => {
   await writeFile(path.join(folder, 'ages.csv'), 'path,label\nimages/dog/b.png,2.5\nimages/cat/a.png,-7\n');
-  assert.deepEqual((await readLabelledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
+  assert.deepEqual((await readLabeledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
 });
 
 it('names eight classes of a model that has more', () =>
-  assert.rejects(readLabelledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
+  assert.rejects(readLabeledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
 
 it('names all unknown classes in order, and takes none for the misspelt name of one that occurs too', async () => {
   await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
-  await assert.rejects(readLabelledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
+  await assert.rejects(readLabeledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
     message: /: found classes "cats", "zebra".*; expected .* classes "cat", "emu"$/,
   });
 });
@@ -164,8 +164,8 @@ it('warns of texts that it leaves out, and of how it reads numbers', async () =>
   await writeFile(path.join(folder, 'shares.csv'), 'path,label\nimages/dog/b.png,5%\nimages/cat/a.png,6%\n');
   const warnings: string[] = [];
   const warn = (warning: string): void => void warnings.push(warning);
-  await readLabelledData('slipped.jsonl', { ...options(['O', 'B-PER', 'I-PER']), task: 'tokenClassification', warn });
-  await readLabelledData('shares.csv', { ...options([]), task: 'regression', warn });
+  await readLabeledData('slipped.jsonl', { ...options(['O', 'B-PER', 'I-PER']), task: 'tokenClassification', warn });
+  await readLabeledData('shares.csv', { ...options([]), task: 'regression', warn });
   assert.match(warnings.join('\n'), /^1 of 2 texts .*slipped\.jsonl:2 .*\n.*"5%" .* 5$/);
 });
 
@@ -173,7 +173,7 @@ it("rejects keypoints that differ from the model's", async () => {
   await writeShapes(folder, 1);
   const skeleton = { names: ['left', 'right', 'bottom'], mirrored: [], sigmas: [], links: [] };
   await assert.rejects(
-    readLabelledData('shapes', { ...options(['disc', 'square']), task: 'keypointDetection', skeleton }),
+    readLabeledData('shapes', { ...options(['disc', 'square']), task: 'keypointDetection', skeleton }),
     { code: 'DataInvalid', message: /^DATA: \S+shapes: found "top" as keypoint 3; expected "bottom"/ },
   );
 });
@@ -181,13 +181,13 @@ it("rejects keypoints that differ from the model's", async () => {
 it('takes answers to questions for a model that has no classes', async () => {
   const line = { question: 'Who?', context: 'Ada came.', answers: { text: ['Ada'], answer_start: [0] } };
   await writeFile(path.join(folder, 'asked.jsonl'), JSON.stringify(line));
-  const { ids, regions } = await readLabelledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
+  const { ids, regions } = await readLabeledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
   assert.deepEqual([ids.length, regions?.length], [1, 1]);
 });
 
 it('returns only files and labels for plain images, and accepts a table without the training columns', async () => {
   const ids = inCsv.map(([id]) => id);
-  const found = await readLabelledData('list.csv', {
+  const found = await readLabeledData('list.csv', {
     ...options(['cat', 'dog']),
     columns: { path: 'shot', label: 'pet' },
   });
@@ -197,9 +197,9 @@ it('returns only files and labels for plain images, and accepts a table without 
 it("maps box classes to the model's indices, also without keypoints", async () => {
   await writeShapes(folder, 1);
   const labelsFor = async (...classes: string[]) => {
-    const { regions = [] } = await readLabelledData('shapes', { ...options(classes), task: 'objectDetection' });
+    const { regions = [] } = await readLabeledData('shapes', { ...options(classes), task: 'objectDetection' });
     return regions
-      .map(unpackRegions)
+      .map(unpackAnnotations)
       .flatMap((one) => (one.kind === 'boxes' ? one.boxes.map(({ label }) => classes[label]) : []));
   };
   const found = await labelsFor('disc', 'square');
@@ -215,7 +215,7 @@ it('rereads a table for other columns and for text pairs', async () => {
     [{ hasPairs: true }, /^one.+two$/s],
   ] as const) {
     const wishes = { ...options(['cat']), task: 'textClassification', ...reading } as const;
-    const { files, pieces: [{ offset, bytes } = assert.fail('no piece')] = [] } = await readLabelledData(
+    const { files, pieces: [{ offset, bytes } = assert.fail('no piece')] = [] } = await readLabeledData(
       'both.csv',
       wishes,
     );

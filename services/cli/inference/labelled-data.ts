@@ -11,16 +11,16 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
-import { renumbered } from '@thaw/datasets/formats/annotations/classes/region-names.ts';
-import { requireSamePoints } from '@thaw/datasets/formats/annotations/keypoints/settle-skeleton.ts';
+import { remapClasses } from '@thaw/datasets/formats/annotations/classes/region-names.ts';
+import { requireSameKeypoints } from '@thaw/datasets/formats/annotations/keypoints/settle-skeleton.ts';
 import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
 import { readNumbers } from '@thaw/datasets/formats/tables/number-labels.ts';
-import { type LabelColumn, stretchesOf } from '@thaw/datasets/sample-list.ts';
-import type { MayFetch } from '@thaw/fetching/fetching.ts';
-import type { LabelledSamples } from '@thaw/trainer/inference/messages.ts';
+import { type LabelColumn, timeRangesOf } from '@thaw/datasets/sample-list.ts';
+import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
+import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 import { listPieces } from './list-pieces.ts';
 
-export interface DataOptions extends MayFetch {
+export interface DataOptions extends WithDownloadListener {
   readonly cwd: string;
   /** Folder in which examples are written. */
   readonly cacheDirectory: string;
@@ -41,13 +41,13 @@ export interface DataOptions extends MayFetch {
 
 const namesShownMax = 8;
 
-export interface LabelledData extends LabelledSamples {
+export interface LabeledData extends LabeledSamples {
   /** Set where the samples are parts of one text. */
   readonly areParts?: true;
 }
 
 /** Reads the data: file:PATH, example:NAME or a plain path. Throws SourceNotFound, NotSupported or DataInvalid. */
-export async function readLabelledData(data: string, options: DataOptions): Promise<LabelledData> {
+export async function readLabeledData(data: string, options: DataOptions): Promise<LabeledData> {
   const { locate } = await import('@thaw/datasets/locate-source.ts');
   const source = /^[a-z][a-z0-9]+:/.test(data) ? data : `file:${data}`;
   const { cwd: baseDirectory, cacheDirectory, fetching, labels, warn } = options;
@@ -55,32 +55,32 @@ export async function readLabelledData(data: string, options: DataOptions): Prom
   const { labels: kind } = objectiveOf(options.task);
   const { columns, endMark, hasPairs } = options;
   const reading = { columns, endMark, hasPairs: hasPairs === true, cacheDirectory };
-  const wishes = { labels: kind, of: modalityOf(options.task), ...reading };
-  const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', wishes);
+  const sampleOptions = { labels: kind, of: modalityOf(options.task), ...reading };
+  const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
   const left = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...left]) warn?.(warning);
   if (kind === 'classes') requireKnownClasses(new Set(column.labels), labels, location);
   if (column.skeleton && options.skeleton)
-    requireSamePoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });
+    requireSameKeypoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
   const numbers = numbersOf(column, { kind, labels });
   for (const warning of numbers.warnings) warn?.(warning);
-  const numberOf = regionNumbers(column.regionNames, { kind, labels, location });
+  const numberOf = annotationClassMapper(column.annotationClasses, { kind, labels, location });
   const regions = sorted.flatMap(({ id, regions }) =>
-    regions ? renumbered(regions, (label) => numberOf(label, id)) : [],
+    regions ? remapClasses(regions, (label) => numberOf(label, id)) : [],
   );
   return {
     ids: sorted.map(({ id }) => id),
     files: sorted.map(({ file }) => file),
     labels: sorted.map(({ label }) => numbers.numberOf(label)),
-    ...stretchesOf(sorted),
+    ...timeRangesOf(sorted),
     ...(sorted.some(({ piece }) => piece) && { pieces: sorted.flatMap(({ piece }) => piece ?? []) }),
     ...(regions.length > 0 && { regions }),
     ...(areParts && { areParts }),
   };
 }
 
-interface Known {
+interface ModelClasses {
   readonly kind: Objective['labels'];
   /** The model's classes. */
   readonly labels: readonly string[];
@@ -91,9 +91,9 @@ interface Known {
  * Returns a function that maps the dataset's class index of an annotation to the model's. It throws DataInvalid, naming
  * the sample, for an unknown class.
  */
-function regionNumbers(
+function annotationClassMapper(
   names: readonly string[],
-  { kind, labels, location }: Known,
+  { kind, labels, location }: ModelClasses,
 ): (label: number, id: string) => number {
   // The classes of an NER model are B- and I- tags, two per entity type.
   const known = kind === 'answers' ? names : kind === 'entities' ? typesIn(labels) : labels;
@@ -119,7 +119,7 @@ function requireKnownClasses(found: ReadonlySet<string>, labels: readonly string
   const labelOf = indexByName(labels);
   const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
   if (unknown.length === 0) return;
-  const hint = meant(
+  const hint = spellingHint(
     unknown,
     labels.filter((label) => !found.has(label)),
   );
@@ -135,7 +135,7 @@ function classes(names: readonly string[]): string {
   return `${names.length === 1 ? 'class' : 'classes'} ${shown.join(', ')}${more}`;
 }
 
-function meant(unknown: readonly string[], missing: readonly string[]): string {
+function spellingHint(unknown: readonly string[], missing: readonly string[]): string {
   const [near] = nearest(unknown[0] ?? '', missing);
   return near === undefined ? '' : ` (did you mean "${near}" instead of "${unknown[0]}"?)`;
 }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { learnedTokens } from './learned-tokens.ts';
+import { lossMaskMarkup } from './learned-tokens.ts';
 
 /** Renders a sequence of digit tokens, with dashes for padding. `learned` is the loss mask. */
 function shown(digits: string, learned: string, chat: ChatSettings = { end: 9, otherEnds: [8] }) {
   const row = new Uint8Array(Int32Array.from(digits, (sign) => (sign === '-' ? -1 : Number(sign))).buffer);
   const mask = { kind: 'mask', width: digits.length, height: 1, classes: Uint8Array.from(learned, Number) } as const;
   // The first token of a text loses its space, as in SentencePiece.
-  const { seen, text } = learnedTokens(row, mask, { chat, spell: (ids) => ids.join(' ') });
+  const { seen, text } = lossMaskMarkup(row, mask, { chat, spell: (ids) => ids.join(' ') });
   return { seen: seen.text, text };
 }
 

@@ -1,18 +1,18 @@
 // Renders tokenized conversations, including special tokens, and highlights the tokens that count toward the loss.
 
-import { answerEnds, type ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { type ChatSettings, stopTokensOf } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 
-export const learnedStyle = `
+export const lossMaskStyle = `
 .mistakes.talks{grid-template-columns:repeat(auto-fill,minmax(min(440px,100%),1fr))}
 .talks blockquote{max-height:none;font-family:ui-monospace,monospace;color:var(--muted)}
 mark{color:var(--text);background:color-mix(in srgb,var(--good) 28%,transparent);border-bottom:2px solid var(--good)}`;
 
-export const learnedLegend = markup` The model reads all tokens, but the loss covers only <mark>these</mark>: the assistant replies and their end-of-turn tokens.`;
+export const lossMaskLegend = markup` The model reads all tokens, but the loss covers only <mark>these</mark>: the assistant replies and their end-of-turn tokens.`;
 
-export interface Spelling {
+export interface ChatDecoder {
   /** Decodes tokens, keeping special tokens. */
   readonly spell: (ids: readonly number[]) => string;
   readonly chat: ChatSettings;
@@ -24,23 +24,23 @@ interface Run {
 }
 
 /** Renders the conversations of a packed sequence, with a count of the tokens in the loss. */
-export function learnedTokens(row: Uint8Array, mask: Mask, spelling: Spelling): { seen: Markup; text: string } {
+export function lossMaskMarkup(row: Uint8Array, mask: Mask, decoder: ChatDecoder): { seen: Markup; text: string } {
   const ids = new Int32Array(Uint8Array.from(row).buffer);
   const conversations: Run[][] = [];
-  for (const [place, id] of ids.entries()) {
+  for (const [position, id] of ids.entries()) {
     if (id < 0) continue;
-    if ((ids[place - 1] ?? -1) < 0) conversations.push([]);
+    if ((ids[position - 1] ?? -1) < 0) conversations.push([]);
     const runs = conversations.at(-1) as Run[];
-    const isLearned = mask.classes[place] === 1;
+    const isLearned = mask.classes[position] === 1;
     if (runs.at(-1)?.isLearned !== isLearned) runs.push({ ids: [], isLearned });
     runs.at(-1)?.ids.push(id);
   }
   const learned = mask.classes.filter((one) => one === 1).length;
   const text = `loss on ${learned} of ${plural(ids.filter((id) => id >= 0).length, 'token')}`;
-  return { seen: markup`${conversations.map((runs) => quoted(runs, spelling))}`, text };
+  return { seen: markup`${conversations.map((runs) => quoted(runs, decoder))}`, text };
 }
 
-function quoted(runs: readonly Run[], { spell, chat }: Spelling): Markup {
+function quoted(runs: readonly Run[], { spell, chat }: ChatDecoder): Markup {
   const parts = runs.map(({ ids, isLearned }, i) => {
     // Some tokenizers drop a leading space, so each run is decoded together with the previous one.
     const before = runs[i - 1]?.ids ?? [];
@@ -48,7 +48,7 @@ function quoted(runs: readonly Run[], { spell, chat }: Spelling): Markup {
     return isLearned ? markup`<mark>${text}</mark>` : text;
   });
   const last = runs.at(-1);
-  const isCut = last?.isLearned && chat.end !== null && !answerEnds(chat).includes(last.ids.at(-1) as number);
+  const isCut = last?.isLearned && chat.end !== null && !stopTokensOf(chat).includes(last.ids.at(-1) as number);
   const warning = isCut ? markup` <b class="wrong">truncated: the end of this reply is not trained on</b>` : '';
   return markup`<blockquote>${parts}${warning}</blockquote>`;
 }

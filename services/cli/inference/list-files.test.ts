@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
@@ -35,7 +35,7 @@ it('takes files as they are named and the images of folders, in the order of the
   const { files, unreadable } = await listFiles(
     ['odd.dat', './a', 'a/2.png'],
     { cwd: folder, cacheDirectory: folder },
-    pictures,
+    imageModality,
   );
   assert.deepEqual(unreadable, []);
   assert.deepEqual(
@@ -49,18 +49,18 @@ it('follows symlinks in a folder, tolerating dangling links and cycles', async (
   const place = { cwd: folder, cacheDirectory: folder };
   await mkdir(path.join(folder, 'linked'));
   await symlink(path.join(folder, 'a', 'deep'), path.join(folder, 'linked', 'deep'));
-  const { files } = await listFiles(['linked'], place, pictures);
+  const { files } = await listFiles(['linked'], place, imageModality);
   assert.deepEqual(
     files.map(({ name }) => name),
     ['linked/deep/er/3.webp'],
   );
   await symlink(path.join(folder, 'gone.png'), path.join(folder, 'linked', '1.png'));
   assert.deepEqual(
-    (await listFiles(['linked'], place, pictures)).files.map(({ name }) => name),
+    (await listFiles(['linked'], place, imageModality)).files.map(({ name }) => name),
     ['linked/1.png', 'linked/deep/er/3.webp'],
   );
   await symlink(path.join(folder, 'linked'), path.join(folder, 'linked', 'again'));
-  const { unreadable } = await listFiles(['linked'], place, pictures);
+  const { unreadable } = await listFiles(['linked'], place, imageModality);
   assert.match(unreadable[0]?.reason ?? '', /linked\/again .*cycle.*linked$/);
 });
 
@@ -68,7 +68,7 @@ it('also lists unreadable files, with the reason', async () => {
   const { files, unreadable } = await listFiles(
     ['gone.png', 'empty', 'odd.dat/x', '/dev/null', 'a/2.png'],
     { cwd: folder, cacheDirectory: folder },
-    pictures,
+    imageModality,
   );
   assert.deepEqual(
     files.map(({ name }) => name),
@@ -91,7 +91,7 @@ it('lists the samples in tars, by the names of the tars as they were given', asy
     ['./tars/{1..1}.tar', 'tars/1.tar/1.png'],
     ['tars', 'tars/0.tar/1.png'],
   ] as const) {
-    const { files } = await listFiles([given], { cwd: folder, cacheDirectory: folder }, pictures);
+    const { files } = await listFiles([given], { cwd: folder, cacheDirectory: folder }, imageModality);
     assert.equal(files.length, given === 'tars' ? 4 : 2);
     const { name, file, piece } = files[0] ?? assert.fail('found nothing');
     assert.deepEqual([name, file, piece], [first, path.join(folder, path.dirname(first)), { offset: 512, bytes: 3 }]);
@@ -101,7 +101,7 @@ it('lists the samples in tars, by the names of the tars as they were given', asy
 it('takes the tars of a folder only where it has no images', async () => {
   const tar = tarFile({ '1.png': 'one' });
   await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
-  const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, pictures);
+  const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, imageModality);
   assert.deepEqual(
     files.map(({ name }) => name),
     ['packed/0.tar/1.png', 'mixed/2.png'],
@@ -119,12 +119,12 @@ it('reads tables only for text models, ignoring the case of the extension', asyn
   };
   await writeFiles(folder, lists);
   const place = { cwd: folder, cacheDirectory: folder };
-  const { files } = await listFiles(Object.keys(lists), place, texts);
+  const { files } = await listFiles(Object.keys(lists), place, textModality);
   assert.deepEqual(
     files.map(({ piece }) => piece?.bytes),
     [3, 3, 3, 3, 3],
   );
-  assert.deepEqual((await listFiles(['A.CSV'], place, pictures)).files, [
+  assert.deepEqual((await listFiles(['A.CSV'], place, imageModality)).files, [
     { name: 'A.CSV', file: path.join(folder, 'A.CSV') },
   ]);
 });
@@ -132,10 +132,10 @@ it('reads tables only for text models, ignoring the case of the extension', asyn
 it('suggests a pipe if literal text is passed as a file', async () => {
   const byPipe = 'does not exist; .*pipe.* thaw predict OUT';
   for (const [name, of, reason] of [
-    ['What a film!', texts, byPipe],
-    ['What a film! '.repeat(30), texts, byPipe],
-    ['gone.csv', texts, 'does not exist'],
-    ['my cat.png', pictures, 'does not exist'],
+    ['What a film!', textModality, byPipe],
+    ['What a film! '.repeat(30), textModality, byPipe],
+    ['gone.csv', textModality, 'does not exist'],
+    ['my cat.png', imageModality, 'does not exist'],
   ] as const) {
     const { unreadable } = await listFiles([name], { cwd: folder, cacheDirectory: folder }, of);
     assert.deepEqual(
@@ -147,6 +147,6 @@ it('suggests a pipe if literal text is passed as a file', async () => {
 });
 
 it('treats a plain text file as one sample', async () => {
-  const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, texts);
+  const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, textModality);
   assert.deepEqual(files, [{ name: 'a/notes.txt', file: path.join(folder, 'a/notes.txt') }]);
 });

@@ -6,7 +6,7 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { isFileOf, ListedPlace } from '@thaw/datasets/formats/listed-place.ts';
+import { DataPath, isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 import { listPieces, type PieceOptions } from './list-pieces.ts';
@@ -34,7 +34,7 @@ export interface ListedFiles {
   readonly unreadable: readonly UnreadableName[];
 }
 
-export interface Place {
+export interface ListFilesOptions {
   readonly cwd: string;
   readonly cacheDirectory: string;
   /** Column names accepted in addition to the defaults. */
@@ -44,28 +44,32 @@ export interface Place {
 }
 
 /** Lists the files. Throws DataInvalid for an unreadable CSV/JSONL file. */
-export async function listFiles(names: readonly string[], place: Place, of: SampleFiles): Promise<ListedFiles> {
+export async function listFiles(
+  names: readonly string[],
+  options: ListFilesOptions,
+  of: SampleFiles,
+): Promise<ListedFiles> {
   const files: NamedFile[] = [];
   const unreadable: UnreadableName[] = [];
   for (const name of names) {
-    const file = path.resolve(place.cwd, name);
-    const isList = of.standsInLists && listExtensions.has(path.extname(name).toLowerCase()) && existsSync(file);
-    const found = isList
-      ? await samplesIn(file, name, { labels: 'none', of, ...place })
+    const file = path.resolve(options.cwd, name);
+    const isTable = of.canBeInline && tableExtensions.has(path.extname(name).toLowerCase()) && existsSync(file);
+    const found = isTable
+      ? await samplesIn(file, name, { labels: 'none', of, ...options })
       : namesTars(file)
-        ? await samplesInTars(file, name, { of, ...place })
-        : await filesAt(name, file, { of, ...place });
+        ? await samplesInTars(file, name, { of, ...options })
+        : await filesAt(name, file, { of, ...options });
     if (typeof found === 'string') unreadable.push({ name, reason: found });
     else for (const one of found) files.push(one);
   }
   return { files, unreadable };
 }
 
-export const listExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson']);
+export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson']);
 
 /** Returns the samples that a table contains or references. Throws DataInvalid. */
-export async function samplesIn(file: string, name: string, wishes: PieceOptions): Promise<NamedFile[]> {
-  const { samples } = await listPieces(file, name, wishes);
+export async function samplesIn(file: string, name: string, options: PieceOptions): Promise<NamedFile[]> {
+  const { samples } = await listPieces(file, name, options);
   return samples.map(({ id, file, piece }) => ({ name: id, file, ...(piece && { piece }) }));
 }
 
@@ -73,23 +77,23 @@ export async function samplesIn(file: string, name: string, wishes: PieceOptions
  * Returns the samples of one or more tar archives, or a folder of them. Sample names are prefixed with the archive's
  * name.
  */
-async function samplesInTars(file: string, name: string, wishes: PieceOptions): Promise<NamedFile[]> {
-  const found = await samplesIn(file, name, { labels: 'none', ...wishes });
+async function samplesInTars(file: string, name: string, options: PieceOptions): Promise<NamedFile[]> {
+  const found = await samplesIn(file, name, { labels: 'none', ...options });
   // A brace pattern may span several folders.
   const folder = namesTars(file) ? path.dirname(`${name.split('{')[0]}…`) : name;
   return found.map((one) => ({ ...one, name: path.join(folder, one.name) }));
 }
 
 /** Returns the samples at a path, listing a folder as training does, or the reason why there are none. */
-async function filesAt(name: string, file: string, wishes: PieceOptions): Promise<NamedFile[] | string> {
-  const { of } = wishes;
+async function filesAt(name: string, file: string, options: PieceOptions): Promise<NamedFile[] | string> {
+  const { of } = options;
   try {
     const found = await stat(file);
     if (found.isFile()) return [{ name, file }];
     if (!found.isDirectory()) return 'is neither a file nor a folder';
-    const { files: all } = await new ListedPlace(file, { field: name, isFile: false, keepsLost: true }).listing();
-    const files = Array.from(all).filter((entry) => isFileOf(of, entry));
-    if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, wishes);
+    const { files: all } = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
+    const files = Array.from(all).filter((entry) => isSampleFile(of, entry));
+    if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, options);
     if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;
     return files.map((entry) => ({ name: path.join(name, entry), file: path.join(file, entry) }));
   } catch (thrown) {
@@ -97,7 +101,7 @@ async function filesAt(name: string, file: string, wishes: PieceOptions): Promis
     if (code !== 'ENOENT' && code !== 'ENOTDIR' && code !== 'ENAMETOOLONG')
       return `cannot be read: ${message.replace(`${name}: `, '')}`;
     // People type the text itself where a file is expected.
-    const isText = of.standsInLists && /\s/.test(name);
+    const isText = of.canBeInline && /\s/.test(name);
     return isText ? 'does not exist; to pass literal text, use a pipe: echo "…" | thaw predict OUT' : 'does not exist';
   }
 }

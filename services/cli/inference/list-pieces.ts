@@ -1,7 +1,7 @@
 // Lists the samples of a folder or table, with byte ranges for samples that are stored inline or in a tar archive.
 
-import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
-import type { SampleWishes } from '@thaw/datasets/formats/sample-format.ts';
+import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import type { SampleReadOptions } from '@thaw/datasets/formats/sample-format.ts';
 import type { ListedSample } from '@thaw/datasets/sample-list.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 
@@ -9,7 +9,7 @@ export interface ListedPiece extends ListedSample {
   readonly piece?: Piece;
 }
 
-export interface PieceOptions extends SampleWishes {
+export interface PieceOptions extends SampleReadOptions {
   /** Folder for texts extracted from tables. */
   readonly cacheDirectory: string;
 }
@@ -18,15 +18,15 @@ export interface PieceOptions extends SampleWishes {
  * Lists the samples. `field` names the source in messages. A table may lack the columns used in training. Throws
  * SourceNotFound or DataInvalid.
  */
-export async function listPieces(location: string, field: string, { cacheDirectory, ...wishes }: PieceOptions) {
+export async function listPieces(location: string, field: string, { cacheDirectory, ...options }: PieceOptions) {
   // Imported lazily, so that other commands start faster.
-  const { listPlace } = await import('@thaw/datasets/list-samples.ts');
-  const { listWriting } = await import('@thaw/datasets/written-samples.ts');
-  const { labels, columns, endMark, hasPairs } = wishes;
+  const { listSamplesAt: listPlace } = await import('@thaw/datasets/list-samples.ts');
+  const { listWithExtraction: listWriting } = await import('@thaw/datasets/written-samples.ts');
+  const { labels, columns, endMark, hasPairs } = options;
   const source = JSON.stringify([location, labels, columns, endMark, hasPairs]);
-  const lengths = new KeptLengths(cacheDirectory);
+  const lengths = new DurationCache(cacheDirectory);
   const { samples, ...found } = await listWriting(cacheDirectory, source, (written) =>
-    listPlace(location, field, { ...wishes, mayLackNamed: true, lengths, written, cacheDirectory }),
+    listPlace(location, field, { ...options, mayLackNamed: true, lengths, written, cacheDirectory }),
   );
   const withPiece = (sample: ListedSample): ListedPiece => {
     const { offset, bytes = 0 } = sample;

@@ -9,25 +9,25 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
-import { readGivenText } from '@thaw/common/modalities/texts/read-text.ts';
+import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
 import {
   fromStdin,
   type ListedFiles,
-  listExtensions,
   listFiles,
   type NamedFile,
   samplesIn,
+  tableExtensions,
   type UnreadableName,
 } from './list-files.ts';
 
-export interface Asking {
+export interface QuestionOptions {
   /** A question to ask about each context; absent if the files contain the questions. */
   readonly question?: string | undefined;
   /** A literal context instead of a file. */
   readonly context?: string | undefined;
 }
 
-interface Place {
+interface QuestionListing {
   readonly cwd: string;
   /** Folder in which samples are written. */
   readonly cacheDirectory: string;
@@ -35,20 +35,29 @@ interface Place {
 }
 
 /** Lists the questions. `given`: files that were named, and stdin. Throws DataInvalid. */
-export async function listQuestions(given: readonly NamedFile[], asking: Asking, place: Place): Promise<ListedFiles> {
+export async function listQuestions(
+  given: readonly NamedFile[],
+  asking: QuestionOptions,
+  listing: QuestionListing,
+): Promise<ListedFiles> {
   const { question, context } = asking;
   if (context !== undefined && question === undefined)
     throw new ThawError('DataInvalid', '--context: found a context without a question; add --question');
-  return question === undefined ? inLists(given, place) : ofTexts(given, { question, context, place });
+  return question === undefined
+    ? questionsInTables(given, listing)
+    : questionForContexts(given, { question, context, listing });
 }
 
-async function inLists(given: readonly NamedFile[], { of, cacheDirectory }: Place): Promise<ListedFiles> {
+async function questionsInTables(
+  given: readonly NamedFile[],
+  { of, cacheDirectory }: QuestionListing,
+): Promise<ListedFiles> {
   const files: NamedFile[] = [];
   const unreadable: UnreadableName[] = [];
   for (const { name, file } of given) {
     if (!existsSync(file)) unreadable.push({ name, reason: 'does not exist' });
     else {
-      await requireList(file, name);
+      await requireTable(file, name);
       const asked = await samplesIn(file, name, { labels: 'answers', isAsked: true, of, cacheDirectory });
       for (const one of asked) files.push(one);
     }
@@ -57,33 +66,36 @@ async function inLists(given: readonly NamedFile[], { of, cacheDirectory }: Plac
 }
 
 /** Throws DataInvalid for a plain text file, which contains no question. */
-async function requireList(location: string, name: string): Promise<void> {
-  if (listExtensions.has(path.extname(location).toLowerCase())) return;
+async function requireTable(location: string, name: string): Promise<void> {
+  if (tableExtensions.has(path.extname(location).toLowerCase())) return;
   const isList = await readFile(location, 'utf8').then((text) => /^\s*[[{]/.test(text), () => true); // biome-ignore format: one question
   if (isList) return;
   const expected = 'expected --question "…", or a file of questions with their contexts';
   throw new ThawError('DataInvalid', `${name}: found a text without a question; ${expected}`);
 }
 
-interface Asked extends Asking {
+interface SingleQuestion extends QuestionOptions {
   readonly question: string;
-  readonly place: Place;
+  readonly listing: QuestionListing;
 }
 
-async function ofTexts(given: readonly NamedFile[], { question, context, place }: Asked): Promise<ListedFiles> {
-  const { listWriting } = await import('@thaw/datasets/written-samples.ts');
+async function questionForContexts(
+  given: readonly NamedFile[],
+  { question, context, listing }: SingleQuestion,
+): Promise<ListedFiles> {
+  const { listWithExtraction: listWriting } = await import('@thaw/datasets/written-samples.ts');
   const typed = given.filter(({ name }) => name !== fromStdin);
   const piped = given.filter(({ name }) => name === fromStdin);
   const names = typed.map(({ name }) => name);
-  const { files, unreadable } = await listFiles(names, place, place.of);
+  const { files, unreadable } = await listFiles(names, listing, listing.of);
   const refused = [...unreadable];
-  const { samples } = await listWriting(place.cacheDirectory, 'questions', async (written) => {
+  const { samples } = await listWriting(listing.cacheDirectory, 'questions', async (written) => {
     const samples =
       context === undefined ? [] : [{ name: '--context', ...written.add(joinQuestion(question, context)) }];
     for (const { name, file, piece } of [...files, ...piped]) {
       try {
         const bytes = await readSampleFile({ file, content: undefined, bytes: undefined, ...piece });
-        samples.push({ name, ...written.add(joinQuestion(question, readGivenText(bytes))) });
+        samples.push({ name, ...written.add(joinQuestion(question, readOriginalText(bytes))) });
       } catch (thrown) {
         if (!(thrown instanceof BadSample)) throw thrown;
         refused.push({ name, reason: `cannot be read: ${thrown.message}` });

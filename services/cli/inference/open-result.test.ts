@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import { openNetwork } from './open-network.ts';
-import { openResult } from './open-result.ts';
+import { openForExport } from './open-network.ts';
+import { openTrainedModel } from './open-result.ts';
 
 let folder = '';
 let result: TinyResult;
@@ -33,7 +33,7 @@ describe('a trained model', () => {
   ]) {
     it(`opens from ${format} with bitwise identical weights`, async () => {
       const { out, weights, prepared } = given();
-      const opened = await openResult(out);
+      const opened = await openTrainedModel(out);
       assert.deepEqual([...opened.weights.keys()].sort(), [...weights.keys()].sort());
       for (const [name, { shape, data }] of weights) assert.deepEqual(opened.weights.get(name), { shape, data }, name);
       assert.deepEqual(opened.graph, JSON.parse(JSON.stringify(prepared.graph)));
@@ -46,9 +46,9 @@ describe('a trained model', () => {
 it('that is calibrated comes with its temperature, any other with 1', async () => {
   const out = await mkdtemp(path.join(folder, 'calibrated-'));
   await cp(result.out, out, { recursive: true });
-  assert.equal((await openResult(out)).temperature, 1);
+  assert.equal((await openTrainedModel(out)).temperature, 1);
   await writeFile(path.join(out, 'calibration.json'), '{"version": 1, "temperature": 1.5, "samples": 9}');
-  assert.equal((await openResult(out)).temperature, 1.5);
+  assert.equal((await openTrainedModel(out)).temperature, 1.5);
 });
 
 type Change = (file: (name: string) => string) => Promise<unknown>;
@@ -251,14 +251,14 @@ describe('an incomplete output folder is rejected, naming the file', () => {
       const out = await mkdtemp(path.join(folder, 'broken-'));
       await cp((format === 'tfjs' ? tfjsOnly : result).out, out, { recursive: true });
       await change((file) => path.join(out, file));
-      await assert.rejects(openResult(out), { code, message });
+      await assert.rejects(openTrainedModel(out), { code, message });
     });
   }
 });
 
 describe('a folder without a trained model is rejected', () => {
   it('that is not there', () =>
-    assert.rejects(openResult(path.join(folder, 'nothing')), {
+    assert.rejects(openTrainedModel(path.join(folder, 'nothing')), {
       code: 'SourceNotFound',
       message: /nothing: does not exist; expected the output folder/,
     }));
@@ -266,19 +266,22 @@ describe('a folder without a trained model is rejected', () => {
   it('that is a file', async () => {
     const file = path.join(folder, 'file');
     await writeFile(file, '');
-    await assert.rejects(openResult(file), { code: 'SourceNotFound', message: /not a folder/ });
+    await assert.rejects(openTrainedModel(file), { code: 'SourceNotFound', message: /not a folder/ });
   });
 
   it("that is somebody else's", async () => {
     const other = path.join(folder, 'other');
     await mkdir(other);
-    await assert.rejects(openResult(other), { code: 'SourceNotFound', message: /found no report\.json; expected/ });
+    await assert.rejects(openTrainedModel(other), {
+      code: 'SourceNotFound',
+      message: /found no report\.json; expected/,
+    });
   });
 
   it('whose run is still going', async () => {
     const out = path.join(folder, 'running');
-    await writeMark(out, { uid: '01A', name: 'cats', jobDigest: 'sha256:a', pid: process.pid, state: 'Running' });
-    await assert.rejects(openResult(out), {
+    await writeJobMarker(out, { uid: '01A', name: 'cats', jobDigest: 'sha256:a', pid: process.pid, state: 'Running' });
+    await assert.rejects(openTrainedModel(out), {
       code: 'SourceNotFound',
       message: /a run of "cats" that is not finished \(Running\)/,
     });
@@ -310,11 +313,13 @@ it('a multi-label model needs all thresholds and returns them in output order', 
     writeFile(path.join(out, 'thresholds.json'), JSON.stringify({ version: 1, thresholds }));
   await withReport('binaryCrossEntropy');
   await withThresholds({ stripes: 0.75, circle: 0 });
-  await assert.rejects(openResult(out), { code: 'ModelInvalid', message: /thresholds\.json: .*"square"/ });
+  await assert.rejects(openTrainedModel(out), { code: 'ModelInvalid', message: /thresholds\.json: .*"square"/ });
   await withThresholds({ stripes: 0.75, circle: 0, square: 0.5 });
-  assert.deepEqual((await openResult(out)).thresholds, [0, 0.5, 0.75]);
+  assert.deepEqual((await openTrainedModel(out)).thresholds, [0, 0.5, 0.75]);
   await withReport('huber');
-  await assert.rejects(openResult(out), { message: /found the loss \{"kind":"huber"\}; expected one of binaryCross/ });
+  await assert.rejects(openTrainedModel(out), {
+    message: /found the loss \{"kind":"huber"\}; expected one of binaryCross/,
+  });
 });
 
 it('columns and views come from the report, and old reports get the default task and loss', async () => {
@@ -323,7 +328,7 @@ it('columns and views come from the report, and old reports get the default task
   const said = { columns: { path: 'photo', label: ['a', 'b'] }, labelForm: 'csv', testViews: { clips: 2, crops: 3 } };
   const early = json('report.json', ({ version, name, weightsDigest }) => ({ version, name, weightsDigest, ...said }));
   await early((name) => path.join(out, name));
-  const { task, loss, columns, labelForm, testViews, thresholds } = await openResult(out);
+  const { task, loss, columns, labelForm, testViews, thresholds } = await openTrainedModel(out);
   assert.deepEqual({ columns, labelForm, testViews }, said);
   assert.deepEqual([task, loss.kind, thresholds], ['imageClassification', 'crossEntropy', undefined]);
 });
@@ -333,7 +338,7 @@ it('exporters receive the classes, temperature and weights digest', async () => 
   await cp(result.out, out, { recursive: true });
   await writeFile(path.join(out, 'calibration.json'), '{"version": 1, "temperature": 1.5, "samples": 9}');
   const report = JSON.parse(await readFile(path.join(out, 'report.json'), 'utf8'));
-  const { classes, temperature, weightsDigest, preprocessing } = await openNetwork(out);
+  const { classes, temperature, weightsDigest, preprocessing } = await openForExport(out);
   assert.deepEqual([classes, temperature, weightsDigest], [['circle', 'square', 'stripes'], 1.5, report.weightsDigest]);
   assert.deepEqual(preprocessing, result.prepared.job.model.preprocessing);
 });

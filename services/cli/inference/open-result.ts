@@ -22,17 +22,17 @@ import { readJsonFile, readVersionedFile } from '@thaw/common/results/read-json-
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
 import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { z } from 'zod';
-import { meantFile } from '../arguments/similar-file.ts';
+import { suggestSimilarFile } from '../arguments/similar-file.ts';
 import { readWeights } from './read-weights.ts';
 
 /** The version of report.json that is read. */
 const reportVersion = 1;
 
-export interface Result {
+export interface TrainedModel {
   readonly name: string;
   readonly graph: Graph;
   readonly weights: Weights;
@@ -71,7 +71,10 @@ const labelsSchema = z.array(z.string());
  * Opens the trained model in the absolute path `out`. With a cache folder, previously verified weights are not hashed
  * again. Throws SourceNotFound, VersionUnknown or ModelInvalid.
  */
-export async function openResult(out: string, place: { readonly cacheDirectory?: string } = {}): Promise<Result> {
+export async function openTrainedModel(
+  out: string,
+  cache: { readonly cacheDirectory?: string } = {},
+): Promise<TrainedModel> {
   const files = resultFiles(out);
   await requireFinished(out, files);
   const report = await readVersionedFile(files.report, { schema: reportSchema, version: reportVersion });
@@ -79,18 +82,18 @@ export async function openResult(out: string, place: { readonly cacheDirectory?:
   const labels = await readJsonFile(files.labels, labelsSchema);
   const stored = await readJsonFile(files.preprocessing, z.preprocess(withoutResampling, modality.stored));
   const tokenizer = { tokenizer: files.tokenizer, config: files.tokenizerConfig };
-  const preprocessing = modality.ofResult?.(stored, tokenizer) ?? stored;
+  const preprocessing = modality.withTokenizer?.(stored, tokenizer) ?? stored;
   const temperature = await readTemperature(files.calibration);
   const thresholds = objectiveOf(report.task).evaluation.thresholds && (await readThresholds(files.thresholds, labels));
   const graph = withTargets(await readGraph(files.graph), report.task);
-  requireFit({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
+  requireMatchingShapes({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
   const { weights, file } = await readWeights(files, graph);
-  const found = weightsDigest(weights, weightFindings(place));
+  const found = weightsDigest(weights, weightDigestCache(cache));
   const { name, task, columns, labelForm, testViews } = report;
   const loss = storedLoss(report, files.report);
-  const answering = { preprocessing, testViews, temperature, thresholds };
+  const inference = { preprocessing, testViews, temperature, thresholds };
   if (found === report.weightsDigest)
-    return { name, task, graph, weights, labels, ...answering, loss, columns, labelForm };
+    return { name, task, graph, weights, labels, ...inference, loss, columns, labelForm };
   throw new ThawError(
     'ModelInvalid',
     `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +
@@ -99,7 +102,7 @@ export async function openResult(out: string, place: { readonly cacheDirectory?:
 }
 
 /** Whether the model takes text pairs. */
-export function readsPairs({ preprocessing }: Partial<Pick<Result, 'preprocessing'>>): boolean {
+export function readsPairs({ preprocessing }: Partial<Pick<TrainedModel, 'preprocessing'>>): boolean {
   return (preprocessing as Partial<TextSettings> | undefined)?.hasPairs === true;
 }
 
@@ -143,12 +146,12 @@ async function requireFinished(out: string, files: ResultFiles): Promise<void> {
   const entries = await readdir(out).catch(async (cause: NodeJS.ErrnoException) => {
     const what =
       cause.code === 'ENOTDIR' ? 'is not a folder' : cause.code === 'ENOENT' ? 'does not exist' : cause.message;
-    const meant = cause.code === 'ENOENT' ? await meantFile(out) : '';
+    const meant = cause.code === 'ENOENT' ? await suggestSimilarFile(out) : '';
     const expected = `expected the output folder of a finished \`thaw run\`${meant}`;
     throw new ThawError('SourceNotFound', `${out}: ${what}; ${expected}`, { cause });
   });
   if (entries.includes('report.json')) return;
-  const mark = await readMark(files.jobMark);
+  const mark = await readJobMarker(files.jobMark);
   const isUnfinished = mark !== null && mark.state !== 'Succeeded';
   const found = isUnfinished ? `a run of "${mark.name}" that is not finished (${mark.state})` : 'no report.json';
   const advice = isUnfinished ? '; wait for it, or run the job again' : '';
@@ -166,7 +169,7 @@ interface Fit {
   readonly inputShape: readonly number[];
 }
 
-function requireFit({ files, graph, labels, task, inputShape }: Fit): void {
+function requireMatchingShapes({ files, graph, labels, task, inputShape }: Fit): void {
   const shapeOf = (path: string): string => `[${graph.layers.find((layer) => layer.path === path)?.outputShape}]`;
   const hasOneOfEach = ['classes', 'tags'].includes(objectiveOf(task).labels);
   if (hasOneOfEach && shapeOf(graph.output) !== `[${labels.length}]`) {

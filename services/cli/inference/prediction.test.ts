@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { classAnswers } from '@thaw/common/objectives/classification/answers.ts';
+import { classPredictions } from '@thaw/common/objectives/classification/answers.ts';
 import fc from 'fast-check';
 import { displayWidth } from '../view/display-width.ts';
-import { lessSureHint, predictionTable } from './prediction.ts';
+import { lowConfidenceHint, predictionTable } from './prediction.ts';
 
 const labels = ['cat', 'dog', 'emu'];
 
-const { headings, answer } = classAnswers;
+const { headings, format: answer } = classPredictions;
 const of = (name: string, classes: readonly string[], probabilities: Float32Array) => ({
   name,
   ...answer(name, probabilities, classes),
@@ -43,14 +43,14 @@ describe('the table', () => {
 
   it('suggests a lower threshold if no file has a detection', () => {
     const [none, one] = [{ name: 'a.png', shown: [] }, { name: 'b.png', shown: [['bird', '0.91']] as const }]; // biome-ignore format: a table
-    assert.match(lessSureHint([none]), / 0\.4 .*--score 0\.1\n$/);
-    assert.equal(lessSureHint([none, one]), '');
-    assert.equal(lessSureHint([none], 0.05), '');
-    assert.equal(lessSureHint([none], 0.1), '');
+    assert.match(lowConfidenceHint([none]), / 0\.4 .*--score 0\.1\n$/);
+    assert.equal(lowConfidenceHint([none, one]), '');
+    assert.equal(lowConfidenceHint([none], 0.05), '');
+    assert.equal(lowConfidenceHint([none], 0.1), '');
   });
 
   it('shows every label of a multi-label model', () => {
-    const table = predictionTable([aPrediction('a.png')], { headings, namesAll: true, top: 1, columns: 80 });
+    const table = predictionTable([aPrediction('a.png')], { headings, showsAll: true, top: 1, columns: 80 });
     assert.match(table, /\na\.png +cat .* dog .* emu /);
   });
 

@@ -1,11 +1,11 @@
 // Formats per-file predictions as a table.
 
-import { shownMin } from '@thaw/common/objectives/object-detection/found-boxes.ts';
-import type { Answer, Answers } from '@thaw/common/objectives/objective.ts';
+import { defaultConfidenceThreshold } from '@thaw/common/objectives/object-detection/found-boxes.ts';
+import type { FormattedPrediction, PredictionFormat } from '@thaw/common/objectives/objective.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
 import { elideEnd, elideStart, widest } from './text-columns.ts';
 
-export interface FilePrediction extends Omit<Answer, 'fields'> {
+export interface FilePrediction extends Omit<FormattedPrediction, 'fields'> {
   readonly name: string;
 }
 
@@ -15,19 +15,22 @@ const percentWidth = '100.0 %'.length;
 const gap = '  ';
 const lowScore = 0.1;
 /** Placeholder for an image without detections or a sample without labels. */
-const nothing: Answer['shown'] = [['(nothing)', '']];
+const nothing: FormattedPrediction['shown'] = [['(nothing)', '']];
 
 /**
  * Suggests a lower confidence threshold if nothing was detected, as is common after short training. Empty otherwise.
  */
-export function lessSureHint(predictions: readonly FilePrediction[], scoreMin = shownMin): string {
+export function lowConfidenceHint(
+  predictions: readonly FilePrediction[],
+  scoreMin = defaultConfidenceThreshold,
+): string {
   const isUseful = predictions.every(({ shown }) => shown.length === 0) && scoreMin > lowScore;
   return isUseful
     ? `no detection has a confidence of ${scoreMin} or more; lower the threshold with --score ${lowScore}\n`
     : '';
 }
 
-type Headed = Pick<Answers, 'headings' | 'namesAll'>;
+type Headed = Pick<PredictionFormat, 'headings' | 'showsAll'>;
 
 /**
  * Formats one line per file: its name and the `top` labels with their probabilities. Fits `columns` as long as the
@@ -35,7 +38,7 @@ type Headed = Pick<Answers, 'headings' | 'namesAll'>;
  */
 export function predictionTable(
   predictions: readonly FilePrediction[],
-  { headings, namesAll, top, columns }: Headed & { readonly top: number; readonly columns: number },
+  { headings, showsAll: namesAll, top, columns }: Headed & { readonly top: number; readonly columns: number },
 ): string {
   const shown = predictions.map(({ name, shown }) => ({
     name: plainText(name),
@@ -67,7 +70,7 @@ export function predictionTable(
     ...shown.map(({ name, ranked }) =>
       line(
         name,
-        ranked.map(([label, figure]) => [plainText(label), figure] as const),
+        ranked.map(([label, score]) => [plainText(label), score] as const),
       ),
     ),
     '',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { packRegions, type Regions } from '@thaw/common/data/regions.ts';
+import { type Annotations, packAnnotations } from '@thaw/common/data/regions.ts';
 import { tagSet } from '@thaw/common/objectives/label.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
@@ -60,18 +60,18 @@ const box = (label: number) => ({ label, edges: [0, 0, 4, 4], isIgnored: false }
 const size = { width: 4, height: 4 };
 const mask = { kind: 'mask', width: 2, height: 2, classes: Uint8Array.of(0, 2, 2, 255) } as const;
 const names = ['background', 'cat', 'dog'];
-const pictureIn = (page: string) => /base64,([^"]+)/.exec(page)?.[1];
+const imageIn = (page: string) => /base64,([^"]+)/.exec(page)?.[1];
 
 for (const [task, regions, words, isMarked] of [
   ['imageTagging', tagSet([1, 2]), 'cat, dog', false],
   ['imageTagging', tagSet([]), 'no label', false],
   ['objectDetection', { kind: 'boxes', ...size, boxes: [box(2), box(1), box(2)] }, 'dog, cat', true],
   ['semanticSegmentation', { kind: 'mask', ...size, mask }, 'dog', true],
-] satisfies [string, Regions, string, boolean][]) {
+] satisfies [string, Annotations, string, boolean][]) {
   test(`a sample of ${task} is called "${words}", and its image is ${isMarked ? '' : 'not '}marked`, async () => {
-    const page = await preview({ task }, aSet(['a.png'], { regions: [packRegions(regions)] }), names);
+    const page = await preview({ task }, aSet(['a.png'], { regions: [packAnnotations(regions)] }), names);
     assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
-    assert.equal(pictureIn(page) !== pictureIn(await preview({}, aSet(['a.png']))), isMarked);
+    assert.equal(imageIn(page) !== imageIn(await preview({}, aSet(['a.png']))), isMarked);
   });
 }
 
@@ -89,10 +89,10 @@ for (const [task, regions, quote, words] of [
   ['questionAnswering', answer('Ada', 'she'), 'Hi!', 'Ada'],
   ['questionAnswering', answer(), 'Hi!', 'no answer'],
   ['chat', learned, 'Hi<mark>!</mark>', 'loss on 1 of 3 tokens'],
-] satisfies [string, Regions | undefined, string, string][]) {
+] satisfies [string, Annotations | undefined, string, string][]) {
   test(`a row of ${task} is quoted, and called "${words}"`, async () => {
     const model = { ...job.model, preprocessing: { tokens: 4, ...(task === 'chat' && { chat: { end: null } }) } };
-    const page = await preview({ task, model }, aSet(['row'], regions && { regions: [packRegions(regions)] }));
+    const page = await preview({ task, model }, aSet(['row'], regions && { regions: [packAnnotations(regions)] }));
     assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
     assert.equal(/<blockquote>(.*?)<\/blockquote>/.exec(page)?.[1], quote);
   });
@@ -120,7 +120,7 @@ test('each split has a title and count, and unaugmented samples are shown once',
 
 test('a chat preview counts sequences and explains its highlighting', async () => {
   const model = { ...job.model, preprocessing: { tokens: 4, chat: { end: null } } };
-  const page = await preview({ task: 'chat', model }, aSet(['row'], { regions: [packRegions(learned)] }));
+  const page = await preview({ task: 'chat', model }, aSet(['row'], { regions: [packAnnotations(learned)] }));
   assert.match(
     page,
     /\.talks blockquote.*only <mark>these<\/mark>.*>1 sequence; here are some\.<.*class="mistakes talks"/s,

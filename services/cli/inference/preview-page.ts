@@ -2,8 +2,8 @@
 // labels and augmentations that hide the subject.
 
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
-import { differentViews } from '@thaw/common/job/alike-views.ts';
-import type { Marked, Modality } from '@thaw/common/modalities/modality.ts';
+import { distinctViews } from '@thaw/common/job/alike-views.ts';
+import type { Modality, Overlay } from '@thaw/common/modalities/modality.ts';
 import { noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
@@ -13,13 +13,13 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { background } from '@thaw/datasets/formats/annotations/classes/class-words.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, sectionMarkup } from '@thaw/pages/parts.ts';
-import { wholePage } from '@thaw/pages/whole-page.ts';
+import { standalonePage } from '@thaw/pages/whole-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { labelsOf } from '@thaw/trainer/data/labels.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';
 import sharp from 'sharp';
-import { learnedLegend, learnedStyle, learnedTokens, type Spelling } from './learned-tokens.ts';
+import { type ChatDecoder, lossMaskLegend, lossMaskMarkup, lossMaskStyle } from './learned-tokens.ts';
 
 /** Number of samples shown per split. */
 const shown = { train: 24, validation: 8 } as const;
@@ -30,13 +30,13 @@ type Previewed = Pick<PreparedJob, 'job' | 'manifest' | 'dataRoot' | 'remote' | 
 
 export async function previewPage(prepared: Previewed): Promise<string> {
   const { job } = prepared;
-  const spelling = await spellingOf(prepared);
-  const noun = spelling ? 'sequence' : modalityOf(job.task).noun;
-  const isVaried = job.data.augment.length > 0;
-  const views = differentViews(job);
-  const varied = isVaried ? `, each in ${Math.min(viewsShown, views)} of its ${views} augmented views` : '';
+  const decoder = await chatDecoderOf(prepared);
+  const noun = decoder ? 'sequence' : modalityOf(job.task).noun;
+  const isAugmented = job.data.augment.length > 0;
+  const views = distinctViews(job);
+  const viewsText = isAugmented ? `, each in ${Math.min(viewsShown, views)} of its ${views} augmented views` : '';
   const sets = await Promise.all(
-    (['train', 'validation'] as const).map(async (set) => ({ set, cards: await cardsOf(prepared, set, spelling) })),
+    (['train', 'validation'] as const).map(async (set) => ({ set, cards: await cardsOf(prepared, set, decoder) })),
   );
   const sections = sets.map(({ set, cards }) =>
     sectionMarkup({
@@ -44,24 +44,24 @@ export async function previewPage(prepared: Previewed): Promise<string> {
       title: set === 'train' ? 'Training' : 'Validation',
       body: [
         note(
-          `${plural(columnsOf(prepared.manifest, set).ids.length, noun)}; here are some${set === 'train' ? varied : ''}.`,
+          `${plural(columnsOf(prepared.manifest, set).ids.length, noun)}; here are some${set === 'train' ? viewsText : ''}.`,
         ),
-        markup`<ul class="mistakes ${spelling ? 'talks' : 'large'}">${cards}</ul>`,
+        markup`<ul class="mistakes ${decoder ? 'talks' : 'large'}">${cards}</ul>`,
       ],
     }),
   );
-  const heading = markup`<header><h1>${job.name}</h1><p>Model inputs after preprocessing and augmentation.${spelling ? learnedLegend : ''}</p></header>`;
+  const heading = markup`<header><h1>${job.name}</h1><p>Model inputs after preprocessing and augmentation.${decoder ? lossMaskLegend : ''}</p></header>`;
   const body = markup`${heading}<main>${sections}</main>`;
-  return wholePage({ title: `${job.name}: samples`, body, style: spelling ? learnedStyle : '' });
+  return standalonePage({ title: `${job.name}: samples`, body, style: decoder ? lossMaskStyle : '' });
 }
 
 /** Returns the token decoder of a chat job, or null for other jobs. */
-async function spellingOf({ job, tokenizer }: Previewed): Promise<Spelling | null> {
+async function chatDecoderOf({ job, tokenizer }: Previewed): Promise<ChatDecoder | null> {
   const { chat } = job.model.preprocessing as Partial<TextSettings>;
   return chat && tokenizer ? { chat, spell: (await openTokenizer(tokenizer)).spell } : null;
 }
 
-async function cardsOf(prepared: Previewed, set: keyof typeof shown, spelling: Spelling | null): Promise<Markup[]> {
+async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: ChatDecoder | null): Promise<Markup[]> {
   const { job, manifest, dataRoot: root } = prepared;
   const settings = { ...job.model.preprocessing, tokenizer: prepared.tokenizer };
   const modality = modalityOf(job.task);
@@ -87,11 +87,11 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, spelling: S
         return card(markup`<div class="picture"><span>${reason}</span></div>`, { id, text: '' });
       const row = input.subarray(i * reader.rowBytes, (i + 1) * reader.rowBytes);
       const label = labels[i] as Label;
-      if (spelling) {
-        const { seen, text } = learnedTokens(row, label as Mask, spelling);
+      if (decoder) {
+        const { seen, text } = lossMaskMarkup(row, label as Mask, decoder);
         return card(seen, { id, text });
       }
-      const seen = await seenOf(row, {
+      const seen = await inputMarkup(row, {
         modality,
         settings,
         label,
@@ -112,28 +112,31 @@ function refsOf(set: keyof typeof shown, { samples, views }: { samples: number; 
   );
 }
 
-interface Seen {
+interface InputContext {
   readonly modality: Modality;
   readonly settings: object;
   readonly label: Label;
   readonly names: readonly string[];
-  readonly skeleton: Marked['skeleton'];
+  readonly skeleton: Overlay['skeleton'];
 }
 
-async function seenOf(row: Uint8Array, { modality, settings, label, names, skeleton }: Seen): Promise<Markup> {
+async function inputMarkup(
+  row: Uint8Array,
+  { modality, settings, label, names, skeleton }: InputContext,
+): Promise<Markup> {
   if (modality.quote) return markup`<blockquote>${await modality.quote(row, settings)}</blockquote>`;
-  const picture = await modality.picture?.(row, settings);
-  if (!picture) return markup`<div class="picture"><span>no image</span></div>`;
+  const image = await modality.preview?.(row, settings);
+  if (!image) return markup`<div class="picture"><span>no image</span></div>`;
   const marked = markedBy(label);
-  const drawn = marked ? await modality.drawn?.(picture, [{ ...marked, skeleton }], names) : picture;
-  const { data, info } = await sharp(drawn ?? picture)
+  const drawn = marked ? await modality.drawOverlays?.(image, [{ ...marked, skeleton }], names) : image;
+  const { data, info } = await sharp(drawn ?? image)
     .jpeg({ quality: 80 })
     .toBuffer({ resolveWithObject: true });
   const size = markup`width="${info.width}" height="${info.height}"`;
   return markup`<div class="picture"><img src="data:image/jpeg;base64,${data.toString('base64')}" ${size} alt=""></div>`;
 }
 
-function markedBy(label: Label): Marked | null {
+function markedBy(label: Label): Overlay | null {
   if (typeof label === 'number') return null;
   const { width, height } = label;
   if (label.kind === 'answer' || label.kind === 'tags') return null;

@@ -88,7 +88,7 @@ async function readKerasFile(file: string, graph: Graph): Promise<ReadWeights> {
   const { layers } = await readKerasWeights(file);
   const specsOf = new Map(graph.layers.map((layer) => [kerasName(layer.path), layer]));
   const stored = new Map<string, Tensor>();
-  for (const { name, place, arrays } of layers) {
+  for (const { name, location: place, arrays } of layers) {
     const { kind = '', weights = [] } = specsOf.get(name ?? '') ?? {};
     for (const [index, array] of arrays.entries()) {
       if (kind === 'Normalization' && index === weights.length) continue;

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { seenTimes } from './seen-times.ts';
+import { timeContext } from './seen-times.ts';
 
 test('time steps follow the window length, and the duration comes from the video file', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   // Four windows of 0.5 s have eight time steps of three outputs, so ten time steps last 2.5 s.
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' } as never;
   const model = { task: 'actionDetection', graph, windowing: { seconds: 0.5, count: 4, settings: {} } } as const;
-  const { grid, size, placement, scoreMin } = await seenTimes(model, {
+  const { grid, size, placement, scoreMin } = await timeContext(model, {
     file,
     outputs: new Float32Array(30),
     scoreMin: 0.1,

@@ -2,22 +2,22 @@
 
 import { readFile } from 'node:fs/promises';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
-import type { Seen } from '@thaw/common/objectives/objective.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { NamedFile } from './list-files.ts';
-import type { Result } from './open-result.ts';
+import type { TrainedModel } from './open-result.ts';
 
 /** Identity placement, for predictions without image coordinates. */
-export const unmoved = { width: 1, height: 1, map: { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 } };
+export const identityPlacement = { width: 1, height: 1, map: { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 } };
 
 /** Returns the postprocessing context with the text's words, or undefined for tasks other than NER. */
-export async function seenWords(
-  { task, graph, preprocessing }: Pick<Result, 'task' | 'graph' | 'preprocessing'>,
+export async function wordContext(
+  { task, graph, preprocessing }: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>,
   { file, piece }: NamedFile,
-): Promise<Seen | undefined> {
+): Promise<PredictionContext | undefined> {
   if (objectiveOf(task).labels !== 'entities') return undefined;
   const bytes = piece ? await readSampleFile({ file, content: undefined, ...piece }) : await readFile(file);
   const words = (await modalityOf(task).wordsOf?.(bytes, preprocessing, graph)) ?? [];
-  return { ...networkOutput(graph), size: unmoved, placement: unmoved, words };
+  return { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, words };
 }

@@ -7,7 +7,7 @@ import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { JobMark } from '@thaw/coordinator/output/output-folder.ts';
+import type { JobMarker } from '@thaw/coordinator/output/output-folder.ts';
 
 export interface StoppedRun {
   readonly name: string;
@@ -22,7 +22,7 @@ export interface StoppedRun {
   readonly seconds?: number;
 }
 
-export async function readStoppedRun(out: string, mark: JobMark): Promise<StoppedRun> {
+export async function readStoppedRun(out: string, mark: JobMarker): Promise<StoppedRun> {
   const { name, jobDigest } = mark;
   if (mark.state === 'Succeeded') {
     const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;

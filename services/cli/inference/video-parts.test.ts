@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packRegions, unpackRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/data/regions.ts';
 import { videoParts } from './video-parts.ts';
 
 test('a long video is evaluated in disjoint parts, with action segments measured in windows', () => {
   const jump = { label: 1, isIgnored: false, edges: [10, 0, 14, 1] } as const;
-  const regions = [packRegions({ kind: 'boxes', width: 16, height: 1, boxes: [jump] })];
+  const regions = [packAnnotations({ kind: 'boxes', width: 16, height: 1, boxes: [jump] })];
   const video = { ids: ['a'], files: ['/a.mp4'], labels: [0], stretches: [0, 16_000], regions };
   const { regions: moments = [], ...parts } = videoParts(video, { seconds: 2, count: 4, settings: {} });
   assert.deepEqual(parts, {
@@ -14,6 +14,6 @@ test('a long video is evaluated in disjoint parts, with action segments measured
     labels: [0, 0],
     stretches: [0, 8000, 8000, 16_000],
   });
-  const edges = moments.map(unpackRegions).map((one) => one.kind === 'boxes' && one.boxes.map((box) => box.edges));
+  const edges = moments.map(unpackAnnotations).map((one) => one.kind === 'boxes' && one.boxes.map((box) => box.edges));
   assert.deepEqual(edges, [[], [[1, 0, 3, 1]]]);
 });

@@ -2,14 +2,14 @@
 
 import { PieceList } from '@thaw/common/data/columns.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import { partsIn } from '@thaw/datasets/cutting/cut-videos.ts';
-import type { LabelledSamples } from '@thaw/trainer/inference/messages.ts';
+import { chunksIn } from '@thaw/datasets/cutting/cut-videos.ts';
+import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 
-export function videoParts(videos: LabelledSamples, windowing: Windowing): LabelledSamples {
-  const moments = new PieceList();
-  for (const one of videos.regions ?? []) moments.push(one);
-  const columns = { ...videos, paths: videos.files, byteLengths: [], regions: moments.packed() };
-  const { ids, paths, labels, stretches = [], regions = [] } = partsIn(columns, 'test', windowing);
+export function videoParts(videos: LabeledSamples, windowing: Windowing): LabeledSamples {
+  const segments = new PieceList();
+  for (const one of videos.regions ?? []) segments.push(one);
+  const columns = { ...videos, paths: videos.files, byteLengths: [], regions: segments.packed() };
+  const { ids, paths, labels, stretches = [], regions = [] } = chunksIn(columns, 'test', windowing);
   return {
     ids: [...ids],
     files: [...paths],

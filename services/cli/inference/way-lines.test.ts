@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { wayLines } from './way-lines.ts';
+import { strategyLines } from './way-lines.ts';
 
 const way = (name: string, epochSeconds: number | null) => {
   return { name, epochSeconds, memoryBytes: 6e9, trainableParameters: 1e6, brokerBytesPerStep: 226.8e6 };
@@ -12,7 +12,7 @@ test('compares strategies within 80 columns and names the assumed bandwidth', ()
     [1, /epoch time$/],
     [2, /epoch time at 1 Gbit\/s$/],
   ] as const) {
-    const lines = wayLines(ways, trainers);
+    const lines = strategyLines(ways, trainers);
     assert.match(lines[1] ?? '', head);
     assert.match(lines.at(-1) ?? '', /^recommended for \d trainers?: the last 2 blocks; /);
     assert.ok(lines.every(({ length }) => length <= 80));
@@ -20,16 +20,16 @@ test('compares strategies within 80 columns and names the assumed bandwidth', ()
 });
 
 test('suggests --measure if times are unknown', () => {
-  assert.match(wayLines([way('adapters', null), way('all layers', null)], 2).at(-1) ?? '', /--measure/);
-  assert.deepEqual(wayLines([way('adapters', null)], 2), []);
+  assert.match(strategyLines([way('adapters', null), way('all layers', null)], 2).at(-1) ?? '', /--measure/);
+  assert.deepEqual(strategyLines([way('adapters', null)], 2), []);
 });
 
 test('lists traffic, memory and time per strategy, with no traffic for one trainer', () => {
   const ways = [way('adapters', 12.34), way('the last block', 451), way('all layers', null)];
-  assert.deepEqual(wayLines(ways, 2).slice(2, -1), [
+  assert.deepEqual(strategyLines(ways, 2).slice(2, -1), [
     'adapters           226.8 MB           6.0 GB             about 12.3 s',
     'the last block     226.8 MB           6.0 GB             about 7:31',
     'all layers         226.8 MB           6.0 GB             unknown',
   ]);
-  assert.match(wayLines(ways, 1)[2] ?? '', /^adapters +none +6\.0 GB/);
+  assert.match(strategyLines(ways, 1)[2] ?? '', /^adapters +none +6\.0 GB/);
 });

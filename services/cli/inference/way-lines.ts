@@ -3,13 +3,13 @@
 
 import { linkBytes } from '@thaw/common/schedule/scale-estimate.ts';
 import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
-import { betterDeal, type WayToTrain } from '@thaw/plan/ways-to-train.ts';
+import { recommendedMethod, type TrainingMethod } from '@thaw/plan/ways-to-train.ts';
 
 /** Returns lines of at most 80 columns, or none if there is only one strategy. */
-export function wayLines(ways: readonly WayToTrain[], trainers: number): string[] {
-  if (ways.length < 2) return [];
-  const best = betterDeal(ways);
-  const rows = ways.map(({ name, brokerBytesPerStep, memoryBytes, epochSeconds }) => [
+export function strategyLines(strategies: readonly TrainingMethod[], trainers: number): string[] {
+  if (strategies.length < 2) return [];
+  const best = recommendedMethod(strategies);
+  const rows = strategies.map(({ name, brokerBytesPerStep, memoryBytes, epochSeconds }) => [
     name,
     trainers === 1 ? 'none' : bytesText(brokerBytesPerStep),
     bytesText(memoryBytes),

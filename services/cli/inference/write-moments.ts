@@ -1,19 +1,19 @@
 // Writes detected action segments to a folder, as a video player page and a CSV file.
 
 import path from 'node:path';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { momentsPage } from '@thaw/pages/actions/moments-page.ts';
-import { type AnsweredVideo, momentsCsv, pathFrom } from './moments-csv.ts';
-import type { Result } from './open-result.ts';
+import { segmentsPage } from '@thaw/pages/actions/moments-page.ts';
+import { pathFrom, segmentsCsv, type VideoPrediction } from './moments-csv.ts';
+import type { TrainedModel } from './open-result.ts';
 
 const doing = 'writing the action segments';
 
 /** Writes both files, and returns the page's path. Throws StorageFailed. */
-export async function writeMoments(
+export async function writeSegments(
   folder: string,
-  videos: readonly AnsweredVideo[],
-  { name, task }: Pick<Result, 'name' | 'task'>,
+  videos: readonly VideoPrediction[],
+  { name, task }: Pick<TrainedModel, 'name' | 'task'>,
 ): Promise<string> {
   const { secondsOf } = modalityOf(task);
   const shown = await Promise.all(
@@ -23,7 +23,7 @@ export async function writeMoments(
     }),
   );
   const page = path.join(folder, 'moments.html');
-  await writeFileWhole(path.join(folder, 'moments.csv'), momentsCsv(videos, folder), doing);
-  await writeFileWhole(page, momentsPage(name, shown), doing);
+  await writeFileAtomic(path.join(folder, 'moments.csv'), segmentsCsv(videos, folder), doing);
+  await writeFileAtomic(page, segmentsPage(name, shown), doing);
   return page;
 }

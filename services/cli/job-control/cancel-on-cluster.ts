@@ -6,7 +6,14 @@ import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-jo
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { labels } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ClusterObject, endOfJob, isSweep, type Named, readObject, resource } from '../cluster/cluster-job.ts';
+import {
+  type ClusterObject,
+  isSweep,
+  type ObjectRef,
+  readObject,
+  resource,
+  terminalCondition,
+} from '../cluster/cluster-job.ts';
 import { untilObject } from '../cluster/watch-object.ts';
 
 const pollMilliseconds = 1000;
@@ -17,16 +24,18 @@ const suspendedMilliseconds = 5000;
  * `cancelled` is the patched object. Throws NotSupported if the operator only suspends the sweep, or NotRunning if the
  * object is deleted.
  */
-export function untilEnded(named: Named, cancelled: ClusterObject): Promise<ClusterObject> {
-  return isSweep(cancelled) ? untilSweepEnded(named) : untilObject(named, cancelled, (job) => endOfJob(job) !== null);
+export function untilEnded(named: ObjectRef, cancelled: ClusterObject): Promise<ClusterObject> {
+  return isSweep(cancelled)
+    ? untilSweepEnded(named)
+    : untilObject(named, cancelled, (job) => terminalCondition(job) !== null);
 }
 
-async function untilSweepEnded(named: Named): Promise<FineTuneSweep> {
+async function untilSweepEnded(named: ObjectRef): Promise<FineTuneSweep> {
   let suspendedAt = Number.POSITIVE_INFINITY;
   for (;;) {
     const sweep = await readObject<FineTuneSweep>(named);
     if (!sweep) throw new ThawError('NotRunning', `the FineTuneSweep ${named.name} was deleted`);
-    if (endOfJob(sweep) !== null) {
+    if (terminalCondition(sweep) !== null) {
       if (await areTrialsOver(named)) return sweep;
     } else if (conditionOf(sweep, 'Suspended')?.status === 'True') {
       suspendedAt = Math.min(suspendedAt, performance.now());
@@ -36,13 +45,13 @@ async function untilSweepEnded(named: Named): Promise<FineTuneSweep> {
   }
 }
 
-async function areTrialsOver({ name, kubectl }: Named): Promise<boolean> {
+async function areTrialsOver({ name, kubectl }: ObjectRef): Promise<boolean> {
   const text = await kubectl.run(['get', resource, `--selector=${labels.sweep}=${name}`, '--output=json']);
   const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
-  return items.every((job) => endOfJob(job) !== null);
+  return items.every((job) => terminalCondition(job) !== null);
 }
 
-function onlySuspended({ name }: Named): ThawError {
+function onlySuspended({ name }: ObjectRef): ThawError {
   const found = `${name} was suspended but not cancelled, probably because the operator is older than this CLI`;
   return new ThawError('NotSupported', `${found}; upgrade the operator, which will then end the sweep`);
 }

@@ -5,30 +5,35 @@ import { it, type TestContext } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Command } from 'commander';
-import { aPlayedCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster } from '../cluster/testing/played-cluster.ts';
 import { statusCommand } from '../commands/status.ts';
 import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../commands/steer.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, playedKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl, type KubectlResponses } from '../testing/played-kubectl.ts';
 import { paint } from '../view/styled-line.ts';
 import type { World } from '../world.ts';
 import { clusterRun } from './cluster-run.ts';
 
 const resource = 'finetunejobs.thaw.dev';
 
-async function ask(context: TestContext, command: (world: World) => Command, args: readonly string[], script: Answers) {
-  const { world, calls } = await aPlayedCluster(context, script);
+async function ask(
+  context: TestContext,
+  command: (world: World) => Command,
+  args: readonly string[],
+  script: KubectlResponses,
+) {
+  const { world, calls } = await aFakeCluster(context, script);
   const parsing = command(world)
     .exitOverride()
     .parseAsync([...args, '--kube'], { from: 'user' });
   await parsing;
   const asked = calls.map((call) => call.args.join(' '));
-  return { said: world.written(), complaints: world.complaints(), status: world.status(), asked };
+  return { said: world.stdoutText(), complaints: world.stderrText(), status: world.status(), asked };
 }
 
 /** Becomes `then` when it is watched. */
-const becomes = (now: FineTuneJob, then: FineTuneJob): Answers => ({
+const becomes = (now: FineTuneJob, then: FineTuneJob): KubectlResponses => ({
   [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: then },
   [`get ${resource} digits`]: now,
   'patch ': now,
@@ -59,7 +64,7 @@ interface Case {
   readonly what: string;
   readonly command: (world: World) => Command;
   readonly args: readonly string[];
-  readonly script: Answers;
+  readonly script: KubectlResponses;
   readonly said: string;
   readonly asked?: string;
 }
@@ -200,8 +205,8 @@ for (const { what, args, script, code, message } of refusals) {
   });
 }
 
-function runOf(job: FineTuneJob, answers: Answers = {}) {
-  const { kubectl } = playedKubectl(answers);
+function runOf(job: FineTuneJob, answers: KubectlResponses = {}) {
+  const { kubectl } = fakeKubectl(answers);
   return clusterRun(capturedWorld({ cwd: '/', cacheDirectory: '/' }), { name: 'digits', resource, kubectl }, job);
 }
 
@@ -265,7 +270,7 @@ it('returns null if the user stops waiting for the operator', async () => {
     ['resume', suspended],
     ['cancel', training],
   ] as const) {
-    const { kubectl } = playedKubectl({ patch: job, get: '' });
+    const { kubectl } = fakeKubectl({ patch: job, get: '' });
     const start: typeof kubectl.start = (words) => {
       process.emit('SIGINT', 'SIGINT');
       return kubectl.start(words);

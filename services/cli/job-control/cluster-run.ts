@@ -4,31 +4,37 @@
 import { conditionOf, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ClusterObject, endOfJob, isSweep, type Named, refuseMissing } from '../cluster/cluster-job.ts';
+import {
+  type ClusterObject,
+  isSweep,
+  type ObjectRef,
+  refuseMissing,
+  terminalCondition,
+} from '../cluster/cluster-job.ts';
 import { jobFacts, pageOfJob, sweepFacts } from '../cluster/job-facts.ts';
 import { printPodLogs } from '../cluster/logs-on-cluster.ts';
 import { lastRunOf } from '../cluster/repeated-runs.ts';
 import { untilObject } from '../cluster/watch-object.ts';
-import { factText, statusLines } from '../view/status-lines.ts';
+import { oneLineStatus, statusLines } from '../view/status-lines.ts';
 import type { World } from '../world.ts';
 import { untilEnded } from './cancel-on-cluster.ts';
-import { type RunStatus, type SteeredRun, type Stored, sweepHasNoTrainers } from './steered-run.ts';
+import { type ResumePoint, type RunHandle, type RunStatus, sweepHasNoTrainers } from './steered-run.ts';
 import { unlessStopped } from './unless-stopped.ts';
 
 /** `found` is the resource, or null if the job does not exist. */
-export function clusterRun(world: World, named: Named, found: ClusterObject | null): SteeredRun {
+export function clusterRun(world: World, named: ObjectRef, found: ClusterObject | null): RunHandle {
   const { name, kubectl, resource } = named;
   const known = async (): Promise<ClusterObject> => found ?? refuseMissing(named);
   /** Throws NotRunning if the run has ended. */
   const unfinished = async (): Promise<ClusterObject> => {
     const object = await known();
-    const end = endOfJob(object);
+    const end = terminalCondition(object);
     if (end === null) return object;
     const how = end.type === 'Complete' ? 'has succeeded' : `ended as ${end.reason}`;
-    throw new ThawError('NotRunning', `${name} is not running: it ${how}; ${nextOf(object, 'its output')}`);
+    throw new ThawError('NotRunning', `${name} is not running: it ${how}; ${downloadHint(object, 'its output')}`);
   };
   /** Patches the resource and waits for the effect. Returns null if the user interrupts the wait. */
-  const changed = async (
+  const patchAndWait = async (
     change: object,
     wait: (patched: ClusterObject) => Promise<ClusterObject>,
   ): Promise<ClusterObject | null> => {
@@ -45,7 +51,7 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
     const job = isSweep(object) ? object.status?.best?.job : name;
     return job === undefined ? null : `${world.command} results ${job}${kubectl.flags}`;
   };
-  const nextOf = (object: ClusterObject, what: string): string => {
+  const downloadHint = (object: ClusterObject, what: string): string => {
     const results = resultsOf(object);
     return results === null ? 'the sweep has no best trial' : `\`${results}\` downloads ${what}`;
   };
@@ -53,7 +59,11 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
     const facts = isSweep(object) ? sweepFacts(object) : jobFacts(object);
     // A job that was rejected before it started has no output.
     const next = facts.running || object.status?.startTime === undefined ? null : resultsOf(object);
-    return { facts, lines: statusLines(facts, { page, next: next === null ? [] : [next] }), line: factText(facts) };
+    return {
+      facts,
+      lines: statusLines(facts, { page, next: next === null ? [] : [next] }),
+      line: oneLineStatus(facts),
+    };
   };
   return {
     name,
@@ -62,16 +72,16 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
     async status() {
       const object = await known();
       // A suspended job has no coordinator, and therefore no live page.
-      if (isSweep(object) || object.spec.suspend || endOfJob(object) !== null) return statusOf(object);
+      if (isSweep(object) || object.spec.suspend || terminalCondition(object) !== null) return statusOf(object);
       const training = isRepeating(object) ? (await lastRunOf(named, object))?.found : object;
-      if (!training || endOfJob(training) !== null) return statusOf(object);
+      if (!training || terminalCondition(training) !== null) return statusOf(object);
       const { url, command } = pageOfJob(kubectl, training);
       return statusOf(object, [`${url} while this command runs:`, command]);
     },
     async watch(show) {
       const object = await known();
       const isOver = (now: ClusterObject): boolean => {
-        const isEnded = endOfJob(now) !== null;
+        const isEnded = terminalCondition(now) !== null;
         if (!isEnded) show(statusOf(now));
         return isEnded;
       };
@@ -93,28 +103,28 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
     async suspend() {
       await unfinished();
       const isGone = (now: ClusterObject): boolean =>
-        conditionOf(now, 'Suspended')?.status === 'True' || endOfJob(now) !== null;
-      const now = await changed({ spec: { suspend: true } }, until(isGone));
-      const end = now && endOfJob(now);
+        conditionOf(now, 'Suspended')?.status === 'True' || terminalCondition(now) !== null;
+      const now = await patchAndWait({ spec: { suspend: true } }, until(isGone));
+      const end = now && terminalCondition(now);
       if (end) throw new ThawError('JobInvalid', `not suspended, because the job ended first: ${end.reason}`);
-      return now && storedIn(now);
+      return now && resumePointOf(now);
     },
     async resume() {
       const { spec } = await unfinished();
       if (!spec.suspend) throw new ThawError('JobInvalid', `${name} is not suspended`);
       const isSeen = (now: ClusterObject): boolean => conditionOf(now, 'Suspended')?.status === 'False';
-      const now = await changed({ spec: { suspend: false } }, until(isSeen));
-      return now && { ...storedIn(now), ...(!isSweep(now) && { trainersWanted: now.spec.trainers.replicas }) };
+      const now = await patchAndWait({ spec: { suspend: false } }, until(isSeen));
+      return now && { ...resumePointOf(now), ...(!isSweep(now) && { trainersWanted: now.spec.trainers.replicas }) };
     },
     async cancel(reason) {
       await unfinished();
       const metadata = { annotations: { [annotations.cancelled]: reason } };
-      const now = await changed({ metadata, spec: { suspend: true } }, (patched) => untilEnded(named, patched));
-      return now && { facts: statusOf(now).facts, next: nextOf(now, 'its logs and events') };
+      const now = await patchAndWait({ metadata, spec: { suspend: true } }, (patched) => untilEnded(named, patched));
+      return now && { facts: statusOf(now).facts, next: downloadHint(now, 'its logs and events') };
     },
   };
 }
 
-function storedIn(object: ClusterObject): Stored {
+function resumePointOf(object: ClusterObject): ResumePoint {
   return isSweep(object) ? {} : { step: object.status?.progress?.step ?? 0 };
 }

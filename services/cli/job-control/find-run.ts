@@ -3,25 +3,25 @@
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { nameOnCluster, readJob, readObject, sweepResource } from '../cluster/cluster-job.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import type { ClusterPlace } from '../cluster/kubectl.ts';
+import type { ClusterTarget } from '../cluster/kubectl.ts';
 import { readSweepRecord } from '../sweep/sweep-folder.ts';
 import type { World } from '../world.ts';
 import { clusterRun } from './cluster-run.ts';
 import { localRun } from './local-run.ts';
 import { localSweep } from './local-sweep.ts';
 import { findRun } from './running-job.ts';
-import type { SteeredRun } from './steered-run.ts';
+import type { RunHandle } from './steered-run.ts';
 
 /** `given` is the argument as typed. Throws SourceNotFound, JobInvalid, or NotRunning if no run exists. */
-export async function steeredRun(world: World, given: string, options: ClusterOptions): Promise<SteeredRun> {
-  if (options.kube) return objectOfName(world, given, options);
+export async function openRunHandle(world: World, given: string, options: ClusterOptions): Promise<RunHandle> {
+  if (options.kube) return findClusterRun(world, given, options);
   const run = await findRun(world, given);
   return (await readSweepRecord(run.out)) ? localSweep(world, run) : localRun(world, run);
 }
 
 /** Finds the job with this name, falling back to a sweep. */
-async function objectOfName(world: World, given: string, place: ClusterPlace): Promise<SteeredRun> {
-  const named = await nameOnCluster(world, given, place);
+async function findClusterRun(world: World, given: string, target: ClusterTarget): Promise<RunHandle> {
+  const named = await nameOnCluster(world, given, target);
   if (named.resource === sweepResource) return clusterRun(world, named, await readObject<FineTuneSweep>(named));
   const job = await readJob(named);
   if (job) return clusterRun(world, named, job);

@@ -5,11 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { adviceText } from '@thaw/common/results/advice-text.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
-import { phaseWords } from '@thaw/common/results/phase-words.ts';
+import { describePhase } from '@thaw/common/results/phase-words.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
-import { nextTime, shownPath, typedPath } from '../arguments/paths.ts';
+import { resumeHint, shownPath, typedPath } from '../arguments/paths.ts';
 import { readStoppedRun, type StoppedRun } from '../inference/stopped-run.ts';
 import { openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
@@ -18,21 +18,21 @@ import { progressText } from '../view/progress-text.ts';
 import { statusLines } from '../view/status-lines.ts';
 import { line } from '../view/styled-line.ts';
 import type { World } from '../world.ts';
-import { ask, type FoundRun, reachRun, standingOf, untilOver, withRun } from './running-job.ts';
-import type { RunStatus, SteeredRun, WantedLogs } from './steered-run.ts';
+import { callCoordinator, connectToRun, type FoundRun, readLiveness, untilOver, withRun } from './running-job.ts';
+import type { LogSelection, RunHandle, RunStatus } from './steered-run.ts';
 import { unlessStopped } from './unless-stopped.ts';
-import { hearJob, reopenMilliseconds } from './watch-job.ts';
+import { reopenMilliseconds, subscribeToJob } from './watch-job.ts';
 
 const pollMilliseconds = 100;
 const logsMilliseconds = 200;
 /** Timeout for suspending, which first finishes a running evaluation and then saves a checkpoint. */
 const decisionMilliseconds = 600_000;
 
-export function localRun(world: World, run: FoundRun): SteeredRun {
+export function localRun(world: World, run: FoundRun): RunHandle {
   const { out, mark } = run;
   const stopped = (how: StoppedRun): RunStatus => {
     const facts = { out, running: false, ...how };
-    const next = how.state === 'Succeeded' ? [] : [nextTime(world, out)];
+    const next = how.state === 'Succeeded' ? [] : [resumeHint(world, out)];
     return { facts, lines: statusLines(facts, { output: run.shown, next }), line: null };
   };
   return {
@@ -40,11 +40,11 @@ export function localRun(world: World, run: FoundRun): SteeredRun {
     out,
     typed: typedPath(world, out),
     async status() {
-      const reached = await reachRun(run);
+      const reached = await connectToRun(run);
       reached?.jobs.close();
       if (reached) return runningStatus(run, reached.status, reached.page);
-      const standing = await standingOf(run);
-      return standing.isUnderWay ? unreached(run) : stopped(await readStoppedRun(out, standing.mark));
+      const liveness = await readLiveness(run);
+      return liveness.isUnderWay ? unreachableStatus(run) : stopped(await readStoppedRun(out, liveness.mark));
     },
     watch: (show) =>
       unlessStopped(world, async (stopping) => {
@@ -54,28 +54,28 @@ export function localRun(world: World, run: FoundRun): SteeredRun {
     logs: (wanted, print) => printLogs(world, run, wanted, print),
     scale: (replicas) =>
       withRun(world, run, async ({ jobs, status: { state, trainersWanted: from, trainersMax: most } }) => {
-        await ask<JobStatus__Output>((options, done) => jobs.scale({ replicas }, options, done));
+        await callCoordinator<JobStatus__Output>((options, done) => jobs.scale({ replicas }, options, done));
         return { from, most, isSuspended: state === 'Suspended' };
       }),
     suspend: (reason) =>
       withRun(world, run, async ({ jobs }) => {
-        await ask<JobStatus__Output>((options, done) => jobs.suspend({ reason }, options, done));
+        await callCoordinator<JobStatus__Output>((options, done) => jobs.suspend({ reason }, options, done));
         return { step: stepOf(await until(jobs, isSuspended, 'suspended')) };
       }),
     resume: () =>
       withRun(world, run, async ({ jobs, status }) => {
-        await ask<JobStatus__Output>((options, done) => jobs.resume({}, options, done));
+        await callCoordinator<JobStatus__Output>((options, done) => jobs.resume({}, options, done));
         const { trainersWanted } = await until(jobs, ({ state }) => state !== 'Suspended', 'resumed');
         return { step: stepOf(status), trainersWanted };
       }),
     async cancel(reason) {
       await withRun(world, run, ({ jobs }) =>
-        ask<JobStatus__Output>((options, done) => jobs.cancel({ reason }, options, done)),
+        callCoordinator<JobStatus__Output>((options, done) => jobs.cancel({ reason }, options, done)),
       );
       const ended = await readStoppedRun(out, await untilOver(run));
       // The launcher may have ended the run before it could report that it was cancelled.
       const state = ended.state === 'Killed' ? 'Cancelled' : ended.state;
-      return { facts: { out, ...ended, state }, next: nextTime(world, out) };
+      return { facts: { out, ...ended, state }, next: resumeHint(world, out) };
     },
   };
 }
@@ -83,7 +83,7 @@ export function localRun(world: World, run: FoundRun): SteeredRun {
 /** `page` is the URL of the live page, or null to omit it. */
 function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page: string | null): RunStatus {
   const facts = { out, running: true, ...status, ...(page !== null && { page }) };
-  const words = { doing: phaseWords(status), advice: adviceText(status), output: shown };
+  const words = { doing: describePhase(status), advice: adviceText(status), output: shown };
   return {
     facts,
     lines: statusLines(facts, { ...words, page: page === null ? [] : [page] }),
@@ -92,7 +92,7 @@ function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page
 }
 
 /** The status of a run whose coordinator is not listening yet, or has stopped listening. */
-function unreached({ out, mark: { name, pid } }: FoundRun): RunStatus {
+function unreachableStatus({ out, mark: { name, pid } }: FoundRun): RunStatus {
   const text = `${name} is starting or shutting down (process ${pid})`;
   return { facts: { out, running: true, name, state: 'StartingOrEnding' }, lines: [line(text)], line: text };
 }
@@ -104,22 +104,27 @@ async function showUntilEnded(
   stopping: Stopping,
 ): Promise<void> {
   for (;;) {
-    const reached = await reachRun(run);
-    const hearing = reached && hearJob(reached.jobs, ({ status }) => void (status && show(status)));
-    void stopping.requested.then(() => hearing?.cancel());
-    const heard = await hearing?.ended;
+    const reached = await connectToRun(run);
+    const subscription = reached && subscribeToJob(reached.jobs, ({ status }) => void (status && show(status)));
+    void stopping.requested.then(() => subscription?.cancel());
+    const streamEnd = await subscription?.ended;
     reached?.jobs.close();
-    if (heard === 'whole' || stopping.asked || !(await standingOf(run)).isUnderWay) return;
+    if (streamEnd === 'whole' || stopping.asked || !(await readLiveness(run)).isUnderWay) return;
     await delay(reopenMilliseconds);
   }
 }
 
 /** Prints the logs of all processes. It only reads files, so it also works for a killed run. */
-async function printLogs(world: World, run: FoundRun, { follow, trainer }: WantedLogs, print: Printer): Promise<void> {
+async function printLogs(
+  world: World,
+  run: FoundRun,
+  { follow, trainer }: LogSelection,
+  print: Printer,
+): Promise<void> {
   const folder = resultFiles(run.out).logs;
   // A trainer's log may still appear while the run is active.
-  const mayCome = follow && (await standingOf(run)).isUnderWay;
-  if (trainer !== undefined && !mayCome)
+  const mayAppear = follow && (await readLiveness(run)).isUnderWay;
+  if (trainer !== undefined && !mayAppear)
     requireLog(await processesIn(folder), trainer, ` in ${shownPath(world, folder)}`);
   const files = openLogFiles(folder, trainer ?? null);
   await printUntilOver(run, follow, async () => print(await files.read()));
@@ -129,7 +134,7 @@ async function printLogs(world: World, run: FoundRun, { follow, trainer }: Wante
 export async function printUntilOver(run: FoundRun, follow: boolean, printNew: () => Promise<void>): Promise<void> {
   for (;;) {
     // Check the state before reading, so that lines written during shutdown are not missed.
-    const isOver = !(await standingOf(run)).isUnderWay;
+    const isOver = !(await readLiveness(run)).isUnderWay;
     await printNew();
     if (!follow || isOver) return;
     await delay(logsMilliseconds);
@@ -154,7 +159,7 @@ async function until(
 ): Promise<JobStatus__Output> {
   const end = performance.now() + decisionMilliseconds;
   while (performance.now() < end) {
-    const status = await ask<JobStatus__Output>((options, reply) => jobs.get({}, options, reply));
+    const status = await callCoordinator<JobStatus__Output>((options, reply) => jobs.get({}, options, reply));
     if (is(status)) return status;
     await delay(pollMilliseconds);
   }

@@ -8,36 +8,46 @@ import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
 import { sweepProgress } from '@thaw/common/sweep/sweep-progress.ts';
-import { nextTime, typedPath } from '../arguments/paths.ts';
+import { resumeHint, typedPath } from '../arguments/paths.ts';
 import { readStoppedRun } from '../inference/stopped-run.ts';
-import { isOf, type LogFiles, openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
+import { type LogFiles, matchesProcess, openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
-import { factText, type StatusFacts, statusLines } from '../view/status-lines.ts';
+import { oneLineStatus, type StatusFacts, statusLines } from '../view/status-lines.ts';
 import type { World } from '../world.ts';
 import { printUntilOver } from './local-run.ts';
-import { type FoundRun, notUnderWay, type Standing, standingOf, untilOver } from './running-job.ts';
-import { type RunStatus, type SteeredRun, sweepHasNoTrainers, usualReason, type WantedLogs } from './steered-run.ts';
+import { type FoundRun, notRunningError, type RunLiveness, readLiveness, untilOver } from './running-job.ts';
+import {
+  defaultCancelReason,
+  type LogSelection,
+  type RunHandle,
+  type RunStatus,
+  sweepHasNoTrainers,
+} from './steered-run.ts';
 import { unlessStopped } from './unless-stopped.ts';
 
 const pollMilliseconds = 1000;
 
-export function localSweep(world: World, run: FoundRun): SteeredRun {
+export function localSweep(world: World, run: FoundRun): RunHandle {
   const { out, shown, mark } = run;
   const { name } = mark;
   const typed = typedPath(world, out);
-  const next = nextTime(world, out);
+  const next = resumeHint(world, out);
   // Cached, because the plan never changes and is comparatively slow to compute.
   let plan: SweepPlan | null = null;
-  const factsAt = async (standing: Standing): Promise<StatusFacts> => {
+  const factsAt = async (liveness: RunLiveness): Promise<StatusFacts> => {
     const record = (await readSweepRecord(out)) as SweepRecord;
     plan ??= sweepPlan(parseSweep(record), record.shape);
-    return sweepFacts(out, standing, { record, plan });
+    return sweepFacts(out, liveness, { record, plan });
   };
   const status = async (): Promise<RunStatus> => {
-    const facts = await factsAt(await standingOf(run));
+    const facts = await factsAt(await readLiveness(run));
     const isOpen = !facts.running && facts.state !== 'Succeeded';
-    return { facts, lines: statusLines(facts, { output: shown, next: isOpen ? [next] : [] }), line: factText(facts) };
+    return {
+      facts,
+      lines: statusLines(facts, { output: shown, next: isOpen ? [next] : [] }),
+      line: oneLineStatus(facts),
+    };
   };
   const notSuspended = (instead: string): Promise<never> => {
     const found = 'a local sweep can be stopped, but not suspended';
@@ -63,13 +73,13 @@ export function localSweep(world: World, run: FoundRun): SteeredRun {
     suspend: () => notSuspended(`\`${world.command} cancel ${typed}\` saves checkpoints, and then ${next}`),
     resume: () => notSuspended(next),
     async cancel(reason) {
-      if (reason !== usualReason) {
+      if (reason !== defaultCancelReason) {
         const found = 'a local sweep has no log to record a reason in';
         throw new ThawError('NotSupported', `${found}; omit --reason`);
       }
-      const standing = await standingOf(run);
-      if (!standing.isUnderWay || standing.mark.pid === null) throw notUnderWay(world, run, standing);
-      process.kill(standing.mark.pid, 'SIGINT');
+      const liveness = await readLiveness(run);
+      if (!liveness.isUnderWay || liveness.mark.pid === null) throw notRunningError(world, run, liveness);
+      process.kill(liveness.mark.pid, 'SIGINT');
       const facts = await factsAt({ mark: await untilOver(run), isUnderWay: false });
       // A second Ctrl-C kills the process before it records the sweep's outcome.
       return { facts: { ...facts, state: facts.state === 'Killed' ? 'Cancelled' : facts.state }, next };
@@ -84,7 +94,7 @@ interface ReadRecord {
 
 async function sweepFacts(
   out: string,
-  { mark, isUnderWay }: Standing,
+  { mark, isUnderWay }: RunLiveness,
   { record, plan }: ReadRecord,
 ): Promise<StatusFacts> {
   const { trials, winner, seconds } = record;
@@ -100,11 +110,11 @@ async function sweepFacts(
 }
 
 /** Prints the logs of all trials, prefixing each process with its trial number: `3/trainer-0`. */
-async function printTrials(run: FoundRun, { follow, trainer }: WantedLogs, print: Printer): Promise<void> {
+async function printTrials(run: FoundRun, { follow, trainer }: LogSelection, print: Printer): Promise<void> {
   const opened = new Map<number, LogFiles>();
   // A trial's log may still appear while the sweep is active.
-  const mayCome = follow && (await standingOf(run)).isUnderWay;
-  if (trainer !== undefined && !mayCome) requireLog(await processesOf(run), trainer, ` in ${run.shown}`);
+  const mayAppear = follow && (await readLiveness(run)).isUnderWay;
+  if (trainer !== undefined && !mayAppear) requireLog(await processesOf(run), trainer, ` in ${run.shown}`);
   await printUntilOver(run, follow, async () => {
     const { trials } = (await readSweepRecord(run.out)) as SweepRecord;
     const read = trials.map(async ({ number }) => {
@@ -113,7 +123,7 @@ async function printTrials(run: FoundRun, { follow, trainer }: WantedLogs, print
       return (await files.read()).map((line) => ({ ...line, process: `${number}/${line.process}` }));
     });
     const lines = (await Promise.all(read)).flat().sort((a, b) => a.at - b.at);
-    print(lines.filter(({ process: from }) => trainer === undefined || isOf(from, trainer)));
+    print(lines.filter(({ process: from }) => trainer === undefined || matchesProcess(from, trainer)));
   });
 }
 

@@ -5,7 +5,7 @@ import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { ask } from './running-job.ts';
+import { callCoordinator } from './running-job.ts';
 
 test('a new client reaches a coordinator at an address where an earlier one has just found nobody', async (context) => {
   const services = quietServices({ status: () => ({ uid: 'new' }) });
@@ -15,7 +15,7 @@ test('a new client reaches a coordinator at an address where an earlier one has 
   const asked = (): Promise<JobStatus__Output> => {
     const jobs = connectJobs(address);
     context.after(() => jobs.close());
-    return ask((options, done) => jobs.get({}, options, done));
+    return callCoordinator((options, done) => jobs.get({}, options, done));
   };
   await assert.rejects(asked(), { code: 'NotRunning' });
   const server = await startGrpcServer(address, services, openAccess);

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { runOfJob } from './run-of-job.ts';
 
@@ -32,7 +32,7 @@ for (const { what, runs, chosen } of told) {
       const isUnderWay = run.includes('*');
       const name = run.includes('!') ? 'pets' : 'films';
       const state = isUnderWay ? 'Running' : 'Succeeded';
-      await writeMark(out, { uid: run, name, jobDigest: 'sha256:0', pid: isUnderWay ? process.pid : null, state });
+      await writeJobMarker(out, { uid: run, name, jobDigest: 'sha256:0', pid: isUnderWay ? process.pid : null, state });
       await writeFile(resultFiles(out).givenJob, '{}');
       // Files that are made in one tick of the file system's clock have the same age.
       await delay(20);

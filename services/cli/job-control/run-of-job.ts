@@ -3,7 +3,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { isUnderWay, readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { isRunAlive, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 
 interface RunOfJob {
   readonly out: string;
@@ -17,23 +17,23 @@ interface RunOfJob {
  * it is preferred among active runs, and returned if there is no run.
  */
 export async function runOfJob(own: string, name: string): Promise<string> {
-  const beside = path.dirname(own);
-  const folders = await readdir(beside).catch(() => []);
+  const parent = path.dirname(own);
+  const folders = await readdir(parent).catch(() => []);
   const found = await Promise.all(
-    folders.map((folder) => path.join(beside, folder)).map((out) => readRunOf(out, out === own ? null : name)),
+    folders.map((folder) => path.join(parent, folder)).map((out) => readRunOf(out, out === own ? null : name)),
   );
   const runs = found.filter((run) => run !== null).toSorted((a, b) => b.begunAt - a.begunAt);
-  const underWay = runs.filter((run) => run.isUnderWay);
-  const chosen = underWay.find(({ out }) => out === own) ?? underWay[0] ?? runs[0];
+  const active = runs.filter((run) => run.isUnderWay);
+  const chosen = active.find(({ out }) => out === own) ?? active[0] ?? runs[0];
   return chosen?.out ?? own;
 }
 
 /** Returns the run in a folder, or null if it is missing or unreadable. A null `name` matches any job. */
 async function readRunOf(out: string, name: string | null): Promise<RunOfJob | null> {
   const { jobMark, givenJob } = resultFiles(out);
-  const mark = await readMark(jobMark).catch(() => null);
+  const mark = await readJobMarker(jobMark).catch(() => null);
   if (!mark || (name !== null && mark.name !== name)) return null;
   // A sweep has no stored job, so use its marker, which is written when it starts and again when it ends.
   const { birthtimeMs: begunAt } = await stat(givenJob).catch(() => stat(jobMark));
-  return { out, isUnderWay: isUnderWay(mark), begunAt };
+  return { out, isUnderWay: isRunAlive(mark), begunAt };
 }

@@ -6,14 +6,14 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { type RunAddress, readRunAddress, writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { scaleCommand } from '../commands/steer.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type ServedOptions, type ServedRun, serveRun } from '../testing/served-run.ts';
-import { ask, findRun, reachRun } from './running-job.ts';
+import { callCoordinator, connectToRun, findRun } from './running-job.ts';
 
 const job = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0' };
 /** Above the largest Linux PID. */
@@ -36,7 +36,7 @@ interface Refused {
 }
 
 const marked = (pid: number | null, state: string) => (folder: string) =>
-  writeMark(path.join(folder, 'out'), { ...job, pid, state });
+  writeJobMarker(path.join(folder, 'out'), { ...job, pid, state });
 const begun = async (folder: string) => {
   await writeFile(resultFiles(path.join(folder, 'out')).events, '{"kind":"snapshotStored","step":12}\n');
 };
@@ -164,8 +164,8 @@ it('finds a run by its folder, or by a job file that sets the output folder', as
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { output: { uri: 'file:out' } } }));
   const said = await scale(folder, 'out', '3');
   const json = await scale(folder, 'job.yaml', '2', '--json');
-  assert.equal(said.written(), 'digits: scaling from 2 trainers to 3\n');
-  assert.deepEqual(JSON.parse(json.written()), { out: run.out, name: 'digits', from: 2, to: 2 });
+  assert.equal(said.stdoutText(), 'digits: scaling from 2 trainers to 3\n');
+  assert.deepEqual(JSON.parse(json.stdoutText()), { out: run.out, name: 'digits', from: 2, to: 2 });
   assert.deepEqual(run.asked, ['scale: 3', 'scale: 2']);
 });
 
@@ -185,7 +185,7 @@ it('distinguishes a rejection, a missing coordinator and a timeout', async () =>
     [status.DEADLINE_EXCEEDED, 'CoordinatorLost', /within 5 s \(why\)/],
   ] as const) {
     await assert.rejects(
-      ask((_options, done) => done({ code: failure, details: 'why' } as ServiceError)),
+      callCoordinator((_options, done) => done({ code: failure, details: 'why' } as ServiceError)),
       { code, message },
     );
   }
@@ -196,7 +196,7 @@ it('names no live page of a coordinator that serves none', async (context) => {
   const { out } = await serveRun(context, cwd);
   const { page: _page, ...where } = (await readRunAddress(out)) as RunAddress;
   await writeRunAddress(out, where);
-  const reached = await reachRun(await findRun(capturedWorld({ cwd, cacheDirectory: cwd }), 'out'));
+  const reached = await connectToRun(await findRun(capturedWorld({ cwd, cacheDirectory: cwd }), 'out'));
   reached?.jobs.close();
   assert.equal(reached?.page, null);
 });

@@ -7,14 +7,14 @@ import { type CallOptions, status as grpcStatus, type requestCallback, type Serv
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { isSweep, placeOfSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { isSweep, sweepIdentity } from '@thaw/common/sweep/parse-sweep.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
-import { isUnderWay, type JobMark, readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { isRunAlive, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { readJobText } from '../arguments/options.ts';
-import { nextTime, outputFolder, shownPath } from '../arguments/paths.ts';
+import { outputFolder, resumeHint, shownPath } from '../arguments/paths.ts';
 import { operatorAccess } from '../processes/operator-access.ts';
 import type { World } from '../world.ts';
 import { runOfJob } from './run-of-job.ts';
@@ -25,7 +25,7 @@ export interface FoundRun {
   readonly out: string;
   /** The output folder, formatted for display. */
   readonly shown: string;
-  readonly mark: JobMark;
+  readonly mark: JobMarker;
 }
 
 export interface RunningJob {
@@ -36,7 +36,7 @@ export interface RunningJob {
 }
 
 /** RPC deadline. The coordinator responds within milliseconds unless its machine is overloaded. */
-const answerMilliseconds = 5000;
+const deadlineMilliseconds = 5000;
 const pollMilliseconds = 100;
 
 /** Finds a run. `job` is the argument as typed. Throws SourceNotFound, JobInvalid, or NotRunning if no run exists. */
@@ -48,7 +48,7 @@ export async function findRun(world: World, job: string): Promise<FoundRun> {
   });
   const out = found.isDirectory() ? given : await folderOfJob(world, given, job);
   const shown = shownPath(world, out);
-  const mark = await readMark(resultFiles(out).jobMark);
+  const mark = await readJobMarker(resultFiles(out).jobMark);
   if (mark) return { out, shown, mark };
   const other = found.isDirectory() ? '' : '; if the run was started with --out, pass that folder';
   throw new ThawError('NotRunning', `found no run in ${shown}; expected the output folder of \`thaw run\`${other}`);
@@ -58,7 +58,7 @@ export async function findRun(world: World, job: string): Promise<FoundRun> {
 async function folderOfJob(world: World, file: string, job: string): Promise<string> {
   const text = await readJobText(file);
   if (isSweep(text)) {
-    const { name } = placeOfSweep(text, job);
+    const { name } = sweepIdentity(text, job);
     return runOfJob(path.resolve(world.cwd, 'out', name), name);
   }
   const parsed = parseJobFile(text, job);
@@ -69,12 +69,12 @@ async function folderOfJob(world: World, file: string, job: string): Promise<str
  * Connects to the run's coordinator, or returns null if there is none. Throws AccessDenied, or CoordinatorLost if the
  * coordinator does not respond.
  */
-export async function reachRun({ out, mark }: FoundRun): Promise<RunningJob | null> {
+export async function connectToRun({ out, mark }: FoundRun): Promise<RunningJob | null> {
   const where = await readRunAddress(out);
   if (!where) return null;
   const jobs = connectJobs(where.address, await operatorAccess(out, where.certificates ?? null));
   try {
-    const status = await ask<JobStatus__Output>((options, done) => jobs.get({}, options, done));
+    const status = await callCoordinator<JobStatus__Output>((options, done) => jobs.get({}, options, done));
     // The process at that address may belong to another run.
     if (status.uid === mark.uid)
       return { jobs, status, page: where.page === undefined ? null : `http://${where.page}/` };
@@ -92,8 +92,8 @@ export async function reachRun({ out, mark }: FoundRun): Promise<RunningJob | nu
  * active.
  */
 export async function withRun<T>(world: World, run: FoundRun, work: (job: RunningJob) => Promise<T>): Promise<T> {
-  const job = await reachRun(run);
-  if (!job) throw notUnderWay(world, run, await standingOf(run));
+  const job = await connectToRun(run);
+  if (!job) throw notRunningError(world, run, await readLiveness(run));
   try {
     return await work(job);
   } finally {
@@ -105,19 +105,19 @@ export async function withRun<T>(world: World, run: FoundRun, work: (job: Runnin
  * Makes one RPC with a deadline. Throws NotRunning if no server is listening, or JobInvalid if the coordinator rejects
  * the request.
  */
-export function ask<Reply>(
+export function callCoordinator<Reply>(
   call: (options: CallOptions, done: requestCallback<Reply>) => unknown,
-  milliseconds = answerMilliseconds,
+  milliseconds = deadlineMilliseconds,
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
     call({ deadline: Date.now() + milliseconds }, (error, reply) => {
-      if (error) reject(askError(error, milliseconds));
+      if (error) reject(rpcError(error, milliseconds));
       else resolve(reply as Reply);
     });
   });
 }
 
-function askError(error: ServiceError, milliseconds: number): ThawError {
+function rpcError(error: ServiceError, milliseconds: number): ThawError {
   const { code, details } = error;
   const seconds = milliseconds / 1000;
   switch (code) {
@@ -141,8 +141,8 @@ function askError(error: ServiceError, milliseconds: number): ThawError {
   }
 }
 
-export interface Standing {
-  readonly mark: JobMark;
+export interface RunLiveness {
+  readonly mark: JobMarker;
   /** Whether the coordinator's process is alive. It may not be listening. */
   readonly isUnderWay: boolean;
 }
@@ -151,29 +151,29 @@ export interface Standing {
  * Returns whether a run is alive, and its marker. The coordinator records the outcome before it exits, so the marker is
  * read again after the liveness check.
  */
-export async function standingOf({ out, mark }: FoundRun): Promise<Standing> {
-  const read = async (): Promise<JobMark> => (await readMark(resultFiles(out).jobMark)) ?? mark;
-  const isThere = isUnderWay(await read());
-  return { mark: await read(), isUnderWay: isThere };
+export async function readLiveness({ out, mark }: FoundRun): Promise<RunLiveness> {
+  const read = async (): Promise<JobMarker> => (await readJobMarker(resultFiles(out).jobMark)) ?? mark;
+  const isAlive = isRunAlive(await read());
+  return { mark: await read(), isUnderWay: isAlive };
 }
 
 /** Waits until the run has ended, and returns the marker with its outcome. */
-export async function untilOver(run: FoundRun): Promise<JobMark> {
+export async function untilOver(run: FoundRun): Promise<JobMarker> {
   for (;;) {
-    const standing = await standingOf(run);
-    if (!standing.isUnderWay) return standing.mark;
+    const liveness = await readLiveness(run);
+    if (!liveness.isUnderWay) return liveness.mark;
     await delay(pollMilliseconds);
   }
 }
 
-export function notUnderWay(world: World, run: FoundRun, standing: Standing): ThawError {
-  return new ThawError('NotRunning', `no active run in ${run.shown}: ${becameOf(world, run, standing)}`);
+export function notRunningError(world: World, run: FoundRun, liveness: RunLiveness): ThawError {
+  return new ThawError('NotRunning', `no active run in ${run.shown}: ${inactiveReason(world, run, liveness)}`);
 }
 
 /** Explains why a run's coordinator does not respond. */
-function becameOf(world: World, { out }: FoundRun, { mark, isUnderWay: isThere }: Standing): string {
-  if (isThere) return `its coordinator (process ${mark.pid}) is starting or shutting down; try again`;
+function inactiveReason(world: World, { out }: FoundRun, { mark, isUnderWay: isAlive }: RunLiveness): string {
+  if (isAlive) return `its coordinator (process ${mark.pid}) is starting or shutting down; try again`;
   if (mark.state === 'Succeeded') return `it has succeeded, see ${shownPath(world, resultFiles(out).page)}`;
   const how = mark.pid === null ? `ended as ${mark.state}` : 'was killed';
-  return `it ${how}; ${nextTime(world, out)}`;
+  return `it ${how}; ${resumeHint(world, out)}`;
 }

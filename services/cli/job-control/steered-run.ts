@@ -6,7 +6,7 @@ import type { Printer } from '../logs/print-logs.ts';
 import type { StatusFacts } from '../view/status-lines.ts';
 import type { Line } from '../view/styled-line.ts';
 
-export interface SteeredRun {
+export interface RunHandle {
   readonly name: string;
   /** The output folder, or null if the run has no single one. */
   readonly out: string | null;
@@ -15,11 +15,11 @@ export interface SteeredRun {
   status(): Promise<RunStatus>;
   /** Shows every status change until the run ends, and returns the final status. */
   watch(show: (now: RunStatus) => void): Promise<RunStatus | null>;
-  logs(wanted: WantedLogs, print: Printer): Promise<void>;
-  scale(to: number): Promise<Scaled>;
-  suspend(reason: string): Promise<Stored | null>;
-  resume(): Promise<(Stored & { readonly trainersWanted?: number }) | null>;
-  cancel(reason: string): Promise<Ended | null>;
+  logs(wanted: LogSelection, print: Printer): Promise<void>;
+  scale(to: number): Promise<ScaleOutcome>;
+  suspend(reason: string): Promise<ResumePoint | null>;
+  resume(): Promise<(ResumePoint & { readonly trainersWanted?: number }) | null>;
+  cancel(reason: string): Promise<CancelOutcome | null>;
 }
 
 export interface RunStatus {
@@ -30,26 +30,26 @@ export interface RunStatus {
   readonly line: string | null;
 }
 
-export interface WantedLogs {
+export interface LogSelection {
   /** Whether to stream new lines until the run ends. */
   readonly follow: boolean;
   /** Shows only this trainer's log. */
   readonly trainer?: string | undefined;
 }
 
-export interface Scaled {
+export interface ScaleOutcome {
   readonly from: number;
   readonly isSuspended: boolean;
   /** The maximum number of trainers that the run can currently use, if known. */
   readonly most?: number;
 }
 
-export interface Stored {
+export interface ResumePoint {
   /** The step after which training resumes. Absent for a sweep. */
   readonly step?: number;
 }
 
-export interface Ended {
+export interface CancelOutcome {
   /** The `--json` output. */
   readonly facts: { readonly state: string };
   /** A suggested next step for the user. */
@@ -57,7 +57,7 @@ export interface Ended {
 }
 
 /** The cancellation reason if the user gives none. */
-export const usualReason = 'cancelled by the user';
+export const defaultCancelReason = 'cancelled by the user';
 
 export function sweepHasNoTrainers(name: string): ThawError {
   const message = `${name} is a sweep, which has no trainers of its own; expected a job, such as one of its trials`;

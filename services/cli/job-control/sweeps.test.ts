@@ -9,11 +9,11 @@ import { describe, it, type TestContext } from 'node:test';
 import type { FineTuneSweep, FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import type { Command } from 'commander';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster, fakeCluster } from '../cluster/testing/played-cluster.ts';
 import { logsCommand } from '../commands/logs.ts';
 import { resultsCommand } from '../commands/results.ts';
 import { statusCommand } from '../commands/status.ts';
@@ -21,7 +21,7 @@ import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../c
 import { type SweepRecord, writeSweepRecord } from '../sweep/sweep-folder.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, playedKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl, type KubectlResponses } from '../testing/played-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import type { World } from '../world.ts';
 import { untilEnded } from './cancel-on-cluster.ts';
@@ -37,7 +37,7 @@ async function run(world: CapturedWorld, command: (world: World) => Command, ...
   await command(world)
     .exitOverride()
     .parseAsync([...args], { from: 'user' });
-  return world.written();
+  return world.stdoutText();
 }
 
 /** A sweep in out/rates, whose process is `pid`; null for one that is over. */
@@ -45,7 +45,7 @@ async function aLocalSweep(context: TestContext, pid: number | null, state = 'Ru
   const cwd = await temporaryFolder(context);
   const out = path.join(cwd, 'out', 'rates');
   await writeFiles(cwd, { 'rates.yaml': file, 'tiny.yaml': aTinyJob() });
-  await writeMark(out, { uid: '01TEST', name: 'rates', jobDigest: 'sha256:0', pid, state });
+  await writeJobMarker(out, { uid: '01TEST', name: 'rates', jobDigest: 'sha256:0', pid, state });
   const trial = { places: {}, seconds: 1 };
   await writeSweepRecord(out, {
     ...{ text: file, fileName: 'rates.yaml', set: [], baseDir: cwd, seconds: 12, winner: null },
@@ -82,7 +82,7 @@ function aClusterSweep(
 }
 
 /** A cluster with a sweep, which becomes `then` when it is watched. */
-const cluster = (now: FineTuneSweep, then = now): Answers => ({
+const cluster = (now: FineTuneSweep, then = now): KubectlResponses => ({
   'get finetunejobs.thaw.dev rates': '',
   [`get ${resource} rates --watch`]: { type: 'MODIFIED', object: then },
   [`get ${resource} rates`]: now,
@@ -93,7 +93,7 @@ it('shows a sweep’s progress', async (context) => {
   const here = await aLocalSweep(context, process.pid);
   const lines = ['rates training', ...progress, ''].join('\n');
   assert.equal(await run(here.world, statusCommand, 'rates.yaml'), `${lines}output      out/rates\n`);
-  const { world } = await aPlayedCluster(context, cluster(aClusterSweep('Running')));
+  const { world } = await aFakeCluster(context, cluster(aClusterSweep('Running')));
   assert.equal(await run(world, statusCommand, 'rates', '--kube'), lines);
 });
 
@@ -136,7 +136,7 @@ it('shows the logs of all trials, each with its number', async (context) => {
     'logs pod/rates-1-0123a-coordinator': `2026-01-05T12:00:00.600Z ${own}\n`,
   };
   for (const flags of [[], ['--trainer', '1']]) {
-    const { world: there } = await aPlayedCluster(context, script);
+    const { world: there } = await aFakeCluster(context, script);
     assert.match(
       await run(there, logsCommand, 'rates', '--kube', ...flags),
       /12:00:00\.500 1\/trainer-x8z2q +\w+ +ready\n12:00:00\.600 1\/coordinator +info +ready\n$/,
@@ -145,7 +145,7 @@ it('shows the logs of all trials, each with its number', async (context) => {
 });
 
 it('suspends and resumes a sweep on a cluster', async (context) => {
-  const suspended = await aPlayedCluster(context, cluster(aClusterSweep('Running'), aClusterSweep('Suspended')));
+  const suspended = await aFakeCluster(context, cluster(aClusterSweep('Running'), aClusterSweep('Suspended')));
   assert.equal(
     await run(suspended.world, suspendCommand, 'rates', '--kube'),
     'rates: suspended; continue with `thaw resume rates --kube`\n',
@@ -153,7 +153,7 @@ it('suspends and resumes a sweep on a cluster', async (context) => {
   const going = aClusterSweep('Suspended');
   const [condition] = going.status?.conditions ?? [];
   const then = aClusterSweep('Running', { conditions: condition ? [{ ...condition, status: 'False' }] : [] });
-  const resumed = await aPlayedCluster(context, cluster(going, then));
+  const resumed = await aFakeCluster(context, cluster(going, then));
   assert.equal(await run(resumed.world, resumeCommand, 'rates', '--kube'), 'rates: resumed\n');
 });
 
@@ -175,14 +175,14 @@ it('cancels a sweep', async (context) => {
 describe('a sweep that is cancelled on a cluster', () => {
   const trials = 'get finetunejobs.thaw.dev --selector=thaw.dev/sweep=rates';
   const ended = aFineTuneJob({ conditions: [{ type: 'Failed', reason: 'Cancelled' }] });
-  const ending = (then: FineTuneSweep): Answers => ({
+  const ending = (then: FineTuneSweep): KubectlResponses => ({
     [trials]: [{ items: [aFineTuneJob(), ended] }, { items: [ended, ended] }],
     [`get ${resource} rates --ignore`]: [aClusterSweep('Running'), then],
     ...cluster(aClusterSweep('Running'), then),
   });
 
   it('is waited for until its trials are over, so that their results are there', async (context) => {
-    const { world, calls } = await aPlayedCluster(context, ending(aClusterSweep('Failed')));
+    const { world, calls } = await aFakeCluster(context, ending(aClusterSweep('Failed')));
     assert.equal(
       await run(world, cancelCommand, 'rates', '--kube'),
       'rates: cancelled; `thaw results rates-2` downloads its logs and events\n',
@@ -193,12 +193,12 @@ describe('a sweep that is cancelled on a cluster', () => {
 
   it('has no result before a trial was compared', async (context) => {
     const { best: _best, ...status } = aClusterSweep('Failed').status as FineTuneSweepStatus;
-    const { world } = await aPlayedCluster(context, ending({ ...aClusterSweep('Failed'), status }));
+    const { world } = await aFakeCluster(context, ending({ ...aClusterSweep('Failed'), status }));
     assert.match(await run(world, cancelCommand, 'rates', '--kube'), /^rates: cancelled; .*no best trial\n$/);
   });
 
   it('is only suspended by an earlier operator, which is reported with a remedy', async (context) => {
-    const { world } = await aPlayedCluster(context, ending(aClusterSweep('Suspended')));
+    const { world } = await aFakeCluster(context, ending(aClusterSweep('Suspended')));
     await assert.rejects(run(world, cancelCommand, 'rates', '--kube'), {
       code: 'NotSupported',
       message: /^rates .*not cancelled.*upgrade the operator/,
@@ -208,7 +208,7 @@ describe('a sweep that is cancelled on a cluster', () => {
 
 it('reports that nothing is known before an operator has seen the sweep', async (context) => {
   const { status: _status, ...unseen } = aClusterSweep('Running');
-  const { world } = await aPlayedCluster(context, cluster(unseen, aClusterSweep('Failed')));
+  const { world } = await aFakeCluster(context, cluster(unseen, aClusterSweep('Failed')));
   const [first] = (await run(world, statusCommand, 'rates', '--kube', '--watch')).split('\n');
   assert.equal(first, 'rates pending');
 });
@@ -252,12 +252,12 @@ it('shows the logs of one trainer or one trial, and refuses a name that has none
 
 it('leads from the name or the file of a sweep on a cluster to the result of its best trial', async (context) => {
   const trial = { 'get finetunejobs.thaw.dev rates-2': aFineTuneJob({ status: { state: 'Training' } }) };
-  const { world, folder } = await aPlayedCluster(context, { ...trial, ...cluster(aClusterSweep('Failed')) });
+  const { world, folder } = await aFakeCluster(context, { ...trial, ...cluster(aClusterSweep('Failed')) });
   await writeFiles(folder, { 'rates.yaml': file });
   for (const name of ['rates', 'rates.yaml']) {
     await assert.rejects(run(world, resultsCommand, name), { message: /^rates-2 .*no trained model/ });
   }
-  const going = await aPlayedCluster(context, cluster(aClusterSweep('Running')));
+  const going = await aFakeCluster(context, cluster(aClusterSweep('Running')));
   await assert.rejects(run(going.world, resultsCommand, 'rates'), { message: /sweep rates .*no trained model/ });
 });
 
@@ -296,7 +296,7 @@ it('watches a local sweep until it ends, and shows how to resume it', async (con
 
 it('takes the file of a sweep for the sweep, also where a job of the cluster has its name', async (context) => {
   const { world } = await aLocalSweep(context, null);
-  playCluster(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
+  fakeCluster(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep/ });
 });
 
@@ -305,7 +305,7 @@ it('gives the operator five seconds to end a sweep that it has suspended, and no
   context.mock.method(performance, 'now', () => 70_000 + pauses.reduce((sum, pause) => sum + pause, 0));
   const [running, suspended, ended] = [aClusterSweep('Running'), aClusterSweep('Suspended'), aClusterSweep('Failed')];
   const seen = (...answers: readonly (object | string)[]) => {
-    const { kubectl } = playedKubectl({ [`get ${resource}`]: answers, 'get finetunejobs': { items: [] } });
+    const { kubectl } = fakeKubectl({ [`get ${resource}`]: answers, 'get finetunejobs': { items: [] } });
     return untilEnded({ name: 'rates', resource, kubectl }, running);
   };
   // It is asked once a second.

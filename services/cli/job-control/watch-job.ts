@@ -7,14 +7,14 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 /** Delay before a broken stream is reopened. */
 export const reopenMilliseconds = 100;
 
-export interface Hearing {
+export interface JobSubscription {
   /** Resolves with 'whole' when the coordinator ends the stream, or 'broken' when the stream fails. */
   readonly ended: Promise<'whole' | 'broken'>;
   cancel(): void;
 }
 
 /** Passes the updates of one stream to `show`. */
-export function hearJob(jobs: JobsClient, show: (update: JobUpdate__Output) => void): Hearing {
+export function subscribeToJob(jobs: JobsClient, show: (update: JobUpdate__Output) => void): JobSubscription {
   const stream = jobs.watch({});
   stream.on('data', show);
   const ended = new Promise<'whole' | 'broken'>((resolve) => {
@@ -31,15 +31,15 @@ interface WatchOptions {
 }
 
 /** Reopens the stream whenever it breaks, because the coordinator may only have been too busy to respond. */
-export function watchJob(jobs: JobsClient, { show, isOver }: WatchOptions): Hearing {
-  let hearing = hearJob(jobs, show);
+export function watchJob(jobs: JobsClient, { show, isOver }: WatchOptions): JobSubscription {
+  let subscription = subscribeToJob(jobs, show);
   const untilOver = async (): Promise<'whole' | 'broken'> => {
     for (;;) {
-      const heard = await hearing.ended;
-      if (heard === 'whole' || isOver()) return heard;
+      const streamEnd = await subscription.ended;
+      if (streamEnd === 'whole' || isOver()) return streamEnd;
       await delay(reopenMilliseconds);
-      hearing = hearJob(jobs, show);
+      subscription = subscribeToJob(jobs, show);
     }
   };
-  return { ended: untilOver(), cancel: () => hearing.cancel() };
+  return { ended: untilOver(), cancel: () => subscription.cancel() };
 }

@@ -5,7 +5,7 @@ import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chooseSamples } from './choose-samples.ts';
-import { namesBelow } from './names-below.ts';
+import { relativeNames } from './names-below.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 
@@ -47,14 +47,14 @@ test('texts that share most words are near-duplicates, as are identical short on
 
 test('copies are named relative to the common folder, with unique stems', () => {
   const files = ['/d/new/x/1.jpg', '/d/new/1.jpg', '/d/new/1.png', '/d/new/..a.jpg'];
-  const named = namesBelow(files.map((file) => ({ name: file, file })));
+  const named = relativeNames(files.map((file) => ({ name: file, file })));
   assert.deepEqual(named, ['x/1.jpg', '1.jpg', '1-2.png', '..a.jpg']);
 });
 
 test('names differ in more than case, and a text from a table is named after its line', () => {
-  const below = (...files: string[]) => namesBelow(files.map((file) => ({ name: file, file })));
+  const below = (...files: string[]) => relativeNames(files.map((file) => ({ name: file, file })));
   assert.deepEqual(below('/d/a.jpg', '/d/A.png', '/d/etc../b.png'), ['a.jpg', 'A-2.png', 'etc../b.png']);
-  assert.deepEqual(namesBelow([{ name: 'new/a.csv:2', file: '/d/texts', piece: { offset: 0, bytes: 1 } }]), [
+  assert.deepEqual(relativeNames([{ name: 'new/a.csv:2', file: '/d/texts', piece: { offset: 0, bytes: 1 } }]), [
     'new-a.csv-2.txt',
   ]);
 });

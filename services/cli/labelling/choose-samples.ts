@@ -4,7 +4,7 @@
 import { stat } from 'node:fs/promises';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import { wordRow } from '@thaw/common/modalities/texts/fingerprint.ts';
+import { hashedWords } from '@thaw/common/modalities/texts/fingerprint.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -17,7 +17,7 @@ export interface Chosen<T> {
   readonly copies: number;
 }
 
-interface Wishes {
+interface SelectionOptions {
   /** Maximum number of samples; all by default. */
   readonly limit: number | undefined;
   readonly task: TaskName;
@@ -25,7 +25,7 @@ interface Wishes {
 
 export async function chooseSamples<T extends NamedFile & Suggestion>(
   samples: readonly T[],
-  { limit, task }: Wishes,
+  { limit, task }: SelectionOptions,
 ): Promise<Chosen<T>> {
   const ordered = samples.toSorted((a, b) => b.doubt - a.doubt);
   if (limit === undefined) return { chosen: ordered, copies: 0 };
@@ -39,7 +39,7 @@ export async function chooseSamples<T extends NamedFile & Suggestion>(
     if (chosen.length === limit) break;
     const bytes = await viewedBytes(sample);
     const digest = bytes && digestOf(bytes);
-    const looked = bytes && modality.standsInLists ? wordRow(readText(bytes)) : bytes;
+    const looked = bytes && modality.canBeInline ? hashedWords(readText(bytes)) : bytes;
     const print = looked && (await printOf(looked).catch(() => null));
     if ((digest && digests.has(digest)) || (print && prints.some((other) => likeness(print, other) !== null))) {
       copies += 1;

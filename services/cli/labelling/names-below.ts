@@ -1,7 +1,7 @@
 // Names file copies by their paths relative to the files' common parent folder.
 
 import path from 'node:path';
-import { leadsOut } from '@thaw/common/system/leads-out.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { NamedFile } from '../inference/list-files.ts';
 
@@ -9,7 +9,7 @@ import type { NamedFile } from '../inference/list-files.ts';
  * Returns names with unique stems, because a.jpg and a.png would otherwise share a label file. A text from a table is
  * named after its id.
  */
-export function namesBelow(files: readonly NamedFile[]): string[] {
+export function relativeNames(files: readonly NamedFile[]): string[] {
   const whole = files.map(({ file, name, piece }) =>
     piece ? path.join(path.dirname(file), `${name.replace(/[/\\:]/g, '-')}.txt`) : file,
   );
@@ -29,6 +29,6 @@ export function namesBelow(files: readonly NamedFile[]): string[] {
 
 function commonFolder([first = '', ...others]: readonly string[]): string {
   let folder = path.dirname(first);
-  for (const file of others) while (leadsOut(path.relative(folder, file))) folder = path.dirname(folder);
+  for (const file of others) while (escapesFolder(path.relative(folder, file))) folder = path.dirname(folder);
   return folder;
 }

@@ -3,24 +3,24 @@ import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { folderWriter } from '@thaw/datasets/formats/folders/write-folders.ts';
-import { listWriter } from '@thaw/datasets/formats/tables/write-list.ts';
+import { csvWriter } from '@thaw/datasets/formats/tables/write-list.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { pretendMachine } from '../processes/testing/pretended-machine.ts';
-import { placeNamed, requireNew } from './new-place.ts';
+import { mockMachine } from '../processes/testing/pretended-machine.ts';
+import { destinationPath, requireNew } from './new-place.ts';
 
 test('a file gets its extension, and a default name if only a folder is given', () => {
   assert.deepEqual(
-    ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => placeNamed(to, listWriter)),
+    ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => destinationPath(to, csvWriter)),
     ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
   );
-  assert.equal(placeNamed('todo/', folderWriter), 'todo/');
+  assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
 test('an empty folder is accepted for folder formats only', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);
-  await assert.rejects(requireNew(place, 'todo', listWriter), {
+  await assert.rejects(requireNew(place, 'todo', csvWriter), {
     code: 'OutputConflict',
     message: /^--to todo: .*new file/,
   });
@@ -28,7 +28,7 @@ test('an empty folder is accepted for folder formats only', async (context) => {
 
 test('rejects a destination in a read-only folder', async (context) => {
   const readOnly = await temporaryFolder(context);
-  pretendMachine(context, { readOnly });
+  mockMachine(context, { readOnly });
   await assert.rejects(requireNew(path.join(readOnly, 'todo'), 'todo', folderWriter), { code: 'StorageFailed' });
 });
 

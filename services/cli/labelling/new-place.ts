@@ -12,7 +12,7 @@ import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 export const doing = 'writing the labels';
 
 /** Returns the destination, adding the extension of a single-file format. */
-export function placeNamed(to: string, { extension = '' }: LabelWriter): string {
+export function destinationPath(to: string, { extension = '' }: LabelWriter): string {
   if (/[/\\]$/.test(to) && extension !== '') return path.join(to, `labels${extension}`);
   return to.toLowerCase().endsWith(extension) ? to : `${to}${extension}`;
 }
@@ -21,11 +21,11 @@ export function placeNamed(to: string, { extension = '' }: LabelWriter): string 
  * Checks the destination before any computation. Throws OutputConflict if it exists and StorageFailed if it cannot be
  * created. `shown` is the path as the user typed it.
  */
-export async function requireNew(place: string, shown: string, { extension }: LabelWriter): Promise<void> {
-  const above = path.dirname(place);
+export async function requireNew(destination: string, shown: string, { extension }: LabelWriter): Promise<void> {
+  const above = path.dirname(destination);
   try {
-    const there = await lstat(place).catch(() => null);
-    const isEmpty = extension === undefined && there?.isDirectory() && (await readdir(place)).length === 0;
+    const there = await lstat(destination).catch(() => null);
+    const isEmpty = extension === undefined && there?.isDirectory() && (await readdir(destination)).length === 0;
     if (there && !isEmpty) {
       const expected = `expected a new ${extension === undefined ? 'folder' : 'file'}: corrected labels are never overwritten`;
       throw new ThawError('OutputConflict', `--to ${shown}: already exists; ${expected}`);

@@ -4,22 +4,28 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import type { Result } from '../inference/open-result.ts';
+import type { TrainedModel } from '../inference/open-result.ts';
 import { chosenWriter } from './chosen-writer.ts';
 import { type SuggestedFile, writeLabels } from './write-labels.ts';
 
 /** Labels the middle of a file of texts as a cat, in a form. */
-async function labelling(context: TestContext, form: string, changes: Partial<Result> = {}) {
+async function labelling(context: TestContext, form: string, changes: Partial<TrainedModel> = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { texts: '--One?\nTwo.--' });
-  const result = { name: 'pets', task: 'textClassification', labels: ['cat'], preprocessing: {}, ...changes } as Result;
+  const result = {
+    name: 'pets',
+    task: 'textClassification',
+    labels: ['cat'],
+    preprocessing: {},
+    ...changes,
+  } as TrainedModel;
   const label = { kind: 'classes', name: 'cat', score: 0.5 } as const;
   const sample = { name: 'a', file: path.join(folder, 'texts'), piece: { offset: 2, bytes: 9 }, below: 'a.txt' };
-  const target = { result, writer: await chosenWriter(result, form), place: path.join(folder, 'todo') };
+  const target = { result, writer: await chosenWriter(result, form), destination: path.join(folder, 'todo') };
   return {
     folder,
     write: () => writeLabels([{ ...sample, label, doubt: 0.25, size: undefined }], target),
-    read: (name = '') => readFile(path.join(target.place, name), 'utf8'),
+    read: (name = '') => readFile(path.join(target.destination, name), 'utf8'),
   };
 }
 
@@ -68,9 +74,13 @@ for (const [what, form, task, name, classes] of [
       given.push(sample?.name, known.classes);
       return [];
     };
-    const result = { task, labels: tags } as unknown as Result;
+    const result = { task, labels: tags } as unknown as TrainedModel;
     const file = { file: path.join(folder, 'a.txt'), below: 'b/a.txt' } as SuggestedFile;
-    await writeLabels([file], { result, writer: { ...form, write } as LabelWriter, place: path.join(folder, 'todo') });
+    await writeLabels([file], {
+      result,
+      writer: { ...form, write } as LabelWriter,
+      destination: path.join(folder, 'todo'),
+    });
     assert.deepEqual(given, [name, classes]);
   });
 }

@@ -7,15 +7,15 @@ import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import { partPair } from '@thaw/common/modalities/texts/question-text.ts';
-import { readGivenText } from '@thaw/common/modalities/texts/read-text.ts';
+import { splitPair } from '@thaw/common/modalities/texts/question-text.ts';
+import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
 import { typesIn } from '@thaw/common/objectives/token-classification/tags.ts';
-import { temporaryName, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { KnownOfModel, LabelWriter, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
+import type { LabelWriter, ModelLabelInfo, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
 import type { NamedFile } from '../inference/list-files.ts';
-import { type Result, readsPairs } from '../inference/open-result.ts';
+import { readsPairs, type TrainedModel } from '../inference/open-result.ts';
 import { doing } from './new-place.ts';
 
 export interface SuggestedFile extends NamedFile, Suggestion {
@@ -25,26 +25,29 @@ export interface SuggestedFile extends NamedFile, Suggestion {
 }
 
 interface Target {
-  readonly result: Result;
+  readonly result: TrainedModel;
   readonly writer: LabelWriter;
   /** Absolute path of the new folder or file. */
-  readonly place: string;
+  readonly destination: string;
 }
 
-export async function writeLabels(files: readonly SuggestedFile[], { result, writer, place }: Target): Promise<void> {
+export async function writeLabels(
+  files: readonly SuggestedFile[],
+  { result, writer, destination }: Target,
+): Promise<void> {
   const samples: SuggestedSample[] = [];
-  const from = writer.extension === undefined ? place : path.dirname(place);
+  const from = writer.extension === undefined ? destination : path.dirname(destination);
   for (const { doubt, label, size, below, ...sample } of files) {
     const name = (writer.copyTo ? below : path.relative(from, sample.file)).replaceAll(path.sep, '/');
     samples.push({ doubt, label, size, name, texts: await textsOf(sample, result) });
   }
-  const written = writer.write(samples, knownOf(result));
+  const written = writer.write(samples, modelInfoOf(result));
   if (writer.extension !== undefined) {
-    for (const { content } of written) await writeFileWhole(place, await content, doing);
+    for (const { content } of written) await writeFileAtomic(destination, await content, doing);
     return;
   }
-  const part = temporaryName(place);
-  const placeOf = async (name: string): Promise<string> => {
+  const part = temporaryName(destination);
+  const pathOf = async (name: string): Promise<string> => {
     const file = path.join(part, name);
     await mkdir(path.dirname(file), { recursive: true });
     return file;
@@ -54,25 +57,25 @@ export async function writeLabels(files: readonly SuggestedFile[], { result, wri
     for (const [i, { file, piece }] of files.entries()) {
       const name = writer.copyTo?.(samples[i] as SuggestedSample);
       if (name === undefined) break;
-      if (piece) await writeFile(await placeOf(name), await readSampleFile({ file, content: undefined, ...piece }));
-      else await copyFile(file, await placeOf(name), constants.COPYFILE_FICLONE);
+      if (piece) await writeFile(await pathOf(name), await readSampleFile({ file, content: undefined, ...piece }));
+      else await copyFile(file, await pathOf(name), constants.COPYFILE_FICLONE);
     }
-    for (const { path: name, content } of written) await writeFile(await placeOf(name), await content);
-    await rename(part, place);
+    for (const { path: name, content } of written) await writeFile(await pathOf(name), await content);
+    await rename(part, destination);
   } catch (thrown) {
     await rm(part, { recursive: true, force: true });
-    throw storageFailed(thrown, place, doing);
+    throw storageFailed(thrown, destination, doing);
   }
 }
 
-function knownOf({ name: model, task, labels, columns }: Result): KnownOfModel {
+function modelInfoOf({ name: model, task, labels, columns }: TrainedModel): ModelLabelInfo {
   // The classes of an NER model are B- and I- tags, two per entity type.
   return { model, classes: objectiveOf(task).labels === 'entities' ? typesIn(labels) : labels, columns };
 }
 
 /** Returns a sample's text or text pair; undefined for other modalities. */
-async function textsOf({ file, piece }: NamedFile, result: Result): Promise<SuggestedSample['texts']> {
-  if (!modalityOf(result.task).standsInLists) return undefined;
-  const text = readGivenText(await readSampleFile({ file, content: undefined, bytes: undefined, ...piece }));
-  return readsPairs(result) ? partPair(text) : [text];
+async function textsOf({ file, piece }: NamedFile, result: TrainedModel): Promise<SuggestedSample['texts']> {
+  if (!modalityOf(result.task).canBeInline) return undefined;
+  const text = readOriginalText(await readSampleFile({ file, content: undefined, bytes: undefined, ...piece }));
+  return readsPairs(result) ? splitPair(text) : [text];
 }

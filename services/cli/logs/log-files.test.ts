@@ -3,7 +3,7 @@ import { appendFile, readdir, readlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { isOf, openLogFiles, processesIn, requireLog } from './log-files.ts';
+import { matchesProcess, openLogFiles, processesIn, requireLog } from './log-files.ts';
 
 const line = (msg: string): string =>
   `{"level":30,"time":"2026-01-05T12:00:00.000Z","name":"trainer-0","msg":"${msg}"}\n`;
@@ -43,11 +43,11 @@ it('merges processes by time, and leaves a line without one behind the line befo
 
 it('takes the number of a trial for all of its processes, and for no other trial', () => {
   assert.deepEqual(
-    ['3', '3/trainer-0', '3/trainer', '1'].map((wanted) => isOf('3/trainer-0', wanted)),
+    ['3', '3/trainer-0', '3/trainer', '1'].map((wanted) => matchesProcess('3/trainer-0', wanted)),
     [true, true, false, false],
   );
-  assert.equal(isOf('13/trainer-0', '1'), false);
-  assert.equal(isOf('13/trainer-0', '3'), false);
+  assert.equal(matchesProcess('13/trainer-0', '1'), false);
+  assert.equal(matchesProcess('13/trainer-0', '3'), false);
   requireLog(['trainer-0'], 'trainer-0');
   assert.throws(() => requireLog(['trainer-0', 'nats-server'], 'trainer-1', ' in logs'), {
     code: 'SourceNotFound',

@@ -42,13 +42,13 @@ export async function processesIn(folder: string): Promise<readonly string[]> {
  * as ` in out/logs`.
  */
 export function requireLog(processes: readonly string[], wanted: string, where = ''): void {
-  if (processes.some((process) => isOf(process, wanted))) return;
+  if (processes.some((process) => matchesProcess(process, wanted))) return;
   const there = processes.length > 0 ? processes.join(', ') : 'none';
   throw new ThawError('SourceNotFound', `found no log for ${wanted}${where}; available: ${there}`);
 }
 
 /** Whether a process is the wanted one, or belongs to the wanted trial of a sweep: `3/trainer-0` to `3`. */
-export function isOf(process: string, wanted: string): boolean {
+export function matchesProcess(process: string, wanted: string): boolean {
   return `${process}/`.startsWith(`${wanted}/`);
 }
 

@@ -14,7 +14,7 @@ test('text output shows the time on each line and the date once', () => {
   const print = logPrinter(world, { json: false });
   print([lines[0] as never]);
   print([lines[0], lines[1]] as never);
-  assert.deepEqual(world.written().split('\n'), [
+  assert.deepEqual(world.stdoutText().split('\n'), [
     '2026-01-05 UTC',
     '23:59:59.007 trainer-0       info   one',
     '23:59:59.007 trainer-0       info   one',
@@ -27,7 +27,7 @@ test('text output shows the time on each line and the date once', () => {
 test('JSON output has one object per line', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   logPrinter(world, { json: true })(lines as never);
-  assert.deepEqual(JSON.parse(world.written().split('\n')[0] ?? ''), {
+  assert.deepEqual(JSON.parse(world.stdoutText().split('\n')[0] ?? ''), {
     ...{ time: '2026-01-05T23:59:59.007Z', process: 'trainer-0', level: 'info', message: 'one' },
   });
 });
@@ -38,6 +38,6 @@ test('a terminal shows warnings in yellow, and errors in red', () => {
   const levels = ['info', 'warn', 'error', 'fatal'] as const;
   logPrinter(world, { json: false })(levels.map((level) => ({ ...lines[0], level, message: level })));
   for (const end of [' info', '\x1b[33m warn\x1b[0m', '\x1b[31m error\x1b[0m', '\x1b[31m fatal\x1b[0m']) {
-    assert.ok(world.written().includes(`${end}\n`), JSON.stringify(end));
+    assert.ok(world.stdoutText().includes(`${end}\n`), JSON.stringify(end));
   }
 });

@@ -14,8 +14,8 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { natsServerPath } from '../../setup/locations.mjs';
 import { type BrokerOptions, startBroker, withFewThreads } from './broker.ts';
 import { startChild } from './child.ts';
-import { pretendMachine } from './testing/pretended-machine.ts';
-import { playedBrokerPort, playProcesses } from './testing/run-processes.ts';
+import { mockMachine } from './testing/pretended-machine.ts';
+import { fakeBrokerPort, fakeRunProcesses } from './testing/run-processes.ts';
 
 const skip = natsServerPath(process.env) ? false : 'nats-server is missing: run ./thaw doctor';
 
@@ -65,7 +65,7 @@ it('a broker starts on the files of a run whose launcher was killed only when th
   const args = [await compiledScript(context, launcher())];
   const first = startChild({ name: 'launcher', command: process.execPath, args, env: process.env });
   const said = new Promise<string>((resolve) => first.onLine(resolve));
-  const url = await Promise.race([said, first.exited.then(() => assert.fail(first.lastWords()))]);
+  const url = await Promise.race([said, first.exited.then(() => assert.fail(first.errorSummary()))]);
   process.kill(first.pid, 'SIGKILL');
   await first.exited;
   const { child, urls } = await startBroker(options());
@@ -77,7 +77,7 @@ it('a broker starts on the files of a run whose launcher was killed only when th
 });
 
 async function played(context: TestContext, changes: Partial<BrokerOptions>) {
-  const { env, started } = await playProcesses(context, async () => undefined);
+  const { env, started } = await fakeRunProcesses(context, async () => undefined);
   const directory = path.join(await temporaryFolder(context), 'broker');
   return { started, directory, start: () => startBroker({ ...options(), env, directory, ...changes }) };
 }
@@ -88,8 +88,8 @@ it('each user has an address with a password of its own, which only the owner of
   const { coordinator, trainer } = JSON.parse(await readFile(path.join(directory, 'passwords.json'), 'utf8'));
   assert.notEqual(coordinator, trainer);
   assert.deepEqual(urls, {
-    coordinator: `tls://${userName('01TEST', 'coordinator')}:${coordinator}@127.0.0.1:${playedBrokerPort}`,
-    trainer: `tls://${userName('01TEST', 'trainer')}:${trainer}@0.0.0.0:${playedBrokerPort}`,
+    coordinator: `tls://${userName('01TEST', 'coordinator')}:${coordinator}@127.0.0.1:${fakeBrokerPort}`,
+    trainer: `tls://${userName('01TEST', 'trainer')}:${trainer}@0.0.0.0:${fakeBrokerPort}`,
   });
   for (const name of ['passwords.json', 'nats.conf']) {
     assert.equal((await stat(path.join(directory, name))).mode & 0o777, 0o600, name);
@@ -101,7 +101,7 @@ for (const [host, threads] of [
   ['0.0.0.0', undefined],
 ] as const) {
   it(`a broker on ${host} gets ${threads ?? 'all'} of nine CPU cores`, async (context) => {
-    pretendMachine(context, { processors: 9 });
+    mockMachine(context, { processors: 9 });
     const { start, started } = await played(context, { host });
     await start();
     assert.equal(started[0]?.env.GOMAXPROCS, threads);

@@ -7,12 +7,12 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { addressOf, dialled, isLoopback } from '@thaw/common/environment/address.ts';
+import { addressOf, isLoopback, localDialAddress } from '@thaw/common/environment/address.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type BrokerUser, brokerConfig, type JobAccount, userName } from '@thaw/common/network/broker-config.ts';
 import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
-import { type Child, type ChildOptions, describeExit, lossOf } from './child.ts';
+import { type Child, type ChildOptions, describeExit, processLostError } from './child.ts';
 
 export interface BrokerOptions {
   /** Starts a child process that is stopped with the run. */
@@ -47,7 +47,7 @@ const pollMilliseconds = 20;
  * launcher has exited, and the broker stays up three more seconds so that the other processes can shut down gracefully.
  * A run that resumes meanwhile waits for the lock.
  */
-const guard = `
+const wrapperScript = `
 trap '' HUP
 exec 9>"$1"
 shift
@@ -79,7 +79,7 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
   await writeFile(config, text, { mode: secretMode });
   const ports = await mkdtemp(path.join(directory, 'ports-'));
   try {
-    const args = ['-c', guard, 'sh', `${directory}.lock`, file, '-c', config, '--ports_file_dir', ports];
+    const args = ['-c', wrapperScript, 'sh', `${directory}.lock`, file, '-c', config, '--ports_file_dir', ports];
     const child = start({
       name: 'nats-server',
       command: '/bin/sh',
@@ -117,18 +117,18 @@ async function openPasswords(file: string): Promise<JobAccount['passwords']> {
   return passwords;
 }
 
-interface Place {
+interface BrokerEndpoint {
   readonly host: string;
   readonly port: number;
   readonly isSecured: boolean;
 }
 
-function urlsOf({ uid, passwords }: JobAccount, { host, port, isSecured }: Place): Broker['urls'] {
+function urlsOf({ uid, passwords }: JobAccount, { host, port, isSecured }: BrokerEndpoint): Broker['urls'] {
   const url = (user: BrokerUser, at: string): string =>
     `${isSecured ? 'tls' : 'nats'}://${userName(uid, user)}:${passwords[user]}@${at}`;
   // The coordinator is on the same machine as the broker.
   const address = addressOf(host, port);
-  return { coordinator: url('coordinator', dialled(address, port)), trainer: url('trainer', address) };
+  return { coordinator: url('coordinator', localDialAddress(address, port)), trainer: url('trainer', address) };
 }
 
 async function urlOf(child: Child, directory: string): Promise<string> {
@@ -141,7 +141,11 @@ async function urlOf(child: Child, directory: string): Promise<string> {
   }
   const how = child.exit ? describeExit(child.exit) : `did not report its port within ${startMilliseconds / 1000} s`;
   await child.stop(0);
-  const { code, message } = lossOf(child.exit, 'BrokerLost', `nats-server ${how}: ${child.lastLines().join(' / ')}`);
+  const { code, message } = processLostError(
+    child.exit,
+    'BrokerLost',
+    `nats-server ${how}: ${child.lastLines().join(' / ')}`,
+  );
   throw new ThawError(code, message);
 }
 

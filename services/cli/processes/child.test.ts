@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
-import { describeExit, lossOf, startChild } from './child.ts';
+import { describeExit, processLostError, startChild } from './child.ts';
 
 const lastWords: readonly { readonly of: string; readonly args: readonly string[]; readonly expected: RegExp }[] = [
   {
@@ -30,7 +30,7 @@ for (const { of, args, expected } of lastWords) {
   test(`the error summary of ${of} explains its exit`, async () => {
     const child = startChild({ name: 'child', command: process.execPath, args, env: process.env });
     assert.equal((await child.exited).code, 1);
-    assert.match(child.lastWords(), expected);
+    assert.match(child.errorSummary(), expected);
   });
 }
 
@@ -46,9 +46,12 @@ test('reports the signal, even if a shell turned it into an exit code', () => {
   ] as const) {
     assert.equal(describeExit(exit), words);
   }
-  assert.deepEqual(lossOf({ code: 1, signal: null }, 'TrainerLost', 'gone'), { code: 'TrainerLost', message: 'gone' });
-  assert.deepEqual(lossOf(null, 'BrokerLost', 'gone').code, 'BrokerLost');
-  const lost = lossOf({ code: null, signal: 'SIGKILL', shortMemory: short }, 'TrainerLost', 'gone');
+  assert.deepEqual(processLostError({ code: 1, signal: null }, 'TrainerLost', 'gone'), {
+    code: 'TrainerLost',
+    message: 'gone',
+  });
+  assert.deepEqual(processLostError(null, 'BrokerLost', 'gone').code, 'BrokerLost');
+  const lost = processLostError({ code: null, signal: 'SIGKILL', shortMemory: short }, 'TrainerLost', 'gone');
   assert.deepEqual([lost.code, lost.message.startsWith('gone; ')], ['OutOfMemory', true]);
 });
 
@@ -76,7 +79,7 @@ test('a program that is not there has ended at once', async () => {
 test('of several errors the newest reports why a process ended', async () => {
   const child = shell("printf '%s\\n' 'Error: tried again' 'RangeError: too long' '  at x' >&2");
   await child.exited;
-  assert.equal(child.lastWords(), 'RangeError: too long');
+  assert.equal(child.errorSummary(), 'RangeError: too long');
 });
 
 test('appends stderr to the file, including earlier lines', async (context) => {

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { memoryRemedy, watchMemoryKills } from '@thaw/common/system/memory-kills.ts';
+import { memoryRemedy, watchOomKills } from '@thaw/common/system/memory-kills.ts';
 
 export interface ChildOptions {
   /** Name of the process in logs and messages: coordinator, trainer-0, nats-server. */
@@ -31,7 +31,7 @@ export interface Child {
   /** Calls the handler with each line of the process' stdout, in order. */
   onLine(handler: (line: string) => void): void;
   /** Writes one line to the process' stdin. */
-  tell(line: string): void;
+  writeLine(line: string): void;
   readonly exited: Promise<Exit>;
   readonly exit: Exit | null;
   /** Appends the buffered stderr lines, and all later ones, to a file. */
@@ -39,7 +39,7 @@ export interface Child {
   /** The newest lines of the process' stderr. */
   lastLines(): readonly string[];
   /** The line of stderr that names an uncaught error; without one, the newest three lines. */
-  lastWords(): string;
+  errorSummary(): string;
   /** Sends `signal` (default: SIGTERM), then SIGKILL after `milliseconds`. Resolves when the process has exited. */
   stop(milliseconds: number, signal?: NodeJS.Signals): Promise<void>;
 }
@@ -52,7 +52,7 @@ export function startChild(options: ChildOptions): Child {
     stdio: ['pipe', 'pipe', 'pipe'],
     detached: true,
   });
-  const memoryWasShort = watchMemoryKills();
+  const memoryWasShort = watchOomKills();
   let isKilled = false;
   let exit: Exit | null = null;
   const exited = new Promise<Exit>((resolve) => {
@@ -67,20 +67,20 @@ export function startChild(options: ChildOptions): Child {
   });
   // The pipe breaks when the child exits, and the exit status reports the cause.
   process.stdin.on('error', () => undefined);
-  const { lines, copyStderr } = keepLines(process);
+  const { lines, copyStderr } = captureStderr(process);
   const output = createInterface({ input: process.stdout });
   return {
     name: options.name,
     pid: process.pid ?? 0,
     onLine: (handler) => void output.on('line', handler),
-    tell: (line) => void process.stdin.write(`${line}\n`),
+    writeLine: (line) => void process.stdin.write(`${line}\n`),
     exited,
     get exit() {
       return exit;
     },
     copyStderr,
     lastLines: () => [...lines],
-    lastWords: () => lines.findLast((line) => /^\w*Error\b.*: /.test(line)) ?? lines.slice(-3).join(' / '),
+    errorSummary: () => lines.findLast((line) => /^\w*Error\b.*: /.test(line)) ?? lines.slice(-3).join(' / '),
     async stop(milliseconds, signal = 'SIGTERM') {
       if (exit) return;
       process.kill(signal);
@@ -94,7 +94,7 @@ export function startChild(options: ChildOptions): Child {
   };
 }
 
-function keepLines(process: ChildProcessByStdio<Writable, Readable, Readable>) {
+function captureStderr(process: ChildProcessByStdio<Writable, Readable, Readable>) {
   const lines: string[] = [];
   let copy: Writable | undefined;
   createInterface({ input: process.stderr }).on('line', (line) => {
@@ -137,8 +137,12 @@ export function describeExit(exit: Exit): string {
   return exit.code === null ? 'could not be started' : `exited with code ${exit.code}`;
 }
 
-/** Returns the error for losing an essential process: OutOfMemory after an OOM kill, otherwise the code `usual`. */
-export function lossOf(exit: Exit | null, usual: ErrorCode, how: string): { code: ErrorCode; message: string } {
-  if (!exit?.shortMemory) return { code: usual, message: how };
+/** Returns the error for losing an essential process: OutOfMemory after an OOM kill, otherwise the code `defaultCode`. */
+export function processLostError(
+  exit: Exit | null,
+  defaultCode: ErrorCode,
+  how: string,
+): { code: ErrorCode; message: string } {
+  if (!exit?.shortMemory) return { code: defaultCode, message: how };
   return { code: 'OutOfMemory', message: `${how}; ${memoryRemedy}` };
 }

@@ -6,7 +6,7 @@ import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
-import { type Child, type ChildOptions, describeExit, lossOf } from './child.ts';
+import { type Child, type ChildOptions, describeExit, processLostError } from './child.ts';
 
 export interface CoordinatorChild {
   readonly child: Child;
@@ -26,7 +26,7 @@ export interface ReadyCoordinator {
   readonly pageAddress: string;
 }
 
-interface Said {
+interface CoordinatorMessage {
   readonly fetching?: string;
   readonly cutting?: string;
   readonly warning?: string;
@@ -54,23 +54,24 @@ export function startCoordinator(
   const args = [...process.execArgv, file];
   const child = start({ name: 'coordinator', command: process.execPath, args, env });
   let end: JobEnd | null = null;
-  const onSaid = (handler: (said: Said) => void): void => child.onLine((line) => handler(JSON.parse(line) as Said));
-  onSaid((said) => {
-    if (said.fetching !== undefined) busy(`downloading ${said.fetching}`);
-    if (said.cutting !== undefined) busy(`tokenizing ${said.cutting}`);
-    if (said.warning !== undefined) warn(said.warning);
-    end = said.ended ?? (said.ready === false ? { phase: 'Failed', failure: refusalOf(said) } : end);
+  const onMessage = (handler: (received: CoordinatorMessage) => void): void =>
+    child.onLine((line) => handler(JSON.parse(line) as CoordinatorMessage));
+  onMessage((received) => {
+    if (received.fetching !== undefined) busy(`downloading ${received.fetching}`);
+    if (received.cutting !== undefined) busy(`tokenizing ${received.cutting}`);
+    if (received.warning !== undefined) warn(received.warning);
+    end = received.ended ?? (received.ready === false ? { phase: 'Failed', failure: refusalOf(received) } : end);
   });
-  const heard = <T>(pick: (said: Said) => T | undefined): Promise<T> => {
+  const waitForMessage = <T>(pick: (received: CoordinatorMessage) => T | undefined): Promise<T> => {
     const promise = new Promise<T>((resolve, reject) => {
-      onSaid((said) => {
-        if (said.ready === false) return reject(refusalOf(said));
-        const picked = pick(said);
+      onMessage((received) => {
+        if (received.ready === false) return reject(refusalOf(received));
+        const picked = pick(received);
         if (picked !== undefined) resolve(picked);
       });
       void child.exited.then((exit) => {
-        const how = `the coordinator ${describeExit(exit)} before it was ready: ${child.lastWords()}`;
-        const { code, message } = lossOf(exit, 'CoordinatorLost', how);
+        const how = `the coordinator ${describeExit(exit)} before it was ready: ${child.errorSummary()}`;
+        const { code, message } = processLostError(exit, 'CoordinatorLost', how);
         reject(new ThawError(code, message));
       });
     });
@@ -79,14 +80,14 @@ export function startCoordinator(
   };
   return {
     child,
-    claimed: heard(({ claimed }) => (claimed ? null : undefined)).then(() => undefined),
-    ready: heard(({ ready, grpcPort, pageAddress }) =>
+    claimed: waitForMessage(({ claimed }) => (claimed ? null : undefined)).then(() => undefined),
+    ready: waitForMessage(({ ready, grpcPort, pageAddress }) =>
       ready && grpcPort !== undefined && pageAddress !== undefined ? { grpcPort, pageAddress } : undefined,
     ),
     jobEnd: () => end,
   };
 }
 
-function refusalOf({ code = '', message = '' }: Said): ThawError {
+function refusalOf({ code = '', message = '' }: CoordinatorMessage): ThawError {
   return new ThawError(errorCodeOf(code), message);
 }

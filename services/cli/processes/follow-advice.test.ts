@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { followAdvice } from './follow-advice.ts';
+import { createAutoscaler } from './follow-advice.ts';
 
 it('asks once for each advised number, and again for one that was left in between', () => {
   const asked: number[] = [];
-  const follow = followAdvice((replicas) => asked.push(replicas), { isAutoscaled: (stage) => stage < 1, usual: 1 });
+  const follow = createAutoscaler((replicas) => asked.push(replicas), { isAutoscaled: (stage) => stage < 1, usual: 1 });
   const say = (trainersAsked: number, trainers: number | null, stage = 0) =>
     follow({
       ...{ trainersAsked, progress: { stage } },
@@ -25,7 +25,7 @@ it('asks once for each advised number, and again for one that was left in betwee
 
 it('goes back to the usual number also where the stage ends before another one was accepted', () => {
   const asked: number[] = [];
-  const follow = followAdvice((replicas) => asked.push(replicas), { isAutoscaled: (stage) => stage < 1, usual: 1 });
+  const follow = createAutoscaler((replicas) => asked.push(replicas), { isAutoscaled: (stage) => stage < 1, usual: 1 });
   const advice = { trainers: 2, savedSeconds: 60, limit: 'computing' };
   follow({ trainersAsked: 1, progress: { stage: 0 }, advice });
   follow({ trainersAsked: 1, progress: { stage: 1 }, advice: null });
@@ -39,7 +39,7 @@ it('goes back to the usual number also where the stage ends before another one w
 it('asks again for the advised number once somebody has changed it, and never in a job that is not autoscaled', () => {
   const askedFor = (isAutoscaled: boolean): number[] => {
     const asked: number[] = [];
-    const follow = followAdvice((replicas) => asked.push(replicas), { isAutoscaled: () => isAutoscaled, usual: 1 });
+    const follow = createAutoscaler((replicas) => asked.push(replicas), { isAutoscaled: () => isAutoscaled, usual: 1 });
     const advice = { trainers: 4, savedSeconds: 60, limit: 'computing' };
     for (const trainersAsked of [2, 4, 2]) follow({ trainersAsked, progress: { stage: 0 }, advice });
     return asked;

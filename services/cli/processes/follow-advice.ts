@@ -3,7 +3,7 @@
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 
-export interface Advised {
+export interface AutoscaleOptions {
   /** Whether autoscaling is enabled during a stage. */
   readonly isAutoscaled: (stage: number) => boolean;
   /** The trainer count to restore when autoscaling is disabled. */
@@ -18,9 +18,9 @@ interface AdvisedStatus extends Pick<JobStatus__Output, 'advice' | 'trainersAske
  * Returns a status handler that follows the advice. The coordinator may be busy, so `scale` is not called again for a
  * count that is still pending.
  */
-export function followAdvice(
+export function createAutoscaler(
   scale: (replicas: number) => void,
-  { isAutoscaled, usual }: Advised,
+  { isAutoscaled, usual }: AutoscaleOptions,
 ): (status: AdvisedStatus) => void {
   let asked = 0;
   let wasFollowed = false;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Child, Exit } from './child.ts';
-import { type KeepOptions, keepProcess, type Started } from './keep-process.ts';
+import { type Started, type SupervisorOptions, superviseProcess } from './keep-process.ts';
 
 const killed: Exit = { code: null, signal: 'SIGKILL' };
 
@@ -16,13 +16,13 @@ function aProcess(pid: number): Started & { readonly end: (exit: Exit) => void }
 }
 
 /** `starts` lists the result of each restart, with an error for a failed start. */
-function keeping(starts: readonly (Started | Error)[], given: Partial<KeepOptions> = {}) {
+function keeping(starts: readonly (Started | Error)[], given: Partial<SupervisorOptions> = {}) {
   const [warnings, waits]: [string[], number[]] = [[], []];
   const left = [...starts];
   const first = aProcess(1);
-  const kept = keepProcess({
+  const kept = superviseProcess({
     first,
-    async startAgain() {
+    async restart() {
       const next = left.shift();
       if (!next || next instanceof Error) throw next ?? new Error('nothing is left to start');
       return next;

@@ -4,12 +4,12 @@
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
 import { type Child, describeExit } from './child.ts';
-import { afterEnd, type Ending, triedText } from './restart-policy.ts';
+import { type Ending, restartDecision, restartsText } from './restart-policy.ts';
 
-export interface KeepOptions {
+export interface SupervisorOptions {
   readonly first: Started;
   /** Restarts the process. Throws if it fails to start, which counts as a crash. */
-  readonly startAgain: () => Promise<Started>;
+  readonly restart: () => Promise<Started>;
   /** Whether the process reported its own reason for exiting. */
   readonly gaveReason: (child: Child) => boolean;
   /** Whether the job is over, or has been asked to end. */
@@ -26,15 +26,15 @@ export interface Started {
   readonly ready: Promise<unknown>;
 }
 
-export interface Kept {
+export interface SupervisedProcess {
   /** The newest process. */
   readonly child: Child;
   /** Resolves once the process has exited and will not be restarted. */
-  readonly gone: Promise<Gone>;
+  readonly gone: Promise<FinalExit>;
   readonly isGone: boolean;
 }
 
-export interface Gone {
+export interface FinalExit {
   readonly child: Child;
   /** Describes the exit: `nats-server (pid 7) was killed by SIGKILL, after 5 consecutive restarts`. */
   readonly how: string;
@@ -43,10 +43,10 @@ export interface Gone {
 /** Restart policy input for a process that has no replicas. */
 const alone = { isTraining: true, others: 0, wanted: 1, min: 1 } as const;
 
-export function keepProcess(options: KeepOptions): Kept {
+export function superviseProcess(options: SupervisorOptions): SupervisedProcess {
   let { child } = options.first;
   let isGone = false;
-  const gone = keep(options, (started) => {
+  const gone = restartLoop(options, (started) => {
     child = started;
   }).finally(() => {
     isGone = true;
@@ -62,16 +62,16 @@ export function keepProcess(options: KeepOptions): Kept {
   };
 }
 
-async function keep(options: KeepOptions, started: (child: Child) => void): Promise<Gone> {
-  const { startAgain, gaveReason, isOver, warn, wait } = options;
+async function restartLoop(options: SupervisorOptions, started: (child: Child) => void): Promise<FinalExit> {
+  const { restart: startAgain, gaveReason, isOver, warn, wait } = options;
   let { child } = options.first;
   let end = await endOf(options.first, options);
   for (let deaths = 0; ; ) {
     const { exit, how, readyMilliseconds } = end;
     const ending = { exit, gaveReason: gaveReason(child), readyMilliseconds, deaths };
-    const verdict = afterEnd(ending, { ...alone, isOver: isOver() });
+    const verdict = restartDecision(ending, { ...alone, isOver: isOver() });
     if (verdict.kind !== 'restart')
-      return { child, how: how + triedText(verdict.kind === 'end' ? verdict.restarts : 0) };
+      return { child, how: how + restartsText(verdict.kind === 'end' ? verdict.restarts : 0) };
     const { afterMilliseconds } = verdict;
     deaths = verdict.deaths;
     warn(`${how}; restarting it${afterMilliseconds > 0 ? ` in ${secondsText(afterMilliseconds / 1000)}` : ''}`);
@@ -93,7 +93,7 @@ interface End extends Pick<Ending, 'exit' | 'readyMilliseconds'> {
   readonly how: string;
 }
 
-async function endOf({ child, ready }: Started, { monotonic }: KeepOptions): Promise<End> {
+async function endOf({ child, ready }: Started, { monotonic }: SupervisorOptions): Promise<End> {
   let readyAt: number | null = null;
   ready.then(
     () => {

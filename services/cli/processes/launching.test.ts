@@ -7,32 +7,32 @@ import { type TestContext, test } from 'node:test';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import type { Child } from './child.ts';
 import { withLargePages } from './large-pages.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
-import { needParts } from './needed-parts.ts';
+import { ensureComponents } from './needed-parts.ts';
 import { watchSignals } from './signals.ts';
-import { pretendMachine } from './testing/pretended-machine.ts';
-import { type PlayedProcess, playedBrokerPort, playProcesses } from './testing/run-processes.ts';
+import { mockMachine } from './testing/pretended-machine.ts';
+import { type FakeRunProcess, fakeBrokerPort, fakeRunProcesses } from './testing/run-processes.ts';
 
 const golden = goldenFile(import.meta.url);
 
 /** A coordinator that gets ready once it knows its broker. */
-async function getReady(coordinator: PlayedProcess): Promise<void> {
+async function getReady(coordinator: FakeRunProcess): Promise<void> {
   for (const said of [{ fetching: 'a model' }, { cutting: 'texts' }, { warning: 'few samples' }, { claimed: true }]) {
-    coordinator.say(said);
+    coordinator.send(said);
   }
-  const { natsUrls } = await coordinator.told();
-  assert.match((natsUrls as { trainer: string }).trainer, new RegExp(`^nats://.+@127.0.0.1:${playedBrokerPort}$`));
-  coordinator.say({ ready: true, grpcPort: 7100, pageAddress: '127.0.0.1:7103' });
+  const { natsUrls } = await coordinator.receive();
+  assert.match((natsUrls as { trainer: string }).trainer, new RegExp(`^nats://.+@127.0.0.1:${fakeBrokerPort}$`));
+  coordinator.send({ ready: true, grpcPort: 7100, pageAddress: '127.0.0.1:7103' });
 }
 
 async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions> = {}, coordinate = getReady) {
-  const machine = await playProcesses(context, coordinate);
+  const machine = await fakeRunProcesses(context, coordinate);
   const out = await temporaryFolder(context);
   await writeFiles('/', { [resultFiles(out).token]: 'secret\n' });
   const said: string[] = [];
@@ -47,11 +47,11 @@ async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions>
     ...changes,
     env: { ...machine.env, ...changes.env },
   };
-  const newest = (name: string) => machine.started.findLast((one) => one.name === name) as PlayedProcess;
+  const newest = (name: string) => machine.started.findLast((one) => one.name === name) as FakeRunProcess;
   return { ...machine, out, said, children, newest, start: () => startLocalRun(options, children) };
 }
 
-const overridesOf = ({ env }: PlayedProcess): unknown => JSON.parse(env.THAW_JOB_OVERRIDES ?? '');
+const overridesOf = ({ env }: FakeRunProcess): unknown => JSON.parse(env.THAW_JOB_OVERRIDES ?? '');
 
 test('a run reports its startup steps, and stops trainers first and the broker last', async (context) => {
   const { start, said, children, stopped } = await aLauncher(context);
@@ -77,7 +77,7 @@ test('a coordinator that takes over has the addresses of the first one, and star
   const { THAW_JOB_FILE, THAW_LISTEN, THAW_PAGE_LISTEN } = second.env;
   assert.deepEqual([THAW_JOB_FILE, THAW_LISTEN, THAW_PAGE_LISTEN], ['', '127.0.0.1:7100', '127.0.0.1:7103']);
   assert.equal(run.jobEnd(), null);
-  second.say({ ended: { phase: 'Succeeded', failure: null } });
+  second.send({ ended: { phase: 'Succeeded', failure: null } });
   second.end(0);
   await child.exited;
   assert.equal(run.jobEnd()?.phase, 'Succeeded');
@@ -88,10 +88,10 @@ test('a broker that is started again has the port and the passwords that its cli
   const read = (name: string) => readFile(path.join(resultFiles(out).broker, name), 'utf8');
   const run = await start();
   const { trainer } = JSON.parse(await read('passwords.json'));
-  assert.ok(!(await read('nats.conf')).includes(`${playedBrokerPort}`));
+  assert.ok(!(await read('nats.conf')).includes(`${fakeBrokerPort}`));
   await run.startBroker();
   const config = await read('nats.conf');
-  assert.ok(config.includes(`${playedBrokerPort}`) && config.includes(trainer), config);
+  assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
 test('a trainer that waits is sent to the coordinator once, and a later one has less memory', async (context) => {
@@ -101,7 +101,7 @@ test('a trainer that waits is sent to the coordinator once, and a later one has 
   const trainers = () => started.map(({ name }) => name).filter((name) => name.startsWith('trainer-'));
   run.startTrainer('trainer-0');
   assert.deepEqual(trainers(), ['trainer-0']);
-  assert.deepEqual(await newest('trainer-0').told(), { THAW_COORDINATOR: '127.0.0.1:7100', THAW_TOKEN: 'secret' });
+  assert.deepEqual(await newest('trainer-0').receive(), { THAW_COORDINATOR: '127.0.0.1:7100', THAW_TOKEN: 'secret' });
   assert.deepEqual(copied.mock.calls[0]?.arguments, [path.join(resultFiles(out).logs, 'trainer-0.stderr.log')]);
   for (const name of ['trainer-0', 'trainer-3']) run.startTrainer(name);
   assert.deepEqual(trainers(), ['trainer-0', 'trainer-0', 'trainer-3']);
@@ -113,15 +113,15 @@ test('a trainer that waits is sent to the coordinator once, and a later one has 
 });
 
 /** Asserts these variables of a process, whatever others it has. */
-function assertVariables({ env }: PlayedProcess, expected: NodeJS.ProcessEnv): void {
+function assertVariables({ env }: FakeRunProcess, expected: NodeJS.ProcessEnv): void {
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, env[name]])), expected);
 }
 
 test('each process gets its paths, and the coordinator gets the number of trainer slots', async (context) => {
-  pretendMachine(context, { processors: 7 });
+  mockMachine(context, { processors: 7 });
   const env = { THAW_METRICS_LISTEN: '127.0.0.1:9400', THAW_FEATURE_BYTES: '1000' };
   const { start, out, newest, started } = await aLauncher(context, { threads: 2, trainers: 4, finish: true, env });
-  await writeMark(out, { uid: '01JOB', name: 'tiny', jobDigest: 'sha256:0', pid: null, state: 'Running' });
+  await writeJobMarker(out, { uid: '01JOB', name: 'tiny', jobDigest: 'sha256:0', pid: null, state: 'Running' });
   await start();
   const { logs, broker } = resultFiles(out);
   assert.deepEqual(
@@ -155,7 +155,7 @@ test('all processes get the certificates, and a later coordinator listens on the
   const { start, newest } = await aLauncher(
     context,
     { wire, env: { THAW_PAGE_LISTEN: '0.0.0.0:0' } },
-    async ({ say }) => say({ claimed: true, ready: true, grpcPort: 7100, pageAddress: '127.0.0.1:7103' }),
+    async ({ send: say }) => say({ claimed: true, ready: true, grpcPort: 7100, pageAddress: '127.0.0.1:7103' }),
   );
   const run = await start();
   assert.deepEqual([run.address, run.access.certificates], ['127.0.0.1:7100', { ca: 'a', cert: 'b', key: 'c' }]);
@@ -179,7 +179,7 @@ test('the job has failed where a coordinator refuses to take it over', async (co
   const { start } = await aLauncher(context, {}, async (coordinator) =>
     coordinator.env.THAW_JOB_FILE
       ? getReady(coordinator)
-      : coordinator.say({ ready: false, code: 'DataInvalid', message: 'the data has changed' }),
+      : coordinator.send({ ready: false, code: 'DataInvalid', message: 'the data has changed' }),
   );
   const run = await start();
   await assert.rejects((await run.startCoordinator()).ready, { code: 'DataInvalid' });
@@ -187,10 +187,10 @@ test('the job has failed where a coordinator refuses to take it over', async (co
   assert.deepEqual([phase, failure?.code, failure?.message], ['Failed', 'DataInvalid', 'the data has changed']);
 });
 
-const failures: readonly (readonly [string, (coordinator: PlayedProcess) => void, object])[] = [
+const failures: readonly (readonly [string, (coordinator: FakeRunProcess) => void, object])[] = [
   [
     'refuses the job',
-    ({ say }) => say({ ready: false, code: 'DataInvalid', message: 'no samples' }),
+    ({ send: say }) => say({ ready: false, code: 'DataInvalid', message: 'no samples' }),
     { code: 'DataInvalid', message: 'no samples' },
   ],
   [
@@ -217,7 +217,7 @@ test('no process starts once a stop is asked for', async (context) => {
 test('announces the download of a missing component, and reports a failure as SetupMissing', async (context) => {
   const { folder } = await programsOnPath(context, { python3: 'exit 1' });
   const said: string[] = [];
-  const needing = needParts(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));
+  const needing = ensureComponents(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));
   await assert.rejects(needing, { code: 'SetupMissing', message: /imageio-ffmpeg/ });
   assert.match(said.join('\n'), /^downloading ffmpeg \(68 MB\).*$/);
 });
@@ -244,7 +244,7 @@ test('a coordinator that takes over finishes the run too, and no memory setting 
 });
 
 test('the first trainers have equal shares of the memory for features', async (context) => {
-  pretendMachine(context, { processors: 2, memoryBytes: 1e9 });
+  mockMachine(context, { processors: 2, memoryBytes: 1e9 });
   const { start, newest } = await aLauncher(context, { trainers: 2 });
   await start();
   for (const name of ['trainer-0', 'trainer-1']) assertVariables(newest(name), { THAW_FEATURE_BYTES: '200000000' });

@@ -3,7 +3,7 @@
 // elsewhere.
 
 import path from 'node:path';
-import { addressOf, dialled, hostOf, portOf } from '@thaw/common/environment/address.ts';
+import { addressOf, hostOf, localDialAddress, portOf } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -14,14 +14,14 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import { readToken } from '@thaw/coordinator/output/job-token.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { startBroker } from './broker.ts';
 import { type Child, type ChildOptions, startChild } from './child.ts';
 import { type CoordinatorChild, type ReadyCoordinator, startCoordinator } from './coordinator.ts';
 import type { Started } from './keep-process.ts';
-import { engineParts, needParts } from './needed-parts.ts';
+import { engineComponents, ensureComponents } from './needed-parts.ts';
 import { operatorAccess } from './operator-access.ts';
-import { usableProcessors } from './processors.ts';
+import { usableCpuCores } from './processors.ts';
 import type { Stopping } from './signals.ts';
 import { startTrainers } from './start-trainers.ts';
 import { assignGpus } from './trainer-gpus.ts';
@@ -53,7 +53,7 @@ export interface LocalRunOptions {
   readonly wire: WireOptions;
   readonly env: NodeJS.ProcessEnv;
   readonly cacheDirectory: string;
-  readonly starting: (what: string) => void;
+  readonly starting: (activity: string) => void;
   readonly warn: (message: string) => void;
   /** No process is started after a stop request. */
   readonly stopping: Pick<Stopping, 'asked'>;
@@ -86,7 +86,7 @@ export interface LocalRun {
   startBroker(): Promise<Started>;
 }
 
-export interface Lost {
+export interface LostProcess {
   readonly child: Child;
   readonly code: ErrorCode;
   readonly message: string;
@@ -101,7 +101,7 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   const { out, starting, warn, stopping, wire } = options;
   const env = withoutSourceSecrets(options.env); // only the coordinator reads sources
   const gpuIds = options.gpus > 0 ? assignGpus(options.trainers, env) : null;
-  const places = gpuIds?.length ?? Math.max(1, Math.floor(usableProcessors() / options.threads));
+  const slots = gpuIds?.length ?? Math.max(1, Math.floor(usableCpuCores() / options.threads));
   const files = resultFiles(out);
   const start = (child: ChildOptions): Child => {
     if (stopping.asked) throw new ThawError('Cancelled', `asked to stop before ${child.name} was started`);
@@ -112,24 +112,25 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   const reading = 'reading the model and the data';
   starting(reading);
   const busy = (doing: string): void => starting(`${reading}: ${doing}`);
-  const first = startCoordinator(start, coordinatorEnv(options, places), { busy, warn });
+  const first = startCoordinator(start, coordinatorEnv(options, slots), { busy, warn });
   const { certificates } = wire;
-  const startTrainer = startTrainers({ ...options, start, env, places, gpuIds, certificates, logs: files.logs });
+  const startTrainer = startTrainers({ ...options, start, env, slots, gpuIds, certificates, logs: files.logs });
   await first.claimed;
-  await needParts(['natsServer', ...engineParts(options.engine, options.gpus)], options.env, starting);
+  await ensureComponents(['natsServer', ...engineComponents(options.engine, options.gpus)], options.env, starting);
   const token = await readToken(out);
   starting('starting nats-server');
   const logFile = path.join(files.logs, 'nats-server.log');
-  const uid = (await readMark(files.jobMark))?.uid ?? '';
+  const uid = (await readJobMarker(files.jobMark))?.uid ?? '';
   const host = hostOf(wire.listen);
   const brokerOptions = { start, directory: files.broker, logFile, env, uid, host, certificates };
   const broker = await startBroker(brokerOptions);
-  const tellBroker = ({ child }: CoordinatorChild): void => child.tell(JSON.stringify({ natsUrls: broker.urls }));
-  tellBroker(first);
+  const sendBrokerUrls = ({ child }: CoordinatorChild): void =>
+    child.writeLine(JSON.stringify({ natsUrls: broker.urls }));
+  sendBrokerUrls(first);
   starting('starting the coordinator');
   const listening = await first.ready;
   const { grpcPort, pageAddress } = listening;
-  const address = dialled(wire.listen, grpcPort);
+  const address = localDialAddress(wire.listen, grpcPort);
   let newest = first;
   return {
     address,
@@ -137,10 +138,10 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
     access: await operatorAccess(out, wire.certificates),
     coordinator: first,
     async startCoordinator() {
-      const next = startCoordinator(start, takeOverEnv(options, places, listening), { busy: () => undefined, warn });
+      const next = startCoordinator(start, takeOverEnv(options, slots, listening), { busy: () => undefined, warn });
       newest = next;
       next.claimed.then(
-        () => tellBroker(next),
+        () => sendBrokerUrls(next),
         () => undefined,
       );
       return next;
@@ -164,8 +165,8 @@ export async function stopInOrder(children: readonly Child[], milliseconds: numb
   }
 }
 
-/** Returns the coordinator's environment. `places` is the number of trainers that fit on this machine. */
-function coordinatorEnv(options: LocalRunOptions, places: number): NodeJS.ProcessEnv {
+/** Returns the coordinator's environment. `slots` is the number of trainers that fit on this machine. */
+function coordinatorEnv(options: LocalRunOptions, slots: number): NodeJS.ProcessEnv {
   const { trainersOverride: trainers, jobFile, overwrite, stagesSince, resume, pause, finish, wire } = options;
   const given = {
     overwrite,
@@ -181,7 +182,7 @@ function coordinatorEnv(options: LocalRunOptions, places: number): NodeJS.Proces
     THAW_LAUNCHED: '1',
     THAW_JOB_FILE: jobFile ?? '',
     THAW_OUT: options.out,
-    THAW_TRAINER_PLACES: String(places),
+    THAW_TRAINER_PLACES: String(slots),
     THAW_LISTEN: wire.listen,
     THAW_CERTS: wire.certificates ?? '',
     THAW_INSECURE_PLAINTEXT: wire.isPlaintextAllowed ? '1' : '',
@@ -197,13 +198,13 @@ function coordinatorEnv(options: LocalRunOptions, places: number): NodeJS.Proces
  */
 function takeOverEnv(
   options: LocalRunOptions,
-  places: number,
+  slots: number,
   { grpcPort, pageAddress }: ReadyCoordinator,
 ): NodeJS.ProcessEnv {
   const { trainersOverride: trainers, stagesSince, pause, finish, wire } = options;
   const overrides = { ...(trainers !== undefined && { trainers }), fresh: stagesSince, pause, finish, takeOver: true };
   return {
-    ...coordinatorEnv(options, places),
+    ...coordinatorEnv(options, slots),
     THAW_JOB_FILE: '',
     THAW_LISTEN: addressOf(hostOf(wire.listen), grpcPort),
     THAW_PAGE_LISTEN: addressOf(hostOf(options.env.THAW_PAGE_LISTEN || pageAddress), portOf(pageAddress)),

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { engineParts } from './needed-parts.ts';
-import { ownReason } from './own-reason.ts';
+import { engineComponents } from './needed-parts.ts';
+import { reportedExitReason } from './own-reason.ts';
 
 test('reads the exit reason from a last line with a known error code', () => {
-  const reasonOf = (...lines: readonly string[]) => ownReason({ name: 'trainer-0', lastLines: () => [...lines] });
+  const reasonOf = (...lines: readonly string[]) =>
+    reportedExitReason({ name: 'trainer-0', lastLines: () => [...lines] });
   assert.deepEqual(reasonOf('warning: x', 'error [NonFinite] the loss became NaN'), {
     code: 'NonFinite',
     message: 'trainer-0: the loss became NaN',
@@ -23,7 +24,7 @@ test('reads the exit reason from a last line with a known error code', () => {
 
 test('TensorFlow is downloaded for every engine but the one that is always there', () => {
   assert.deepEqual(
-    [engineParts('auto'), engineParts('tensorflow'), engineParts('wasm')],
+    [engineComponents('auto'), engineComponents('tensorflow'), engineComponents('wasm')],
     [['tensorflow'], ['tensorflow'], []],
   );
 });

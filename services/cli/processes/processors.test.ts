@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { modelProcesses, threadsOf } from './model-processes.ts';
-import { usableProcessors } from './processors.ts';
-import { pretendMachine } from './testing/pretended-machine.ts';
+import { usableCpuCores } from './processors.ts';
+import { mockMachine } from './testing/pretended-machine.ts';
 
 for (const [processors, allowed, usable] of [
   [8, undefined, 8],
@@ -12,8 +12,8 @@ for (const [processors, allowed, usable] of [
   [3, 6, 3],
 ] as const) {
   it(`of ${processors} CPU cores ${usable} are usable where the cgroup allows ${allowed ?? 'all'}`, (context) => {
-    pretendMachine(context, { processors, allowed });
-    assert.equal(usableProcessors(), usable);
+    mockMachine(context, { processors, allowed });
+    assert.equal(usableCpuCores(), usable);
   });
 }
 
@@ -33,13 +33,13 @@ for (const [processors, gibibytes, processes] of [
   [32, 64, 8],
 ] as const) {
   it(`${processes} serve a model on ${processors} CPU cores with ${gibibytes} GiB`, (context) => {
-    pretendMachine(context, { processors, memoryBytes: gibibytes * 2 ** 30 });
+    mockMachine(context, { processors, memoryBytes: gibibytes * 2 ** 30 });
     assert.equal(modelProcesses(aModel(2 ** 15, 2 ** 10)), processes);
   });
 }
 
 it('only the first process of TensorFlow takes all CPU cores, from a billion multiplications on', (context) => {
-  pretendMachine(context, { processors: 6 });
+  mockMachine(context, { processors: 6 });
   const [large, smaller] = [aModel(1e6, 1000), aModel(1e6, 999)];
   assert.equal(threadsOf(0, 'tensorflow', large), 6);
   assert.deepEqual(

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { afterEnd, type Circumstances, type Ending, freeNames, trainerIndex, type Verdict } from './restart-policy.ts';
+import {
+  type Ending,
+  freeNames,
+  type RestartContext,
+  restartDecision,
+  trainerIndex,
+  type Verdict,
+} from './restart-policy.ts';
 
 const killed: Ending['exit'] = { code: null, signal: 'SIGKILL' };
 const finished: Ending['exit'] = { code: 0, signal: null };
@@ -18,12 +25,12 @@ const end = (restarts = 0): Verdict => ({ kind: 'end', restarts });
 
 /** A trainer of two is killed while it trains, for the first time. */
 const ending: Ending = { exit: killed, gaveReason: false, readyMilliseconds: 5000, deaths: 0 };
-const circumstances: Circumstances = { isOver: false, isTraining: true, others: 1, wanted: 2, min: 1 };
+const circumstances: RestartContext = { isOver: false, isTraining: true, others: 1, wanted: 2, min: 1 };
 
 interface Case {
   readonly what: string;
   readonly ending?: Partial<Ending>;
-  readonly circumstances?: Partial<Circumstances>;
+  readonly circumstances?: Partial<RestartContext>;
   readonly verdict: Verdict;
 }
 
@@ -80,7 +87,10 @@ const cases: readonly Case[] = [
 
 for (const { what, verdict, ...given } of cases) {
   it(`a trainer ${what}: ${verdict.kind}`, () => {
-    assert.deepEqual(afterEnd({ ...ending, ...given.ending }, { ...circumstances, ...given.circumstances }), verdict);
+    assert.deepEqual(
+      restartDecision({ ...ending, ...given.ending }, { ...circumstances, ...given.circumstances }),
+      verdict,
+    );
   });
 }
 

@@ -10,7 +10,7 @@ const backoffMilliseconds: readonly number[] = [0, 1000, 2000, 4000, 8000];
  * How long a trainer must stay ready for its crash count to reset. The time counts from readiness, because a trainer
  * that crashes while loading the model may take this long on every attempt.
  */
-const provenMilliseconds = 30_000;
+const stableMilliseconds = 30_000;
 /**
  * Restart delay after exit status 0, which means that the job has ended or the trainer was surplus. If the job has
  * ended, the launcher learns of it within this time.
@@ -29,7 +29,7 @@ export interface Ending {
 }
 
 /** The state of the run when a trainer ends. */
-export interface Circumstances {
+export interface RestartContext {
   /** Whether the job is over, or has been asked to end. */
   readonly isOver: boolean;
   /** Whether the job has finished waiting for trainers and started training. */
@@ -51,12 +51,12 @@ export type Verdict =
   /** The run cannot continue. `restarts` counts the trainer's consecutive restarts. */
   | { readonly kind: 'end'; readonly restarts: number };
 
-export function afterEnd(ending: Ending, { isOver, isTraining, others, wanted, min }: Circumstances): Verdict {
+export function restartDecision(ending: Ending, { isOver, isTraining, others, wanted, min }: RestartContext): Verdict {
   if (isOver || wanted === 0) return { kind: 'none' };
   if (ending.gaveReason) return isTraining && others >= min ? { kind: 'giveUp' } : { kind: 'end', restarts: 0 };
   if (others >= wanted) return { kind: 'none' };
   const { exit, readyMilliseconds } = ending;
-  const deaths = readyMilliseconds !== null && readyMilliseconds >= provenMilliseconds ? 0 : ending.deaths;
+  const deaths = readyMilliseconds !== null && readyMilliseconds >= stableMilliseconds ? 0 : ending.deaths;
   if (exit.code === 0) return { kind: 'restart', afterMilliseconds: finishedMilliseconds, deaths };
   const afterMilliseconds = backoffMilliseconds[deaths];
   if (afterMilliseconds === undefined) return { kind: 'end', restarts: deaths };
@@ -83,6 +83,6 @@ export function trainerIndex(name: string): number {
 }
 
 /** Returns a message suffix with the number of restarts that were tried. */
-export function triedText(restarts: number): string {
+export function restartsText(restarts: number): string {
   return restarts > 0 ? `, after ${restarts} consecutive restarts` : '';
 }

@@ -9,7 +9,7 @@ import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Child, ChildOptions } from './child.ts';
 import { withLargePages } from './large-pages.ts';
-import { engineParts } from './needed-parts.ts';
+import { engineComponents } from './needed-parts.ts';
 import { freeNames, trainerIndex } from './restart-policy.ts';
 import { type assignGpus, gpuEnvironment } from './trainer-gpus.ts';
 
@@ -18,7 +18,7 @@ export interface TrainerStart {
   readonly env: NodeJS.ProcessEnv;
   /** The initial number of trainers, followed by the number that fit on this machine. */
   readonly trainers: number;
-  readonly places: number;
+  readonly slots: number;
   readonly threads: number;
   readonly engine: EngineKind | 'auto';
   /** The trainers' GPUs; null for a CPU job. */
@@ -40,20 +40,20 @@ const featureMemoryShare = 0.4;
 
 /** Starts the first trainers. Returns a function that connects a waiting trainer, or a new one, to the coordinator. */
 export function startTrainers(options: TrainerStart): (name: string, access: CoordinatorAccess) => Child {
-  const first = freeNames(new Set(), Math.min(options.trainers, options.places));
+  const first = freeNames(new Set(), Math.min(options.trainers, options.slots));
   const waiting = new Map(first.map((name) => [name, startTrainer(name, options)]));
   return (name, { address, token }) => {
     const early = waiting.get(name);
     waiting.delete(name);
     const child = early && !early.exit ? early : startTrainer(name, options);
     child.copyStderr(path.join(options.logs, `${name}.stderr.log`));
-    child.tell(JSON.stringify({ THAW_COORDINATOR: address, THAW_TOKEN: token ?? '' }));
+    child.writeLine(JSON.stringify({ THAW_COORDINATOR: address, THAW_TOKEN: token ?? '' }));
     return child;
   };
 }
 
 function startTrainer(name: string, { start, env, gpuIds, ...options }: TrainerStart): Child {
-  const loadsAhead = !gpuIds && engineParts(options.engine).length > 0;
+  const loadsAhead = !gpuIds && engineComponents(options.engine).length > 0;
   return start({
     name,
     command: process.execPath,

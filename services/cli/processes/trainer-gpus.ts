@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { type Gpu, gpuProblem, usableGpus, visibleDevices } from '../../setup/gpus.mjs';
 
 /** The driver's control device. Some containers have it without having nvidia-smi. */
@@ -50,6 +50,6 @@ export function gpuEnvironment(ids: readonly string[], index: number): NodeJS.Pr
 
 /** The first GPU that a job with `gpus: 1` would train on; null if there is none, or the user has ruled GPUs out. */
 export function availableGpu(env: NodeJS.ProcessEnv): Gpu | null {
-  if (env.THAW_TENSORFLOW_GPU === '0' || withoutEngine(env) !== null) return null;
+  if (env.THAW_TENSORFLOW_GPU === '0' || engineUnavailableReason(env) !== null) return null;
   return usableGpus(env)[0] ?? null;
 }

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { overTheWire } from '../view/testing/played-run.ts';
 import { type Child, startChild } from './child.ts';
-import type { Lost } from './local-run.ts';
-import { keepTrainers, type TrainersOptions } from './trainers.ts';
+import type { LostProcess } from './local-run.ts';
+import { superviseTrainers, type TrainersOptions } from './trainers.ts';
 
 const stays = 'exec sleep 1000';
 const pollMilliseconds = 5;
@@ -20,7 +20,7 @@ function keeping(context: TestContext, wanted: number, script: (name: string, be
   const children: Child[] = [];
   const reported: string[] = [];
   const warnings: string[] = [];
-  const lost: Lost[] = [];
+  const lost: LostProcess[] = [];
   const waiting = new Set<Waiting>();
   let sequence = 0;
   let isOver = false;
@@ -45,7 +45,7 @@ function keeping(context: TestContext, wanted: number, script: (name: string, be
       return () => waiting.delete(entry);
     },
   };
-  const trainers = keepTrainers(options);
+  const trainers = superviseTrainers(options);
   context.after(async () => {
     trainers.close();
     await Promise.all(children.map((child) => child.stop(0)));
@@ -171,7 +171,7 @@ it('starts nobody who is not wanted any more when the wait is over', async (cont
 it('hears whether the job is over before it replaces one that was told to finish', async (context) => {
   const run = keeping(context, 1, () => 'read -r _');
   run.says('Training', 1, begun);
-  run.children[0]?.tell('finish');
+  run.children[0]?.writeLine('finish');
   await run.children[0]?.exited;
   assert.deepEqual(run.waits(), [1000]);
   run.says('Succeeded', 1);

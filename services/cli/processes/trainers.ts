@@ -6,10 +6,10 @@ import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import { type Child, describeExit, lossOf } from './child.ts';
-import type { Lost } from './local-run.ts';
-import { ownReason, type Reason } from './own-reason.ts';
-import { afterEnd, freeNames, triedText, type Verdict } from './restart-policy.ts';
+import { type Child, describeExit, processLostError } from './child.ts';
+import type { LostProcess } from './local-run.ts';
+import { type Reason, reportedExitReason } from './own-reason.ts';
+import { freeNames, restartDecision, restartsText, type Verdict } from './restart-policy.ts';
 
 export interface TrainersOptions {
   readonly wanted: number;
@@ -22,7 +22,7 @@ export interface TrainersOptions {
   readonly report: (child: Child, reason: string) => void;
   readonly warn: (message: string) => void;
   /** Called at most once, when the run cannot continue. */
-  readonly lose: (lost: Lost) => void;
+  readonly lose: (lost: LostProcess) => void;
   /** Monotonic time in milliseconds. */
   readonly monotonic: () => number;
   /** Calls `run` after a delay. Returns a function that cancels the call. */
@@ -37,7 +37,7 @@ export interface Trainers {
 }
 
 /** A trainer slot, held by a running process or a scheduled restart. */
-interface Place {
+interface Slot {
   readonly child: Child | null;
   /** Cancels the scheduled restart. */
   readonly cancel: () => void;
@@ -48,15 +48,15 @@ interface Place {
 /** States of a job that needs no trainer any more. */
 const overStates: ReadonlySet<string> = new Set(['Exporting', 'Succeeded', 'Failed', 'Cancelled']);
 
-export function keepTrainers(options: TrainersOptions): Trainers {
-  const trainers = new KeptTrainers(options);
+export function superviseTrainers(options: TrainersOptions): Trainers {
+  const trainers = new TrainerSupervisor(options);
   trainers.fill();
   return trainers;
 }
 
-class KeptTrainers implements Trainers {
+class TrainerSupervisor implements Trainers {
   readonly #options: TrainersOptions;
-  readonly #slots = new Map<string, Place>();
+  readonly #slots = new Map<string, Slot>();
   /**
    * Trainers that will not be restarted. Their slots stay empty while the others train, until the requested count
    * changes.
@@ -119,10 +119,10 @@ class KeptTrainers implements Trainers {
     if (event.kind === 'trainerJoined') this.#joined.set(event.trainer, event.pid);
     if (event.kind === 'trainerLost') this.#endLost(event.pid);
     if (event.kind !== 'trainerReady' && event.kind !== 'trainerRefused') return;
-    const place = this.#slots.get(event.trainer);
-    if (!place?.child) return;
-    if (event.kind === 'trainerRefused') place.refusal = { code: errorCodeOf(event.code), message: event.message };
-    else if (this.#joined.get(event.trainer) === place.child.pid) place.readyAt = this.#options.monotonic();
+    const slot = this.#slots.get(event.trainer);
+    if (!slot?.child) return;
+    if (event.kind === 'trainerRefused') slot.refusal = { code: errorCodeOf(event.code), message: event.message };
+    else if (this.#joined.get(event.trainer) === slot.child.pid) slot.readyAt = this.#options.monotonic();
   }
 
   /** Kills a trainer that the job has dropped. A hung or frozen trainer would only rejoin and hang again. */
@@ -155,12 +155,12 @@ class KeptTrainers implements Trainers {
 
   #ended(child: Child): void {
     const { name, exit } = child;
-    const place = this.#slots.get(name);
-    if (place?.child !== child || !exit) return;
+    const slot = this.#slots.get(name);
+    if (slot?.child !== child || !exit) return;
     this.#slots.delete(name);
     if (!this.#isOver()) this.#options.report(child, describeExit(exit));
-    const reason = place.refusal ?? ownReason(child);
-    const { readyAt } = place;
+    const reason = slot.refusal ?? reportedExitReason(child);
+    const { readyAt } = slot;
     const ending = {
       exit,
       gaveReason: reason !== null,
@@ -174,7 +174,7 @@ class KeptTrainers implements Trainers {
       wanted: this.#wanted,
       min: this.#options.min,
     };
-    this.#apply(afterEnd(ending, circumstances), child, reason);
+    this.#apply(restartDecision(ending, circumstances), child, reason);
   }
 
   #apply(verdict: Verdict, child: Child, reason: Reason | null): void {
@@ -189,16 +189,16 @@ class KeptTrainers implements Trainers {
         return;
       case 'end': {
         this.close();
-        this.#options.lose({ child, ...lossOf(exit, 'TrainerLost', how + triedText(verdict.restarts)) });
+        this.#options.lose({ child, ...processLostError(exit, 'TrainerLost', how + restartsText(verdict.restarts)) });
         return;
       }
       case 'restart': {
         const { afterMilliseconds, deaths } = verdict;
         this.#deaths.set(name, deaths);
         const [next = name] = freeNames(this.#taken(), 1);
-        const what = next === name ? 'restarting it' : `starting ${next} in its place`;
+        const action = next === name ? 'restarting it' : `starting ${next} in its place`;
         const wait = afterMilliseconds > 0 ? ` in ${secondsText(afterMilliseconds / 1000)}` : '';
-        if (exit?.code !== 0) this.#options.warn(`${how}; ${what}${wait}`);
+        if (exit?.code !== 0) this.#options.warn(`${how}; ${action}${wait}`);
         if (afterMilliseconds > 0) this.#startAfter(next, afterMilliseconds);
         else this.#start(next);
       }

@@ -48,5 +48,5 @@ test('a mistake in an inner command is thrown, and leads to its help as it can b
   await assert.rejects(program.parseAsync(['cache', 'ls', '--\x07'], { from: 'user' }), {
     code: 'commander.unknownOption',
   });
-  assert.equal(world.complaints(), "error: unknown option '--\\u0007'\n(see ./thaw cache ls --help)\n");
+  assert.equal(world.stderrText(), "error: unknown option '--\\u0007'\n(see ./thaw cache ls --help)\n");
 });

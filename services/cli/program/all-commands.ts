@@ -72,10 +72,10 @@ export function allCommands(world: World): Command {
     .exitOverride();
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);
-    for (const command of commands) program.addCommand(prepared(world, command(world, program)));
+    for (const command of commands) program.addCommand(configured(world, command(world, program)));
   }
   program.helpCommand(true); // adds `help` to the last group
-  return program.addCommand(prepared(world, workspaceCommand(world)), { hidden: true });
+  return program.addCommand(configured(world, workspaceCommand(world)), { hidden: true });
 }
 
 /** Describes an option, omitting the default of a flag that is off and of an empty list. */
@@ -87,11 +87,11 @@ function optionDescription(option: Option): string {
 
 /**
  * Configures a command and its subcommands. A usage error only points to --help, because the full help would scroll the
- * error off the screen. `above` is the parent command's invocation.
+ * error off the screen. `parent` is the parent command's invocation.
  */
-function prepared(world: World, command: Command, above = world.command): Command {
-  const name = `${above} ${command.name()}`;
-  for (const inner of command.commands) prepared(world, inner, name);
+function configured(world: World, command: Command, parent = world.command): Command {
+  const name = `${parent} ${command.name()}`;
+  for (const inner of command.commands) configured(world, inner, name);
   command.configureOutput({ writeErr: (text) => writeText(world.stderr, text) });
   return command.exitOverride().showHelpAfterError(`(see ${name} --help)`).configureHelp({ optionDescription });
 }

@@ -1,5 +1,5 @@
 // The CLI's nonzero exit statuses.
 
 export const failed = 1;
-export const misunderstood = 2;
+export const usageError = 2;
 export const stopped = 130;

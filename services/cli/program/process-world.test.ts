@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
 import { processWorld } from './process-world.ts';
 
 const started = { cwd: () => '/here', execArgv: ['--import', 'tsx'], argv: ['node', 'main.ts', 'run'] };
 
 test('the world is that of the process and its environment', () => {
-  const { own } = playedProcess(started);
+  const { own } = fakeProcess(started);
   const env = { THAW_COMMAND: './thaw', THAW_CACHE: '/cache', AWS_REGION: 'north', HF_TOKEN: 'hub' };
-  const { underWay, exitWith, stdin, stdout, stderr, ...values } = processWorld(own, env).world;
+  const { notifyStarted: underWay, exitWith, stdin, stdout, stderr, ...values } = processWorld(own, env).world;
   assert.deepEqual(values, {
     ...{ env, cwd: '/here', command: './thaw', cacheDirectory: '/cache', argv: ['--import', 'tsx', 'main.ts', 'run'] },
     ...{ s3: s3Environment(env), hub: hubEnvironment(env) },
@@ -19,13 +19,13 @@ test('the world is that of the process and its environment', () => {
 });
 
 test('by default the command is called thaw, and stdin is not opened', () => {
-  const { own } = playedProcess(started);
+  const { own } = fakeProcess(started);
   Object.defineProperty(own, 'stdin', { get: () => assert.fail('stdin was opened') });
   assert.equal(processWorld(own, {}).world.command, 'thaw');
 });
 
 test('the first status other than 0 counts', () => {
-  const { world, status } = processWorld(playedProcess(started).own, {});
+  const { world, status } = processWorld(fakeProcess(started).own, {});
   const statuses = [0, 2, 1, 0].map((wanted) => {
     world.exitWith(wanted);
     return status();
@@ -38,18 +38,18 @@ test('notifies a waiting parent that the run has started, then disconnects', asy
     [true, [['underWay'], ['disconnect']]],
     [false, []],
   ] as const) {
-    const { own, note, happened } = playedProcess({ ...started, connected, disconnect: () => note('disconnect') });
+    const { own, note, happened } = fakeProcess({ ...started, connected, disconnect: () => note('disconnect') });
     const send = (message: string, sent: () => void): void => {
       note(message);
       sent();
     };
-    processWorld(Object.assign(own, { send }), {}).world.underWay();
+    processWorld(Object.assign(own, { send }), {}).world.notifyStarted();
     assert.deepEqual(await happened(), expected);
   }
 });
 
 test('a working folder that is gone ends the command', async () => {
-  const { own, happened } = playedProcess({ ...started, cwd: () => assert.fail('ENOENT') });
+  const { own, happened } = fakeProcess({ ...started, cwd: () => assert.fail('ENOENT') });
   processWorld(own, {});
   const [printed, ...after] = await happened();
   assert.match(String(printed), /^stderr,error \[SourceNotFound\] .*working directory.*\n$/);

@@ -31,7 +31,7 @@ export function processWorld(own: NodeJS.Process, env: NodeJS.ProcessEnv): Proce
     stdout: own.stdout,
     stderr: own.stderr,
     argv: [...own.execArgv, ...own.argv.slice(1)],
-    underWay() {
+    notifyStarted() {
       if (own.connected) own.send?.('underWay', () => own.disconnect());
     },
     exitWith(wanted) {

@@ -11,7 +11,7 @@ async function ending(args: readonly string[], thrown?: Error) {
   const program = new Command('thaw').exitOverride().configureOutput({ writeOut() {}, writeErr() {} });
   program.command('work').action(() => (thrown ? Promise.reject(thrown) : undefined));
   await runCommandLine(world, program, ['node', 'main.ts', ...args]);
-  return [world.status(), world.complaints()];
+  return [world.status(), world.stderrText()];
 }
 
 test('the exit status is 0 for success and help, and 2 for usage errors', async () => {

@@ -5,10 +5,10 @@ import { type Command, CommanderError } from 'commander';
 import { errorText } from '../error-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { failed, misunderstood, stopped } from './exit-status.ts';
+import { failed, stopped, usageError } from './exit-status.ts';
 
 /** Maps command names of Keras, Ultralytics and other tools to Thaw's. */
-const namesElsewhere: ReadonlyMap<string, string> = new Map([
+const equivalentCommands: ReadonlyMap<string, string> = new Map([
   ...['train', 'fit', 'finetune', 'fine-tune', 'start'].map((name) => [name, 'run'] as const),
   ...['test', 'eval', 'val', 'score'].map((name) => [name, 'evaluate'] as const),
   ...['infer', 'inference', 'classify', 'detect'].map((name) => [name, 'predict'] as const),
@@ -24,9 +24,9 @@ export async function runCommandLine(world: World, program: Command, argv: reado
     await program.parseAsync(argv);
   } catch (thrown) {
     if (thrown instanceof CommanderError) {
-      const meant = thrown.code === 'commander.unknownCommand' ? namesElsewhere.get(argv[2] ?? '') : undefined;
+      const meant = thrown.code === 'commander.unknownCommand' ? equivalentCommands.get(argv[2] ?? '') : undefined;
       if (meant) writeText(world.stderr, `the equivalent command is \`${world.command} ${meant}\`\n`);
-      return world.exitWith(thrown.exitCode === 0 ? 0 : misunderstood);
+      return world.exitWith(thrown.exitCode === 0 ? 0 : usageError);
     }
     writeText(world.stderr, errorText(thrown, world.command));
     world.exitWith(toThawError(thrown).code === 'Cancelled' ? stopped : failed);

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
 import { watchProcess } from './watch-process.ts';
 
 const world = { env: {}, command: './thaw' };
 
 test('an error that nothing catches is printed, and ends the command', async () => {
-  const { own, happened } = playedProcess();
+  const { own, happened } = fakeProcess();
   watchProcess(own, world);
   own.emit('uncaughtException', new ThawError('SetupMissing', 'see `thaw doctor`'));
   assert.deepEqual(await happened(), [
@@ -19,7 +19,7 @@ test('an error that nothing catches is printed, and ends the command', async () 
 
 test('an output that cannot be written ends the command, unless its reader has seen enough', async () => {
   for (const output of ['stdout', 'stderr'] as const) {
-    const { own, happened } = playedProcess();
+    const { own, happened } = fakeProcess();
     watchProcess(own, world);
     own[output].emit('error', { code: 'EPIPE' });
     assert.deepEqual(await happened(), []);
@@ -38,7 +38,7 @@ test('where a program asks for it, the end of stdin interrupts the command, whic
     ['0', []],
     [undefined, []],
   ] as const) {
-    const { own, stdin, note, happened } = playedProcess({ pid: 7 });
+    const { own, stdin, note, happened } = fakeProcess({ pid: 7 });
     Object.assign(own, { kill: (...given: unknown[]) => note('kill', ...given) });
     Object.assign(stdin, { unref: () => note('unref') });
     watchProcess(own, { ...world, env: { THAW_ENDS_WITH_STDIN } });

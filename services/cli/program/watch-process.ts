@@ -1,6 +1,6 @@
 // Ends the CLI on process-level events: an uncaught error, an unwritable output, or the exit of the parent program.
 
-import { keepOnWithoutReader } from '../closed-output.ts';
+import { ignoreBrokenPipe } from '../closed-output.ts';
 import { errorText } from '../error-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -11,7 +11,7 @@ export function watchProcess(own: NodeJS.Process, { env, command }: Pick<World, 
     writeText(own.stderr, errorText(thrown, command));
     own.exit(failed);
   };
-  for (const output of [own.stdout, own.stderr]) keepOnWithoutReader(output, endWithError);
+  for (const output of [own.stdout, own.stderr]) ignoreBrokenPipe(output, endWithError);
   own.on('uncaughtException', endWithError);
   if (env.THAW_ENDS_WITH_STDIN === '1') {
     // stdin closes when the parent program exits.

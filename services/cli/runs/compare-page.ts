@@ -1,7 +1,7 @@
 // Renders the comparison page for runs or sweep trials: the best run, hyperparameter importance and learning curves.
 // Pure.
 
-import { isLess, lossWords, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, lossSummary, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
 import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import { type DotChart, dotChart } from '@thaw/pages/chart/dot-chart.ts';
@@ -10,7 +10,7 @@ import { lineChart } from '@thaw/pages/chart/line-chart.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { type Column, factList, note, type Section, sectionMarkup, tableMarkup } from '@thaw/pages/parts.ts';
 import { sortScript } from '@thaw/pages/sort-script.ts';
-import { wholePage } from '@thaw/pages/whole-page.ts';
+import { standalonePage } from '@thaw/pages/whole-page.ts';
 import { type ComparedRun, influences } from './compared-run.ts';
 import { type TestedRuns, testedSections } from './tested-sections.ts';
 
@@ -38,7 +38,7 @@ export function comparePage(comparison: Comparison): string {
     curvesSection(comparison),
     allSection(comparison),
   ];
-  return wholePage({
+  return standalonePage({
     title: `${title}: ${plural(runs.length, 'run')} compared`,
     body: markup`<header><p class="kind">Thaw, ${plural(runs.length, 'run')} compared</p><h1>${title}</h1><p class="lead">${lead}</p></header>
 <nav aria-label="Contents"><ul>${sections.map(({ id, title: name }) => markup`<li><a href="#${id}">${name}</a></li>`)}</ul></nav>
@@ -141,7 +141,7 @@ function curvesSection({ runs, metric }: Comparison): Section {
 function allSection({ runs, metric }: Comparison): Section {
   const fields = Object.keys(runs[0]?.settings ?? {});
   const names = shortNames(fields);
-  const worst = isLess(metric) ? Number.MAX_VALUE : -Number.MAX_VALUE;
+  const worst = isLowerBetter(metric) ? Number.MAX_VALUE : -Number.MAX_VALUE;
   const columns: Column<ComparedRun>[] = [
     { title: 'run', cell: nameMarkup },
     {
@@ -166,7 +166,7 @@ function allSection({ runs, metric }: Comparison): Section {
 const testColumn: Column<ComparedRun> = {
   title: 'test',
   isNumber: true,
-  cell: ({ test }) => (test ? lossWords(test) : '–'),
+  cell: ({ test }) => (test ? lossSummary(test) : '–'),
   value: ({ test }) => test?.loss ?? Number.MAX_VALUE,
 };
 

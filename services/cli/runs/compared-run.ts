@@ -1,6 +1,6 @@
 // Per-run data for the comparison page, and the computation of hyperparameter importance.
 
-import type { Figures } from '@thaw/common/results/metric-text.ts';
+import type { MetricValues } from '@thaw/common/results/metric-text.ts';
 import type { Settings } from '@thaw/common/sweep/schema.ts';
 import { settingText } from '@thaw/common/sweep/settings-text.ts';
 
@@ -15,7 +15,7 @@ export interface ComparedRun {
   /** The metric after the number of epochs that all runs reached, or null if there is no such point. */
   readonly early: number | null;
   /** Test metrics, if every run is tested. */
-  readonly test?: Figures | undefined;
+  readonly test?: MetricValues | undefined;
   readonly epochs: number;
   readonly seconds: number;
   /** The metric per epoch. Epochs count from 1. */
@@ -37,16 +37,16 @@ const groupsMax = 4;
  * total variance. Continuous values are binned into quartiles.
  */
 export function influences(runs: readonly ComparedRun[]): readonly Influence[] {
-  const judged = runs.flatMap(({ settings, early, value }) => {
+  const scored = runs.flatMap(({ settings, early, value }) => {
     const result = early ?? value;
     return result === null ? [] : [{ settings, result }];
   });
   const fields = Object.keys(runs[0]?.settings ?? {});
-  const mean = meanOf(judged.map(({ result }) => result));
-  const total = judged.reduce((sum, { result }) => sum + (result - mean) ** 2, 0);
+  const mean = meanOf(scored.map(({ result }) => result));
+  const total = scored.reduce((sum, { result }) => sum + (result - mean) ** 2, 0);
   return fields
     .map((field) => {
-      const groups = grouped(judged, groupOf(field, judged));
+      const groups = grouped(scored, groupOf(field, scored));
       const between = [...groups.values()].reduce(
         (sum, group) => sum + group.length * (meanOf(group.map(({ result }) => result)) - mean) ** 2,
         0,
@@ -56,14 +56,14 @@ export function influences(runs: readonly ComparedRun[]): readonly Influence[] {
     .toSorted((a, b) => b.share - a.share);
 }
 
-interface Judged {
+interface ScoredRun {
   readonly settings: Settings;
   readonly result: number;
 }
 
-function groupOf(field: string, judged: readonly Judged[]): (one: Judged) => string {
-  const values = new Set(judged.map(({ settings }) => settingText(settings[field])));
-  const sorted = judged.map(({ settings }) => Number(settings[field])).toSorted((a, b) => a - b);
+function groupOf(field: string, scored: readonly ScoredRun[]): (one: ScoredRun) => string {
+  const values = new Set(scored.map(({ settings }) => settingText(settings[field])));
+  const sorted = scored.map(({ settings }) => Number(settings[field])).toSorted((a, b) => a - b);
   if (values.size <= groupsMax * 2 || sorted.some(Number.isNaN)) return ({ settings }) => settingText(settings[field]);
   return ({ settings }) =>
     String(Math.floor((groupsMax * sorted.indexOf(Number(settings[field]))) / Math.max(1, sorted.length)));

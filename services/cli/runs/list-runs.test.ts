@@ -6,7 +6,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
@@ -21,7 +21,13 @@ const tested = trials.map((trial) => ({ ...trial, test: { loss: 1, accuracy: tri
 async function listed(context: TestContext, changes: Partial<SweepRecord>, mark: string) {
   const { out } = await storeSweep(await temporaryFolder(context), changes, mark);
   const second = sweepFiles(out).trial(2);
-  await writeMark(second, { uid: '02TEST', name: 'rates-2', jobDigest: 'sha256:0', pid: null, state: 'Succeeded' });
+  await writeJobMarker(second, {
+    uid: '02TEST',
+    name: 'rates-2',
+    jobDigest: 'sha256:0',
+    pid: null,
+    state: 'Succeeded',
+  });
   await writeFiles('/', {
     [resultFiles(second).givenJob]: JSON.stringify({ version: 1, resolved: resolvedTinyJob() }),
     [resultFiles(second).report]: JSON.stringify({ test: { loss: 1, accuracy: 0.5, count: 4 } }),
@@ -64,7 +70,13 @@ test('sweeps and runs are listed by their age, and a run that cannot be read is 
   const folder = path.dirname((await storeSweep(await temporaryFolder(context))).out);
   for (const [name, version] of Object.entries({ a: 1, b: 1, c: 9 })) {
     const files = resultFiles(path.join(folder, name));
-    await writeMark(path.join(folder, name), { uid: name, name, jobDigest: 'sha256:0', pid: null, state: 'Succeeded' });
+    await writeJobMarker(path.join(folder, name), {
+      uid: name,
+      name,
+      jobDigest: 'sha256:0',
+      pid: null,
+      state: 'Succeeded',
+    });
     await writeFiles('/', {
       [files.givenJob]: JSON.stringify({
         version,

@@ -8,8 +8,8 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { testedFigures } from '@thaw/common/sweep/tested-figures.ts';
-import { readMark, stateOf } from '@thaw/coordinator/output/output-folder.ts';
+import { testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
+import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
 import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
 import { differences, readRun, type StoredRun } from './read-runs.ts';
 
@@ -47,8 +47,8 @@ export async function listRuns(folder: string): Promise<Listing> {
     names.map((name) =>
       readEither(path.join(folder, name)).catch((thrown: unknown) => {
         // Only our own errors name the file that they are about.
-        const place = thrown instanceof ThawError ? '' : `${path.join(folder, name)}: `;
-        unread.push(`${place}${toThawError(thrown).message}`);
+        const prefix = thrown instanceof ThawError ? '' : `${path.join(folder, name)}: `;
+        unread.push(`${prefix}${toThawError(thrown).message}`);
         return null;
       }),
     ),
@@ -64,7 +64,7 @@ export async function listRuns(folder: string): Promise<Listing> {
 async function readEither(folder: string): Promise<StoredRun | ListedRun | null> {
   const sweep = await readSweepRecord(folder);
   if (sweep) return listedSweep(folder, sweep);
-  return (await readMark(resultFiles(folder).jobMark)) ? readRun(folder) : null;
+  return (await readJobMarker(resultFiles(folder).jobMark)) ? readRun(folder) : null;
 }
 
 function listedRun({ folder, name, state, begunAt, report }: StoredRun, settings: ListedRun['settings']): ListedRun {
@@ -75,8 +75,8 @@ async function listedSweep(folder: string, record: SweepRecord): Promise<ListedR
   const { trials, winner } = record;
   const files = sweepFiles(folder);
   const best = winner === null ? null : await readRun(files.trial(winner));
-  const mark = await readMark(resultFiles(folder).jobMark);
-  const tested = testedFigures(trials);
+  const mark = await readJobMarker(resultFiles(folder).jobMark);
+  const tested = testedMetrics(trials);
   const means = Object.fromEntries(tested.map(({ name, mean }) => [name, mean]));
   const ofBest = trials.find(({ number }) => number === winner)?.settings ?? {};
   return {

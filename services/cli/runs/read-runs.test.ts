@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedRuns, comparedTrials, differences, readRun, type StoredRun } from './read-runs.ts';
 
@@ -110,7 +110,7 @@ test('trials say in a word how they ended, and only the best one has a report', 
 
 test('a run has the fields of its job by dotted names, which go into lists of objects and no others', async (context) => {
   const folder = await temporaryFolder(context);
-  await writeMark(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: null, state: 'Running' });
+  await writeJobMarker(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: null, state: 'Running' });
   const resolved = {
     ...{ apiVersion: 'v1', task: 'chat', trainers: { threads: 2, engine: 'cpu' }, train: { mixup: null } },
     model: { source: 'file:model', head: [{ units: 4 }, 'relu'] },

@@ -5,15 +5,15 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decisiveFields } from '@thaw/common/job/job-digest.ts';
 import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
-import { judgedEpoch } from '@thaw/common/results/judged-epoch.ts';
-import { isLess } from '@thaw/common/results/metric-text.ts';
+import { validatedEpoch } from '@thaw/common/results/judged-epoch.ts';
+import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { ranked, type Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { Settings } from '@thaw/common/sweep/schema.ts';
-import { readGivenJob } from '@thaw/coordinator/output/given-job.ts';
-import { readMark, stateOf } from '@thaw/coordinator/output/output-folder.ts';
+import { readSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { ComparedRun } from './compared-run.ts';
 
@@ -35,9 +35,9 @@ export interface StoredRun {
 /** Reads the run in an output folder. Throws OutputConflict if there is none. */
 export async function readRun(folder: string): Promise<StoredRun> {
   const files = resultFiles(folder);
-  const mark = await readMark(files.jobMark);
+  const mark = await readJobMarker(files.jobMark);
   if (!mark) throw new ThawError('OutputConflict', `${folder} contains no run; expected a run's output folder`);
-  const { resolved } = await readGivenJob(folder);
+  const { resolved } = await readSavedJob(folder);
   const { birthtimeMs } = await stat(files.givenJob);
   const report = await readFile(files.report, 'utf8').then(
     (text) => JSON.parse(text) as Report,
@@ -96,11 +96,12 @@ export async function comparedRuns(runs: readonly StoredRun[], page: string): Pr
       };
     }),
   );
-  const rank = ({ value }: ComparedRun): number => (isLess(metric) ? (value ?? Infinity) : -(value ?? -Infinity));
+  const rank = ({ value }: ComparedRun): number =>
+    isLowerBetter(metric) ? (value ?? Infinity) : -(value ?? -Infinity);
   return compared.toSorted((a, b) => rank(a) - rank(b));
 }
 
-interface SweepPlace {
+interface SweepLocation {
   readonly out: string;
   /** The folder that the page will be written to. */
   readonly page: string;
@@ -108,10 +109,10 @@ interface SweepPlace {
 }
 
 /** The trials of a sweep, the best first. */
-export async function comparedTrials({ out, page, record }: SweepPlace): Promise<readonly ComparedRun[]> {
+export async function comparedTrials({ out, page, record }: SweepLocation): Promise<readonly ComparedRun[]> {
   const { trials, shape, winner } = record;
   const { metric } = shape;
-  const judged = ranked(trials, { isLessBetter: isLess(metric) });
+  const judged = ranked(trials, { isLessBetter: isLowerBetter(metric) });
   const others = trials.filter((trial) => !judged.includes(trial));
   return Promise.all(
     [...judged, ...others].map(async (trial): Promise<ComparedRun> => {
@@ -139,7 +140,7 @@ function stateText({ state, number, failure }: Trial, winner: number | null): st
 
 function historyOf(events: readonly JobEvent[], metric: string) {
   const evaluated = new Map<number, number>();
-  for (const { epoch, validation } of events.map(judgedEpoch).filter((judged) => judged !== null)) {
+  for (const { epoch, validation } of events.map(validatedEpoch).filter((judged) => judged !== null)) {
     const value = (validation as Readonly<Record<string, unknown>> | null)?.[metric];
     if (typeof value === 'number') evaluated.set(epoch, value);
   }
@@ -151,5 +152,5 @@ function historyOf(events: readonly JobEvent[], metric: string) {
 function bestOf(curve: readonly { readonly y: number }[], metric: string): number | null {
   const values = curve.map(({ y }) => y);
   if (values.length === 0) return null;
-  return isLess(metric) ? Math.min(...values) : Math.max(...values);
+  return isLowerBetter(metric) ? Math.min(...values) : Math.max(...values);
 }

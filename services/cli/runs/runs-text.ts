@@ -1,7 +1,7 @@
 // Formats the output of `thaw runs` to fit the terminal: one line per run, followed by the settings that distinguish
 // it. `--json` has all metrics and settings.
 
-import { figureWords, lossWords, mainFigure } from '@thaw/common/results/metric-text.ts';
+import { lossSummary, mainMetric, namedMetricText } from '@thaw/common/results/metric-text.ts';
 import { settingsText, settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { elideEnd, elideStart, widest } from '../inference/text-columns.ts';
@@ -24,7 +24,7 @@ const settingLinesMax = 2;
 export function runsLines(runs: readonly ListedRun[], { columns, shown }: RunsTextOptions): string[] {
   const rows = runs.map((run) => ({
     folder: plainText(shown(run.folder)),
-    facts: [run.state, new Date(run.begunAt).toISOString().slice(0, 16).replace('T', ' '), testWords(run)],
+    facts: [run.state, new Date(run.begunAt).toISOString().slice(0, 16).replace('T', ' '), testText(run)],
     settings: settingLines(run, columns - gap.length),
   }));
   const widths = [0, 1, 2].map((column) => widest(rows.map(({ facts }) => facts[column] ?? '')));
@@ -39,10 +39,10 @@ export function runsLines(runs: readonly ListedRun[], { columns, shown }: RunsTe
   });
 }
 
-function testWords({ test }: ListedRun): string {
+function testText({ test }: ListedRun): string {
   if (!test) return '-';
-  const main = mainFigure(test);
-  return `test ${main ? figureWords(main) : lossWords(test)}`;
+  const main = mainMetric(test);
+  return `test ${main ? namedMetricText(main) : lossSummary(test)}`;
 }
 
 function settingLines(run: ListedRun, width: number): string[] {

@@ -1,10 +1,10 @@
 // Builds the data for a sweep's comparison page.
 
 import path from 'node:path';
-import { isLess, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { testedFigures } from '@thaw/common/sweep/tested-figures.ts';
+import { testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { Comparison } from './compare-page.ts';
@@ -14,8 +14,8 @@ import { comparedTrials } from './read-runs.ts';
 export async function sweepComparison(out: string, record: SweepRecord, page: string): Promise<Comparison> {
   const { sweep } = parseSweep(record);
   const { shape, trials, seconds, winner, together } = record;
-  const figures = testedFigures(trials);
-  const better = isLess(shape.metric) ? 'lower is better' : 'higher is better';
+  const figures = testedMetrics(trials);
+  const better = isLowerBetter(shape.metric) ? 'lower is better' : 'higher is better';
   const lead = `${plural(trials.length, 'trial')} in ${secondsText(seconds)}, ranked by ${metricTitle(shape.metric)} on the validation set (${better}).`;
   return {
     title: sweep.metadata.name,

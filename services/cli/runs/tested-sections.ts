@@ -1,29 +1,29 @@
 // Opening sections of a sweep page when every trial is tested: mean and standard deviation of the metrics and, for
 // cross-validation, the metrics of the pooled out-of-fold predictions. Pure.
 
-import { figuresIn, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
-import type { JudgedTogether } from '@thaw/common/results/tested-fold.ts';
-import { spreadText, type TestedFigure } from '@thaw/common/sweep/tested-figures.ts';
+import { metricText, metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
+import { spreadText, type TestedMetric } from '@thaw/common/sweep/tested-figures.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '@thaw/pages/parts.ts';
 import { testTables } from '@thaw/pages/report/page/section/test-results.ts';
 
 export interface TestedRuns {
-  readonly figures: readonly TestedFigure[];
+  readonly figures: readonly TestedMetric[];
   /** Metrics of the pooled out-of-fold predictions; only for cross-validation. */
-  readonly together?: JudgedTogether | undefined;
+  readonly together?: PooledTest | undefined;
 }
 
 export function testedSections({ figures, together }: TestedRuns): Section[] {
-  const ofAll = new Map(figuresIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]));
-  const table = tableMarkup<TestedFigure>({
+  const ofAll = new Map(namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]));
+  const table = tableMarkup<TestedMetric>({
     caption: 'Test metrics',
     rows: figures,
     columns: [
       { title: 'metric', cell: ({ name }) => metricTitle(name) },
       { title: 'mean ± standard deviation', isNumber: true, cell: spreadText },
       ...(together
-        ? [{ title: 'pooled folds', isNumber: true, cell: ({ name }: TestedFigure) => ofAll.get(name) ?? none }]
+        ? [{ title: 'pooled folds', isNumber: true, cell: ({ name }: TestedMetric) => ofAll.get(name) ?? none }]
         : []),
     ],
   });

@@ -8,16 +8,16 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import type { Seen } from '@thaw/common/objectives/objective.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import type { Result } from '../inference/open-result.ts';
+import type { TrainedModel } from '../inference/open-result.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
-import { type AnswerQueue, nextOf, openAnswerQueue } from './answer-queue.ts';
+import { nextBatch, openPredictionQueue, type PredictionQueue } from './answer-queue.ts';
 
 let folder = '';
 let bytes: Buffer;
-let queue: AnswerQueue;
+let queue: PredictionQueue;
 let processesBefore: readonly string[] = [];
 const lost: string[] = [];
 
@@ -27,13 +27,13 @@ before(async () => {
   const { graph, job, manifest } = prepared;
   const { task, model } = job;
   const loss = plainCrossEntropy;
-  const result: Result = {
+  const result: TrainedModel = {
     ...{ name: 'tiny', graph, weights, task, labels: manifest.classes, loss, temperature: 1 },
     preprocessing: model.preprocessing,
   };
   bytes = await readFile(path.join(images, 'circle', '000.png'));
   processesBefore = await children();
-  queue = await openAnswerQueue({
+  queue = await openPredictionQueue({
     result,
     engine: 'cpu',
     env: {},
@@ -51,19 +51,19 @@ async function children(): Promise<readonly string[]> {
   return (await readFile(`/proc/self/task/${process.pid}/children`, 'utf8')).trim().split(' ');
 }
 
-const pictures = (count: number) => Array.from({ length: count }, () => ({ name: 'a.png', bytes }));
+const images = (count: number) => Array.from({ length: count }, () => ({ name: 'a.png', bytes }));
 
 test('returns predictions in sample order, even with an unreadable sample', async () => {
   const unreadable = { name: 'b.png', bytes: Buffer.from('no picture') };
-  const [first, second, third] = await queue.ask([...pictures(1), unreadable, ...pictures(1)]);
+  const [first, second, third] = await queue.ask([...images(1), unreadable, ...images(1)]);
   assert.ok(first && 'probabilities' in first);
   assert.deepEqual(third, first);
   assert.ok(second && 'error' in second);
 });
 
 test('a killed worker fails only its current requests, and another one serves the queue', async () => {
-  const inWork = [queue.ask(pictures(blockSize)), queue.ask(pictures(blockSize))];
-  const waiting = queue.ask(pictures(blockSize));
+  const inWork = [queue.ask(images(blockSize)), queue.ask(images(blockSize))];
+  const waiting = queue.ask(images(blockSize));
   const answering = (await children()).find((pid) => !processesBefore.includes(pid));
   const failed = Promise.all(inWork.map((one) => assert.rejects(one, { code: 'OutOfMemory' })));
   process.kill(Number(answering), 'SIGKILL');
@@ -74,7 +74,7 @@ test('a killed worker fails only its current requests, and another one serves th
 
 test('batches requests but leaves other workers their share', () => {
   const taken = (samples: readonly number[], samplesAtOnce: number, processes: number): number =>
-    nextOf(samples.map((count) => ({ request: pictures(count) })), { samplesAtOnce, processes }).length; // biome-ignore format: a line
+    nextBatch(samples.map((count) => ({ request: images(count) })), { samplesAtOnce, processes }).length; // biome-ignore format: a line
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 1), 8);
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 2), 4);
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 1, 2), 1);
@@ -91,7 +91,7 @@ test('a video is a temporary file while it is processed, and counts as waiting',
     },
   });
   const result = { task: 'videoClassification', graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
-  const own = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  const own = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
   assert.deepEqual(await own.ask([{ name: 'a.mp4', bytes: Buffer.from('frames') }]), [{ error: 'is torn' }]);
   assert.deepEqual(
@@ -104,15 +104,15 @@ test('a video is a temporary file while it is processed, and counts as waiting',
 test('batched images keep their own confidence thresholds', async (context) => {
   const predicted = { kind: 'predicted', outputs: new Float32Array() } as const;
   scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
-  context.mock.method(objectiveOf('objectDetection').answers, 'answer', (...given: unknown[]) => ({
-    fields: { from: (given.at(-1) as Seen).scoreMin },
+  context.mock.method(objectiveOf('objectDetection').predictions, 'answer', (...given: unknown[]) => ({
+    fields: { from: (given.at(-1) as PredictionContext).scoreMin },
   }));
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
   const result = { task: 'objectDetection', graph: { layers: [] }, weights: new Map(), preprocessing } as never;
-  const own = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  const own = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
-  const picture = { name: 'a.png', bytes };
-  const answers = await own.ask([{ ...picture, score: 0.25 }, picture, { ...picture, score: 0 }]);
+  const image = { name: 'a.png', bytes };
+  const answers = await own.ask([{ ...image, score: 0.25 }, image, { ...image, score: 0 }]);
   assert.deepEqual(answers, [{ from: 0.25 }, { from: undefined }, { from: 0 }]);
 });
 
@@ -126,7 +126,7 @@ test('batched requests get their own predictions, and a failure does not kill th
     },
   });
   const result = { task: 'imageClassification', graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
-  const own = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  const own = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
   const ask = (letters: string) => own.ask(Array.from(letters, (name) => ({ name, bytes: Buffer.from(name) })));
   await Promise.all(['a', '!'].map((letters) => assert.rejects(ask(letters), { code: 'NonFinite' })));

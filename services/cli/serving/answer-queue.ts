@@ -6,20 +6,20 @@ import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
-import { answerSamples } from '../inference/answer-samples.ts';
-import { type AskedRows, askedRows } from '../inference/asked-rows.ts';
-import { type FoundRegions, foundRegions } from '../inference/found-regions.ts';
+import { predictSamples } from '../inference/answer-samples.ts';
+import { type ModelInputs, prepareInputs } from '../inference/asked-rows.ts';
+import { createLocalizer, type Localizer } from '../inference/found-regions.ts';
 import type { NamedFile } from '../inference/list-files.ts';
-import type { Result } from '../inference/open-result.ts';
-import { isEndOfProcess, type ModelQueueOptions, openModelQueue, type Waiting } from './model-queue.ts';
+import type { TrainedModel } from '../inference/open-result.ts';
+import { isWorkerLost, type ModelQueueOptions, openModelQueue, type PendingRequest } from './model-queue.ts';
 import type { SentSample } from './request-samples.ts';
 
 /** A prediction in the format of `thaw predict --json`, or an error. */
-export type ServedAnswer = Readonly<Record<string, unknown>> | { readonly error: string };
+export type ServedPrediction = Readonly<Record<string, unknown>> | { readonly error: string };
 
-export interface AnswerQueue {
+export interface PredictionQueue {
   /** Returns predictions in sample order. Throws if the worker process dies, and Cancelled once the queue is closed. */
-  ask(samples: readonly SentSample[]): Promise<readonly ServedAnswer[]>;
+  ask(samples: readonly SentSample[]): Promise<readonly ServedPrediction[]>;
   /** Number of samples queued or in progress. */
   waiting(): number;
   /** Why the model is unavailable, or null if it is healthy. */
@@ -27,20 +27,20 @@ export interface AnswerQueue {
   close(): Promise<void>;
 }
 
-type Asked = Waiting<readonly SentSample[], readonly ServedAnswer[]>;
+type PendingPrediction = PendingRequest<readonly SentSample[], readonly ServedPrediction[]>;
 
 /** Resolves once the model is loaded. Throws if loading fails. */
-export async function openAnswerQueue(options: ModelQueueOptions): Promise<AnswerQueue> {
+export async function openPredictionQueue(options: ModelQueueOptions): Promise<PredictionQueue> {
   const { result } = options;
   let waiting = 0;
   let samplesAtOnce = 1;
-  const queue = await openModelQueue<readonly SentSample[], readonly ServedAnswer[]>(options, {
+  const queue = await openModelQueue<readonly SentSample[], readonly ServedPrediction[]>(options, {
     atOnce: 2,
     async warmUp(inference) {
       samplesAtOnce = await inference.prepare();
     },
     answer: (asked, inference, processes) =>
-      answerTogether(nextOf(asked, { samplesAtOnce, processes }), { inference, result }),
+      processBatch(nextBatch(asked, { samplesAtOnce, processes }), { inference, result }),
   });
   return {
     async ask(samples) {
@@ -59,10 +59,10 @@ export async function openAnswerQueue(options: ModelQueueOptions): Promise<Answe
 
 interface Work {
   readonly inference: Inference;
-  readonly result: Result;
+  readonly result: TrainedModel;
 }
 
-interface Sharing {
+interface BatchLimits {
   /** The model's preferred batch size. */
   readonly samplesAtOnce: number;
   readonly processes: number;
@@ -71,9 +71,9 @@ interface Sharing {
 /**
  * Takes one worker's fair share of the queued requests, at least one. A larger batch would leave other workers idle.
  */
-export function nextOf<One extends { readonly request: readonly SentSample[] }>(
+export function nextBatch<One extends { readonly request: readonly SentSample[] }>(
   asked: One[],
-  { samplesAtOnce, processes }: Sharing,
+  { samplesAtOnce, processes }: BatchLimits,
 ): One[] {
   const waiting = asked.reduce((sum, { request }) => sum + request.length, 0);
   const samplesMax = Math.min(samplesAtOnce, Math.ceil(waiting / processes));
@@ -86,39 +86,39 @@ export function nextOf<One extends { readonly request: readonly SentSample[] }>(
   return asked.splice(0, requests);
 }
 
-async function answerTogether(asked: readonly Asked[], work: Work): Promise<void> {
+async function processBatch(asked: readonly PendingPrediction[], work: Work): Promise<void> {
   try {
-    const answers = await answersOf(
+    const predictions = await predictBatch(
       asked.flatMap(({ request }) => request),
       work,
     );
-    for (const { request, resolve } of asked) resolve(answers.splice(0, request.length));
+    for (const { request, resolve } of asked) resolve(predictions.splice(0, request.length));
   } catch (thrown) {
     const error = toThawError(thrown);
     for (const { reject } of asked) reject(error);
-    if (isEndOfProcess(error)) throw error;
+    if (isWorkerLost(error)) throw error;
   }
 }
 
 /** Samples in order, keyed by names that are unique within the batch. */
 type NamedSamples = ReadonlyMap<string, SentSample>;
 
-async function answersOf(unnamed: readonly SentSample[], work: Work): Promise<ServedAnswer[]> {
+async function predictBatch(unnamed: readonly SentSample[], work: Work): Promise<ServedPrediction[]> {
   const sent: NamedSamples = new Map(unnamed.map((sample, index) => [String(index), sample]));
   const { result } = work;
   if (isReadOnce(result)) {
     const samples = Array.from(sent, ([name, { bytes }]) => ({ name, file: '', rows: [bytes] }));
     return inOrder(sent, { samples, regions: null, unreadable: [] }, work);
   }
-  return inFolderOfTheirOwn(sent, async (files, place) => {
-    const { preprocessing, ...asked } = await askedRows(files, result, place);
-    const regions = await foundRegions({ ...result, preprocessing }, {}, place);
+  return withTemporaryFiles(sent, async (files, scratch) => {
+    const { preprocessing, ...asked } = await prepareInputs(files, result, scratch);
+    const regions = await createLocalizer({ ...result, preprocessing }, {}, scratch);
     return inOrder(sent, { ...asked, regions: regions && withScores(regions, sent) }, work);
   });
 }
 
 /** Applies each request's own confidence threshold, because a batch may combine several requests. */
-function withScores(regions: FoundRegions, sent: NamedSamples): FoundRegions {
+function withScores(regions: Localizer, sent: NamedSamples): Localizer {
   return {
     ...regions,
     seen: async (file, outputs) => ({
@@ -132,31 +132,33 @@ function withScores(regions: FoundRegions, sent: NamedSamples): FoundRegions {
  * Whether samples can stay in memory. Localization and token tasks reread the sample's file, and videos are opened by
  * path.
  */
-function isReadOnce({ task }: Result): boolean {
+function isReadOnce({ task }: TrainedModel): boolean {
   const { labels } = objectiveOf(task);
   return ['classes', 'tags', 'numbers'].includes(labels) && !modalityOf(task).opensFiles;
 }
 
-interface Asking extends Omit<AskedRows, 'preprocessing'> {
-  readonly regions: FoundRegions | null;
+interface PreparedBatch extends Omit<ModelInputs, 'preprocessing'> {
+  readonly regions: Localizer | null;
 }
 
 async function inOrder(
   sent: NamedSamples,
-  { samples, regions, unreadable }: Asking,
+  { samples, regions, unreadable }: PreparedBatch,
   { inference, result }: Work,
-): Promise<ServedAnswer[]> {
-  const answers = new Map<string, ServedAnswer>(unreadable.map(({ name, reason }) => [name, { error: reason }]));
+): Promise<ServedPrediction[]> {
+  const predictions = new Map<string, ServedPrediction>(
+    unreadable.map(({ name, reason }) => [name, { error: reason }]),
+  );
   const soon = { predict: (rows: Parameters<Inference['predict']>[0]) => inference.predict(rows, true) };
-  for await (const found of answerSamples(samples, { result, inference: soon, regions })) {
+  for await (const found of predictSamples(samples, { result, inference: soon, regions })) {
     const answer = found.answer === null ? { error: found.reason } : found.answer.fields;
-    answers.set(found.sample.name, answer);
+    predictions.set(found.sample.name, answer);
   }
-  return Array.from(sent.keys(), (name) => answers.get(name) ?? { error: 'has no prediction' });
+  return Array.from(sent.keys(), (name) => predictions.get(name) ?? { error: 'has no prediction' });
 }
 
 /** Writes the samples to temporary files for the duration of `work`. */
-async function inFolderOfTheirOwn<T>(
+async function withTemporaryFiles<T>(
   sent: NamedSamples,
   work: (files: readonly NamedFile[], folder: string) => Promise<T>,
 ): Promise<T> {

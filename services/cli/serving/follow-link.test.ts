@@ -18,7 +18,7 @@ it('serves what the link leads to, and tries again what could not be opened', as
   const ending = new AbortController();
   const told: string[] = [];
   await followLink(at('link'), {
-    ...{ from, signal: ending.signal, lookMilliseconds: 1 },
+    ...{ from, signal: ending.signal, pollMilliseconds: 1 },
     async serve(run) {
       if (told.length === 0) throw new Error('no memory');
       told.push(`served ${path.basename(run)}`);

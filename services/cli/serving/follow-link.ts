@@ -4,18 +4,18 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-export interface Following {
+export interface FollowOptions {
   /** The folder served initially. */
   readonly from: string;
   /** Serves the model in a folder. Throws on failure. */
   readonly serve: (folder: string) => Promise<void>;
   readonly failed: (folder: string, thrown: unknown) => void;
   readonly signal: AbortSignal;
-  readonly lookMilliseconds?: number;
+  readonly pollMilliseconds?: number;
 }
 
 /** Number of polling intervals to wait after a failure. */
-const looksAfterFailure = 30;
+const intervalsAfterFailure = 30;
 
 /** Resolves a symlink. Returns the path itself if it is not a symlink or is dangling. */
 export async function linkedFolder(out: string): Promise<string> {
@@ -24,13 +24,13 @@ export async function linkedFolder(out: string): Promise<string> {
 }
 
 /** Resolves once the signal is aborted and no model is loading. */
-export async function followLink(out: string, following: Following): Promise<void> {
-  const { serve, failed, signal, lookMilliseconds = 2000 } = following;
+export async function followLink(out: string, following: FollowOptions): Promise<void> {
+  const { serve, failed, signal, pollMilliseconds = 2000 } = following;
   let served = following.from;
-  for (let looks = 1; ; ) {
-    await delay(looks * lookMilliseconds, undefined, { signal }).catch(() => undefined);
+  for (let intervals = 1; ; ) {
+    await delay(intervals * pollMilliseconds, undefined, { signal }).catch(() => undefined);
     if (signal.aborted) return;
-    looks = 1;
+    intervals = 1;
     const folder = await linkedFolder(out);
     if (folder === served || folder === out) continue;
     try {
@@ -38,7 +38,7 @@ export async function followLink(out: string, following: Following): Promise<voi
       served = folder;
     } catch (thrown) {
       failed(folder, thrown);
-      looks = looksAfterFailure;
+      intervals = intervalsAfterFailure;
     }
   }
 }

@@ -6,11 +6,11 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TextRequest } from '@thaw/trainer/inference/messages.ts';
 import { generateRoute } from './generate-route.ts';
 import { type ModelServer, startModelServer } from './model-server.ts';
-import type { WritingQueue } from './writing-queue.ts';
+import type { GenerationQueue } from './writing-queue.ts';
 
 /** A model that says each word again, and breaks off at "break". */
 const asked: TextRequest[] = [];
-const echo: WritingQueue = {
+const echo: GenerationQueue = {
   async write(request, { tell }) {
     asked.push(request);
     const words = String(request.text).split(' ');
@@ -99,7 +99,7 @@ test('takes each option up to its limits, and none beyond them', async () => {
 test('rejects requests when the queue is full, and stops generating on disconnect', { timeout: 60_000 }, async (t) => {
   const model = new EventEmitter();
   let waiting = 0;
-  const slow: WritingQueue = {
+  const slow: GenerationQueue = {
     ...echo,
     async write(request, listener) {
       model.emit('asked', listener.signal);
@@ -124,7 +124,7 @@ test('rejects requests when the queue is full, and stops generating on disconnec
 
 test('begins its events before the first piece, and has no proxy hold them back', { timeout: 60_000 }, async (t) => {
   const client = new EventEmitter();
-  const waiting: WritingQueue = {
+  const waiting: GenerationQueue = {
     ...echo,
     write: (...given) => once(client, 'heard').then(() => echo.write(...given)),
   };

@@ -4,12 +4,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
+import { defaultSampling } from '@thaw/trainer/generation/choose-token.ts';
 import { z } from 'zod';
-import { type Answer, createBodies, openEvents, refusalOf, sendJson } from './http-answers.ts';
+import { createBodies, errorResponse, type HttpResponse, openEvents, sendJson } from './http-answers.ts';
 import type { Route } from './model-server.ts';
-import { readBody, type SentBody } from './sent-body.ts';
-import { requireRoom, type WritingQueue } from './writing-queue.ts';
+import { type RequestBody, readBody } from './sent-body.ts';
+import { type GenerationQueue, requireCapacity } from './writing-queue.ts';
 
 /** Maximum size of a request body. Only a few thousand characters fit in a model's context. */
 const bodyBytesMax = 2 ** 20;
@@ -20,15 +20,15 @@ const wanted = 'JSON: {"text": "…"} with optional tokens, temperature, topP, s
 const requestSchema = z.strictObject({
   text: z.string(),
   tokens: z.int().min(1).max(tokensMax).default(100),
-  temperature: z.number().min(0).max(100).default(usualChoice.temperature),
-  topP: z.number().positive().max(1).default(usualChoice.topP),
+  temperature: z.number().min(0).max(100).default(defaultSampling.temperature),
+  topP: z.number().positive().max(1).default(defaultSampling.topP),
   seed: z.int().min(0).max(999_999_999).default(1),
   /** Whether to stream the output. */
   stream: z.boolean().optional(),
 });
-type WriteRequest = z.infer<typeof requestSchema>;
+type GenerateRequest = z.infer<typeof requestSchema>;
 
-export function generateRoute(queue: WritingQueue): Route {
+export function generateRoute(queue: GenerationQueue): Route {
   const bodies = createBodies(bodyBytesMax, "only the end of a long prompt fits in the model's context");
   return {
     path: '/generate',
@@ -37,18 +37,18 @@ export function generateRoute(queue: WritingQueue): Route {
     unhealthy: queue.unhealthy,
     close: queue.close,
     async serve(request, response) {
-      requireRoom(queue);
+      requireCapacity(queue);
       const { stream, ...asked } = await bodies.read(request, (body) =>
         requestOf(body, request.headers['content-type'] ?? ''),
       );
-      const leaving = new AbortController();
-      response.once('close', () => leaving.abort());
-      const { signal } = leaving;
+      const disconnect = new AbortController();
+      response.once('close', () => disconnect.abort());
+      const { signal } = disconnect;
       if (stream ?? asksForEvents(request)) return sendEvents(response, (tell) => queue.write(asked, { tell, signal }));
       const { text, tokens, isEnded: ended, seconds } = await queue.write(asked, { tell: () => undefined, signal });
-      const answer = { status: 200, body: { prompt: asked.text, text, tokens, ended, seconds }, samples: 1 };
-      sendJson(response, answer);
-      return answer;
+      const reply = { status: 200, body: { prompt: asked.text, text, tokens, ended, seconds }, samples: 1 };
+      sendJson(response, reply);
+      return reply;
     },
   };
 }
@@ -58,15 +58,15 @@ function asksForEvents({ headers: { accept = '' } }: IncomingMessage): boolean {
 }
 
 /** Throws DataInvalid. */
-async function requestOf(body: Uint8Array, contentType: string): Promise<WriteRequest> {
-  const { data, error } = requestSchema.safeParse(askedIn(await readBody(body, contentType, wanted)));
+async function requestOf(body: Uint8Array, contentType: string): Promise<GenerateRequest> {
+  const { data, error } = requestSchema.safeParse(requestFields(await readBody(body, contentType, wanted)));
   if (data) return data;
   const [issue] = error.issues;
-  const place = issue?.path.join('.') || 'the request';
-  throw new ThawError('DataInvalid', `${place}: ${issue?.message}; expected ${wanted}`);
+  const field = issue?.path.join('.') || 'the request';
+  throw new ThawError('DataInvalid', `${field}: ${issue?.message}; expected ${wanted}`);
 }
 
-function askedIn(sent: SentBody): unknown {
+function requestFields(sent: RequestBody): unknown {
   if (sent.kind === 'json') return sent.value;
   if (sent.kind === 'form') return Object.fromEntries(sent.fields.map(([name, value]) => [name, ofField(name, value)]));
   const text = decodeText(sent.bytes);
@@ -84,15 +84,15 @@ function ofField(name: string, value: string): unknown {
 /** Streams JSON events: `text` for each chunk, then `tokens`, `ended` and `seconds`, or `error` on failure. */
 async function sendEvents(
   response: ServerResponse,
-  write: (tell: (text: string) => void) => ReturnType<WritingQueue['write']>,
-): Promise<Answer> {
+  generate: (tell: (text: string) => void) => ReturnType<GenerationQueue['write']>,
+): Promise<HttpResponse> {
   const send = openEvents(response);
   try {
-    const { tokens, isEnded: ended, seconds } = await write((text) => send({ text }));
+    const { tokens, isEnded: ended, seconds } = await generate((text) => send({ text }));
     send({ tokens, ended, seconds });
     return { status: 200, body: null, samples: 1 };
   } catch (thrown) {
-    const refusal = refusalOf(toThawError(thrown));
+    const refusal = errorResponse(toThawError(thrown));
     send(refusal.body);
     return refusal;
   } finally {

@@ -5,8 +5,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { Registry } from 'prom-client';
 import { timmGraph } from '../../../test/support/made-timm.ts';
 import { threadsOf } from '../processes/model-processes.ts';
-import { usableProcessors } from '../processes/processors.ts';
-import { createBodies, refusalOf, tooBusy } from './http-answers.ts';
+import { usableCpuCores } from '../processes/processors.ts';
+import { createBodies, errorResponse, tooBusy } from './http-answers.ts';
 import { servingMetrics } from './serving-metrics.ts';
 
 /** A request with so many bytes, which may say less or nothing of its length. */
@@ -24,7 +24,7 @@ test('a body may have as many bytes as are allowed, whatever it says of its leng
   const { read } = createBodies(10, 'send less');
   assert.deepEqual([await read(request(10), lengthOf), await read(request(10, null), lengthOf)], [10, 10]);
   for (const large of [request(11), request(11, null), request(1, 11)]) {
-    const refused = await read(large, lengthOf).catch((error: ThawError) => refusalOf(error));
+    const refused = await read(large, lengthOf).catch((error: ThawError) => errorResponse(error));
     assert.deepEqual(refused, {
       status: 413,
       body: { error: 'found a body of more than 10 bytes; send less', code: 'DataInvalid' },
@@ -56,19 +56,19 @@ test('a body takes the room that it announces, and one that is too large is read
 });
 
 test('maps invalid requests, unavailability and internal errors to status codes', () => {
-  const statusOf = (error: ThawError) => refusalOf(error).status;
+  const statusOf = (error: ThawError) => errorResponse(error).status;
   assert.equal(statusOf(new ThawError('DataInvalid', '')), 400);
   assert.equal(statusOf(new ThawError('Cancelled', '')), 503);
   assert.equal(statusOf(new ThawError('NonFinite', '')), 500);
   assert.equal(statusOf(tooBusy()), 503);
-  assert.deepEqual(refusalOf(tooBusy()).body, { error: tooBusy().message });
+  assert.deepEqual(errorResponse(tooBusy()).body, { error: tooBusy().message });
 });
 
 test('requests are counted by their status, and samples by their number', async () => {
   const registry = new Registry();
   const metrics = servingMetrics(registry, () => 3);
-  metrics.answered(200, 5, 0.5);
-  metrics.answered(400, 0, 0.25);
+  metrics.recordResponse(200, 5, 0.5);
+  metrics.recordResponse(400, 0, 0.25);
   const lines = (await registry.metrics()).split('\n');
   for (const line of [
     'thaw_serve_waiting_samples 3',
@@ -87,7 +87,7 @@ test('only the first worker uses several CPU cores, and only for a large model',
     [threadsOf(1, 'tensorflow', large), threadsOf(0, 'wasm', large), threadsOf(0, 'tensorflow', small)],
     [1, 1, 1],
   );
-  assert.equal(threadsOf(0, 'tensorflow', large), usableProcessors());
+  assert.equal(threadsOf(0, 'tensorflow', large), usableCpuCores());
 });
 
 test('a compressed body is refused, not read as something else', async () => {

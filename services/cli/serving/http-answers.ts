@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly body: unknown;
   /** Number of samples or prompts processed. */
@@ -17,7 +17,7 @@ export const headers = {
   'referrer-policy': 'no-referrer',
 };
 
-export function sendJson(response: ServerResponse, { status, body }: Answer): void {
+export function sendJson(response: ServerResponse, { status, body }: HttpResponse): void {
   const after = status === 503 ? { 'retry-after': '1' } : {};
   response.writeHead(status, { ...headers, ...after, 'content-type': 'application/json' });
   response.end(`${JSON.stringify(body)}\n`);
@@ -40,7 +40,7 @@ export function tooBusy(): TooBusy {
 
 const statuses: Readonly<Partial<Record<ThawError['code'], number>>> = { DataInvalid: 400, Cancelled: 503 };
 
-export function refusalOf(error: ThawError): Answer {
+export function errorResponse(error: ThawError): HttpResponse {
   const { code, message } = error;
   if (error instanceof TooBusy) return { status: 503, body: { error: message } };
   return { status: error instanceof TooLarge ? 413 : (statuses[code] ?? 500), body: { error: message, code } };
@@ -85,13 +85,13 @@ function requireUncompressed({ headers: { 'content-encoding': encoding = 'identi
   throw new ThawError('DataInvalid', `found a body compressed as ${encoding}; expected one that is not compressed`);
 }
 
-interface Largest {
+interface BodyLimit {
   readonly bytesMax: number;
   readonly remedy: string;
 }
 
 /** Throws TooLarge as soon as the limit is exceeded. */
-async function bodyOf(request: IncomingMessage, { bytesMax, remedy }: Largest): Promise<Uint8Array> {
+async function bodyOf(request: IncomingMessage, { bytesMax, remedy }: BodyLimit): Promise<Uint8Array> {
   const pieces: Buffer[] = [];
   let length = 0;
   const requireFitting = (bytes: number): void => {

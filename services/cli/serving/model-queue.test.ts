@@ -8,16 +8,16 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import { openResult, type Result } from '../inference/open-result.ts';
+import { openTrainedModel, type TrainedModel } from '../inference/open-result.ts';
 import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
-import { isEndOfProcess, openModelQueue } from './model-queue.ts';
+import { isWorkerLost, openModelQueue } from './model-queue.ts';
 
 let folder = '';
-let result: Result;
+let result: TrainedModel;
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-model-queue-'));
   await writeTinyResult(folder, { formats: ['safetensors'] });
-  result = await openResult(path.join(folder, 'out'));
+  result = await openTrainedModel(path.join(folder, 'out'));
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
@@ -119,7 +119,7 @@ test('a healthy worker serves the queue when another runs out of memory', async 
 test('a process is replaced when its memory or its engine is gone, and not for a bad sample', () => {
   const codes = ['OutOfMemory', 'EngineUnavailable', 'DataInvalid'] as const;
   assert.deepEqual(
-    codes.map((code) => isEndOfProcess(new ThawError(code, ''))),
+    codes.map((code) => isWorkerLost(new ThawError(code, ''))),
     [true, true, false],
   );
 });

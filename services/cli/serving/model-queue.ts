@@ -5,12 +5,12 @@ import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
-import { askedSettings } from '../inference/asked-rows.ts';
-import type { Result } from '../inference/open-result.ts';
+import { inputPreprocessing } from '../inference/asked-rows.ts';
+import type { TrainedModel } from '../inference/open-result.ts';
 import { modelProcesses, threadsOf } from '../processes/model-processes.ts';
 
 export interface ModelQueueOptions {
-  readonly result: Result;
+  readonly result: TrainedModel;
   readonly engine: EngineKind;
   readonly env: NodeJS.ProcessEnv;
   /** Number of worker processes. The default depends on CPU cores and memory. */
@@ -20,7 +20,7 @@ export interface ModelQueueOptions {
 }
 
 /** A pending request. */
-export interface Waiting<Request, Answer> {
+export interface PendingRequest<Request, Answer> {
   readonly request: Request;
   resolve(answer: Answer): void;
   reject(error: ThawError): void;
@@ -44,11 +44,11 @@ export interface ModelWork<Request, Answer> {
    * Removes some pending requests from the queue and processes them. `processes` is the number of workers sharing the
    * queue.
    */
-  answer(waiting: Waiting<Request, Answer>[], inference: Inference, processes: number): Promise<void>;
+  answer(waiting: PendingRequest<Request, Answer>[], inference: Inference, processes: number): Promise<void>;
 }
 
-interface Line<Request, Answer> {
-  readonly waiting: Waiting<Request, Answer>[];
+interface QueueState<Request, Answer> {
+  readonly waiting: PendingRequest<Request, Answer>[];
   /** Aborted after the last response. Stops all workers, including those still loading the model. */
   readonly ending: AbortController;
   /** Number of workers that have loaded the model. */
@@ -73,17 +73,23 @@ export async function openModelQueue<Request, Answer>(
   options: ModelQueueOptions,
   work: ModelWork<Request, Answer>,
 ): Promise<ModelQueue<Request, Answer>> {
-  const line: Line<Request, Answer> = { waiting: [], ending: new AbortController(), open: 0, lost: '', idle: [] };
-  const keeping: Promise<void>[] = [];
+  const state: QueueState<Request, Answer> = {
+    waiting: [],
+    ending: new AbortController(),
+    open: 0,
+    lost: '',
+    idle: [],
+  };
+  const workers: Promise<void>[] = [];
   const start = (): Promise<void> =>
     new Promise((resolve, reject) => {
-      const worker = keeping.length;
-      keeping.push(keepAnswering(line, work, { ...options, worker, onOpen: resolve, onUnopened: reject }));
+      const worker = workers.length;
+      workers.push(superviseWorker(state, work, { ...options, worker, onOpen: resolve, onUnopened: reject }));
     });
   await start();
   const { result, processes = modelProcesses(result), onLost } = options;
   const startOthers = async (): Promise<void> => {
-    while (keeping.length < processes && !line.ending.signal.aborted) {
+    while (workers.length < processes && !state.ending.signal.aborted) {
       start().catch(onLost); // if not all workers fit, the rest serve the requests
       await turn(); // yield to requests and shutdown, because sending a large model is slow
     }
@@ -94,17 +100,17 @@ export async function openModelQueue<Request, Answer>(
   return {
     async ask(request) {
       if (isClosed) throw new ThawError('Cancelled', 'the server is shutting down');
-      const answer = new Promise<Answer>((resolve, reject) => line.waiting.push({ request, resolve, reject }));
+      const answer = new Promise<Answer>((resolve, reject) => state.waiting.push({ request, resolve, reject }));
       asked.add(answer);
-      wakeOne(line.idle);
+      wakeOne(state.idle);
       return answer.finally(() => asked.delete(answer));
     },
-    unhealthy: () => (line.open > 0 ? null : line.lost),
+    unhealthy: () => (state.open > 0 ? null : state.lost),
     async close() {
       isClosed = true;
       await Promise.allSettled(asked);
-      line.ending.abort();
-      await Promise.all(keeping);
+      state.ending.abort();
+      await Promise.all(workers);
     },
   };
 }
@@ -118,22 +124,22 @@ function wakeOne(idle: Idle[]): void {
   next.wake();
 }
 
-interface Keeping extends ModelQueueOptions {
+interface WorkerOptions extends ModelQueueOptions {
   readonly worker: number;
   readonly onOpen: () => void;
   readonly onUnopened: (error: ThawError) => void;
 }
 
 /** Keeps one worker running until the queue closes. Gives up if the model fails to load the first time. */
-async function keepAnswering<Request, Answer>(
-  line: Line<Request, Answer>,
+async function superviseWorker<Request, Answer>(
+  state: QueueState<Request, Answer>,
   work: ModelWork<Request, Answer>,
-  { worker, onOpen, onUnopened, ...options }: Keeping,
+  { worker, onOpen, onUnopened, ...options }: WorkerOptions,
 ): Promise<void> {
   const { engine, env } = options;
   const threads = threadsOf(worker, engine, options.result);
-  const model = { ...options.result, preprocessing: askedSettings(options.result), engine, threads };
-  const { signal } = line.ending;
+  const model = { ...options.result, preprocessing: inputPreprocessing(options.result), engine, threads };
+  const { signal } = state.ending;
   let wasOpen = false;
   while (!signal.aborted) {
     let isOpen = false;
@@ -141,19 +147,19 @@ async function keepAnswering<Request, Answer>(
       await work.warmUp(inference);
       isOpen = true;
       wasOpen = true;
-      line.open += 1;
+      state.open += 1;
       onOpen();
-      await Promise.all(Array.from({ length: work.atOnce }, () => answerWhileOpen(line, work, { worker, inference })));
+      await Promise.all(Array.from({ length: work.atOnce }, () => serveRequests(state, work, { worker, inference })));
     };
     try {
       await withInference(model, env, serve, signal);
     } catch (thrown) {
       if (signal.aborted) return;
       const error = toThawError(thrown);
-      if (isOpen) line.open -= 1;
-      line.lost = error.message;
+      if (isOpen) state.open -= 1;
+      state.lost = error.message;
       // Other workers serve the pending requests, unless no worker can load the model.
-      if (!isOpen && line.open === 0) for (const { reject } of line.waiting.splice(0)) reject(error);
+      if (!isOpen && state.open === 0) for (const { reject } of state.waiting.splice(0)) reject(error);
       if (!wasOpen) return onUnopened(error);
       options.onLost(error);
       await delay(restartMilliseconds, undefined, { signal }).catch(() => undefined);
@@ -161,25 +167,25 @@ async function keepAnswering<Request, Answer>(
   }
 }
 
-interface Open {
+interface LoadedWorker {
   readonly worker: number;
   readonly inference: Inference;
 }
 
 /** Throws when the worker process dies. */
-async function answerWhileOpen<Request, Answer>(
-  line: Line<Request, Answer>,
+async function serveRequests<Request, Answer>(
+  state: QueueState<Request, Answer>,
   { answer }: ModelWork<Request, Answer>,
-  { worker, inference }: Open,
+  { worker, inference }: LoadedWorker,
 ): Promise<never> {
   for (;;) {
-    if (line.waiting.length > 0) await answer(line.waiting, inference, line.open);
-    else await untilAsked(line.idle, { worker, inference });
+    if (state.waiting.length > 0) await answer(state.waiting, inference, state.open);
+    else await waitForRequest(state.idle, { worker, inference });
   }
 }
 
 /** Throws if the worker process dies while idle. */
-async function untilAsked(idle: Idle[], { worker, inference }: Open): Promise<void> {
+async function waitForRequest(idle: Idle[], { worker, inference }: LoadedWorker): Promise<void> {
   let own: Idle = { worker, wake: () => undefined };
   const asked = new Promise<void>((wake) => {
     own = { worker, wake };
@@ -192,6 +198,6 @@ async function untilAsked(idle: Idle[], { worker, inference }: Open): Promise<vo
 }
 
 /** Whether the error means that the worker process died and must be replaced. */
-export function isEndOfProcess({ code }: ThawError): boolean {
+export function isWorkerLost({ code }: ThawError): boolean {
   return code === 'OutOfMemory' || code === 'EngineUnavailable';
 }

@@ -4,17 +4,17 @@ import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import type { AnswerQueue, ServedAnswer } from './answer-queue.ts';
+import type { PredictionQueue, ServedPrediction } from './answer-queue.ts';
 import { sendJson } from './http-answers.ts';
 import { type Endpoint, type ModelServer, startModelServer } from './model-server.ts';
 import { predictRoute } from './predict-route.ts';
 import { type SentSample, samplesMax } from './request-samples.ts';
 
 /** A model that reports how long a sample is, and cannot read one that begins with "x". */
-const lengths: AnswerQueue = {
+const lengths: PredictionQueue = {
   async ask(samples) {
     if (samples.some(({ name }) => name === 'huge.png')) throw new ThawError('OutOfMemory', 'the process was ended');
-    return samples.map(({ bytes }): ServedAnswer => {
+    return samples.map(({ bytes }): ServedPrediction => {
       return bytes[0] === 120 ? { error: 'cannot be decoded' } : { length: bytes.length };
     });
   },
@@ -78,7 +78,10 @@ test('reports what is wrong with a request, and with the model', async () => {
 });
 
 test('reads the confidence threshold from the URL and rejects an invalid one', async (t) => {
-  const scores: AnswerQueue = { ...lengths, ask: async (samples) => samples.map(({ score = 'usual' }) => ({ score })) };
+  const scores: PredictionQueue = {
+    ...lengths,
+    ask: async (samples) => samples.map(({ score = 'usual' }) => ({ score })),
+  };
   const objects = await start('objectDetection', scores);
   t.after(() => objects.close());
   const asked = async (query: string, { address } = objects): Promise<string> => {
@@ -96,7 +99,7 @@ test('reads the confidence threshold from the URL and rejects an invalid one', a
 
 test('takes texts and questions as JSON', async (t) => {
   const heard: SentSample[] = [];
-  const listening: AnswerQueue = {
+  const listening: PredictionQueue = {
     ...lengths,
     ask: (samples) => {
       heard.push(...samples);
@@ -255,7 +258,7 @@ test('reports its health and counts POST requests by status', async (t) => {
 test('a replaced model finishes its requests before it is closed', async () => {
   const happened: string[] = [];
   const gate = new EventEmitter();
-  const named = (name: string, wait = async (): Promise<unknown> => null): AnswerQueue => ({
+  const named = (name: string, wait = async (): Promise<unknown> => null): PredictionQueue => ({
     ...lengths,
     ask: () => wait().then(() => [{ name }]),
     close: async () => void happened.push(`${name} is closed`),

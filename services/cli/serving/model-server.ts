@@ -3,15 +3,15 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { dialled, hostOf, isLoopback } from '@thaw/common/environment/address.ts';
-import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { hostOf, isLoopback, localDialAddress } from '@thaw/common/environment/address.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { listenOn } from '@thaw/common/environment/http-listen.ts';
 import { foreignHost } from '@thaw/common/environment/local-host.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
-import { chatError, chatRefusalOf, isOfChat } from './chat/chat-errors.ts';
-import { type Answer, headers, refusalOf, sendJson } from './http-answers.ts';
-import { answerPreflight, isPreflight, nameOrigin } from './other-origins.ts';
+import { chatError, chatErrorResponse, isOpenAiPath } from './chat/chat-errors.ts';
+import { errorResponse, type HttpResponse, headers, sendJson } from './http-answers.ts';
+import { answerPreflight, isPreflight, setCorsHeaders } from './other-origins.ts';
 import { servingMetrics } from './serving-metrics.ts';
 import { type ServedModel, type ServedPage, servingPage } from './serving-page.ts';
 
@@ -21,7 +21,7 @@ export interface Endpoint {
   /** Description of the expected POST body; absent for GET endpoints. */
   readonly wanted?: string;
   /** Sends the response and returns it for the metrics. Throws only if nothing has been sent yet. */
-  serve(request: IncomingMessage, response: ServerResponse): Promise<Answer>;
+  serve(request: IncomingMessage, response: ServerResponse): Promise<HttpResponse>;
 }
 
 /** A model's main endpoint. */
@@ -57,14 +57,14 @@ export interface ModelServer {
 }
 
 /** Time that a replaced model gets to finish its requests. */
-const lastRequestsMilliseconds = 300_000;
+const drainMilliseconds = 300_000;
 
 /** Throws SettingInvalid if the address cannot be bound. */
 export async function startModelServer(options: ModelServerOptions): Promise<ModelServer> {
   const { listen, origins = [] } = options;
   const isLocal = isLoopback(hostOf(listen));
   const registry = createRegistry();
-  let current = offerOf(options);
+  let current = servingStateOf(options);
   const metrics = servingMetrics(registry, () => current.route.waiting());
 
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -72,11 +72,11 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
     const [path = ''] = (request.url ?? '').split('?', 1);
     const endpoint = endpoints.find((one) => one.path === path);
     const refuse = (status: number, error: string): void =>
-      sendJson(response, isOfChat(path) ? chatError(status, error) : { status, body: { error } });
+      sendJson(response, isOpenAiPath(path) ? chatError(status, error) : { status, body: { error } });
     const isReading = request.method === 'GET' || request.method === 'HEAD';
     const foreign = isLocal ? foreignHost(request.headers.host) : null;
     if (foreign !== null) return refuse(403, foreign);
-    nameOrigin(request, response, origins);
+    setCorsHeaders(request, response, origins);
     if (endpoint && isPreflight(request)) return answerPreflight(request, response, origins);
     if (path === '/' && isReading) return sendPage(response, page);
     if (path === '/healthz' && isReading) return sendHealth(response, route.unhealthy());
@@ -89,11 +89,11 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
     }
     const began = performance.now();
     const { status, samples = 0 } = await endpoint.serve(request, response).catch((thrown: unknown) => {
-      const refusal = (isOfChat(path) ? chatRefusalOf : refusalOf)(toThawError(thrown));
+      const refusal = (isOpenAiPath(path) ? chatErrorResponse : errorResponse)(toThawError(thrown));
       sendJson(response, refusal);
       return refusal;
     });
-    if (!isReading) metrics.answered(status, samples, (performance.now() - began) / 1000);
+    if (!isReading) metrics.recordResponse(status, samples, (performance.now() - began) / 1000);
   };
 
   const server = createServer((request, response) => {
@@ -102,15 +102,15 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
     requests.add(served);
     void served.then(() => requests.delete(served));
   });
-  const port = await listenOn(server, everyAddress(listen), 'the model');
+  const port = await listenOn(server, withIpv4Fallback(listen), 'the model');
   server.ref();
   return {
-    address: dialled(listen, port),
+    address: localDialAddress(listen, port),
     async replace(model) {
       if (!server.listening) return model.route.close();
       const former = current;
-      current = offerOf(model);
-      await Promise.race([Promise.all(former.requests), delay(lastRequestsMilliseconds, undefined, { ref: false })]);
+      current = servingStateOf(model);
+      await Promise.race([Promise.all(former.requests), delay(drainMilliseconds, undefined, { ref: false })]);
       await former.route.close();
     },
     async close() {
@@ -125,7 +125,7 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
 }
 
 /** Returns a model's endpoints, page and set of in-flight requests. */
-function offerOf({ result, route }: OpenModel) {
+function servingStateOf({ result, route }: OpenModel) {
   const endpoints = [route, ...(route.others ?? [])];
   const named = endpoints.map(({ path, wanted }) => (wanted === undefined ? path : `POST ${path}`));
   const notFound = `not found; the endpoints are ${named.join(', ')}, /, /healthz and /metrics`;

@@ -1,10 +1,14 @@
 // CORS: response headers and OPTIONS preflight handling. Only origins that the user has listed are allowed.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Answer, headers, sendJson } from './http-answers.ts';
+import { type HttpResponse, headers, sendJson } from './http-answers.ts';
 
 /** Sets the CORS headers if the request's origin is in `allowed`; "*" allows all. */
-export function nameOrigin({ headers: asked }: IncomingMessage, response: ServerResponse, allowed: readonly string[]) {
+export function setCorsHeaders(
+  { headers: asked }: IncomingMessage,
+  response: ServerResponse,
+  allowed: readonly string[],
+) {
   if (allowed.length === 0) return;
   response.setHeader('vary', 'Origin');
   if (!isAllowed(asked.origin, allowed)) return;
@@ -17,19 +21,19 @@ export function isPreflight({ method, headers: asked }: IncomingMessage): boolea
 }
 
 /** How long browsers may cache a preflight response. */
-const knownSeconds = 600;
+const maxAgeSeconds = 600;
 
 export function answerPreflight(request: IncomingMessage, response: ServerResponse, allowed: readonly string[]): void {
   const { origin = '', 'access-control-request-headers': wanted } = request.headers;
   if (!isAllowed(origin, allowed)) {
-    sendJson(response, refusedPage(origin));
+    sendJson(response, forbiddenOrigin(origin));
     return;
   }
   response.writeHead(204, {
     ...headers,
     'access-control-allow-methods': 'GET, POST',
     ...(wanted !== undefined && { 'access-control-allow-headers': wanted }),
-    'access-control-max-age': String(knownSeconds),
+    'access-control-max-age': String(maxAgeSeconds),
   });
   response.end();
 }
@@ -38,7 +42,7 @@ function isAllowed(origin: string | undefined, allowed: readonly string[]): bool
   return allowed.includes('*') || (origin !== undefined && allowed.includes(origin));
 }
 
-function refusedPage(origin: string): Answer {
+function forbiddenOrigin(origin: string): HttpResponse {
   const remedy = `allow it with \`thaw serve … --allow-origin ${origin}\``;
   return { status: 403, body: { error: `the origin ${origin} is not allowed (CORS); ${remedy}` } };
 }

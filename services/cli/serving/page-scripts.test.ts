@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { createContext, runInContext } from 'node:vm';
-import { runsText } from '@thaw/common/data/coco-runs.ts';
+import { encodeCocoRle } from '@thaw/common/data/coco-runs.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { servingPage } from './serving-page.ts';
 
@@ -47,7 +47,7 @@ test('objects are listed by their numbers, and a mask is filled column by column
   const { call } = scriptOf('imageClassification');
   assert.equal(JSON.stringify(call.rowsOf?.({ objects: [{ class: 'cat', score: 0.5 }] })), '[["1 cat","50.0 %"]]');
   const filled: number[][] = [];
-  const mask = { size: [40, 4], counts: runsText([38, 45, 50, 2, 25]) };
+  const mask = { size: [40, 4], counts: encodeCocoRle([38, 45, 50, 2, 25]) };
   call.fillMask?.({ fillRect: (...place: number[]) => filled.push(place) }, mask);
   assert.deepEqual(filled, [
     [0, 38, 1, 2],

@@ -3,40 +3,40 @@
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { scoreNumber } from '../arguments/options.ts';
-import { fits } from '../inference/found-regions.ts';
-import type { AnswerQueue } from './answer-queue.ts';
+import { optionApplies } from '../inference/found-regions.ts';
+import type { PredictionQueue } from './answer-queue.ts';
 import { createBodies, sendJson, tooBusy } from './http-answers.ts';
 import type { Route } from './model-server.ts';
-import { type AskedModel, samplesMax, samplesOf, wanted } from './request-samples.ts';
+import { expectedBody, type ModelInputKind, samplesMax, samplesOf } from './request-samples.ts';
 
-export interface PredictOptions extends AskedModel {
-  readonly queue: AnswerQueue;
+export interface PredictOptions extends ModelInputKind {
+  readonly queue: PredictionQueue;
   readonly bodyBytesMax: number;
 }
 
 /** With this many samples queued, new requests get a 503 response. */
 const waitingMax = 4 * samplesMax;
 
-export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions): Route {
+export function predictRoute({ queue, bodyBytesMax, ...model }: PredictOptions): Route {
   const bodies = createBodies(bodyBytesMax, 'raise the limit with --body-megabytes');
   return {
     path: '/predict',
-    wanted: wanted(asked),
+    wanted: expectedBody(model),
     waiting: queue.waiting,
     unhealthy: queue.unhealthy,
     close: queue.close,
     async serve(request: IncomingMessage, response) {
       if (queue.waiting() >= waitingMax) throw tooBusy();
-      const answer = await bodies.read(request, async (body) => {
-        const { samples, isList } = await samplesOf(body, request.headers['content-type'] ?? '', asked);
-        const score = scoreOf(request, asked);
-        const answers = await queue.ask(score === null ? samples : samples.map((sample) => ({ ...sample, score })));
-        if (isList) return { status: 200, body: answers, samples: samples.length };
-        const [one = { error: 'has no prediction' }] = answers;
+      const reply = await bodies.read(request, async (body) => {
+        const { samples, isList } = await samplesOf(body, request.headers['content-type'] ?? '', model);
+        const score = scoreOf(request, model);
+        const predictions = await queue.ask(score === null ? samples : samples.map((sample) => ({ ...sample, score })));
+        if (isList) return { status: 200, body: predictions, samples: samples.length };
+        const [one = { error: 'has no prediction' }] = predictions;
         return { status: 'error' in one ? 422 : 200, body: one, samples: 1 };
       });
-      sendJson(response, answer);
-      return answer;
+      sendJson(response, reply);
+      return reply;
     },
   };
 }
@@ -45,9 +45,9 @@ export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions):
  * Parses the confidence threshold `?score=`, the equivalent of `--score`. Returns null if it is absent or does not
  * apply to the task. Throws DataInvalid.
  */
-function scoreOf({ url = '' }: IncomingMessage, { task }: AskedModel): number | null {
+function scoreOf({ url = '' }: IncomingMessage, { task }: ModelInputKind): number | null {
   const text = new URL(url, 'http://model').searchParams.get('score');
-  if (text === null || !fits('score', task)) return null;
+  if (text === null || !optionApplies('score', task)) return null;
   try {
     return scoreNumber(text);
   } catch (cause) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { samplesOf, wanted } from './request-samples.ts';
+import { expectedBody, samplesOf } from './request-samples.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -49,7 +49,7 @@ test('the expected body is described per task', () => {
   const tasks = ['imageClassification', 'textClassification', 'questionAnswering'] as const;
   golden(
     'expected bodies',
-    tasks.map((task) => wanted({ task })),
+    tasks.map((task) => expectedBody({ task })),
   );
 });
 

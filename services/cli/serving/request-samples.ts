@@ -6,7 +6,7 @@ import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { z } from 'zod';
-import { readBody, type SentBody, type SentFile } from './sent-body.ts';
+import { type RequestBody, readBody, type SentFile } from './sent-body.ts';
 
 /** A sample in a request. Its name defaults to "sample". */
 export interface SentSample extends SentFile {
@@ -20,7 +20,7 @@ export interface SentSamples {
   readonly isList: boolean;
 }
 
-export interface AskedModel {
+export interface ModelInputKind {
   readonly task: TaskName;
   /** Whether the model takes text pairs. */
   readonly hasPairs?: boolean;
@@ -35,54 +35,55 @@ const pairSchema = z.strictObject({ text: z.string(), text_pair: z.string() });
 const questionSchema = z.strictObject({ question: z.string().min(1), context: z.string() });
 
 /** Throws DataInvalid for a body that holds no sample of the task. */
-export async function samplesOf(body: Uint8Array, contentType: string, asked: AskedModel): Promise<SentSamples> {
-  const found = await read(body, contentType, asked);
+export async function samplesOf(body: Uint8Array, contentType: string, model: ModelInputKind): Promise<SentSamples> {
+  const found = await read(body, contentType, model);
   const { length } = found.samples;
-  if (length === 0) throw new ThawError('DataInvalid', `found no file in the form; expected ${wanted(asked)}`);
+  if (length === 0) throw new ThawError('DataInvalid', `found no file in the form; expected ${expectedBody(model)}`);
   if (length <= samplesMax) return found;
   throw new ThawError('DataInvalid', `found ${length} samples; expected at most ${samplesMax} in a request`);
 }
 
-async function read(body: Uint8Array, contentType: string, asked: AskedModel): Promise<SentSamples> {
-  const sent = await readBody(body, contentType, wanted(asked));
-  if (sent.kind === 'json') return ofJson(sent.value, asked);
-  if (sent.kind === 'form') return ofForm(sent, asked);
-  if (body.length === 0) throw new ThawError('DataInvalid', `found an empty body; expected ${wanted(asked)}`);
-  if (objectiveOf(asked.task).labels === 'answers')
-    throw new ThawError('DataInvalid', `found a raw file or plain text; expected ${wanted(asked)}`);
+async function read(body: Uint8Array, contentType: string, model: ModelInputKind): Promise<SentSamples> {
+  const sent = await readBody(body, contentType, expectedBody(model));
+  if (sent.kind === 'json') return ofJson(sent.value, model);
+  if (sent.kind === 'form') return ofForm(sent, model);
+  if (body.length === 0) throw new ThawError('DataInvalid', `found an empty body; expected ${expectedBody(model)}`);
+  if (objectiveOf(model.task).labels === 'answers')
+    throw new ThawError('DataInvalid', `found a raw file or plain text; expected ${expectedBody(model)}`);
   return { samples: [{ name: 'sample', bytes: sent.bytes }], isList: false };
 }
 
 /** Describes the request body that this task expects. */
-export function wanted({ task, hasPairs }: AskedModel): string {
+export function expectedBody({ task, hasPairs }: ModelInputKind): string {
   if (objectiveOf(task).labels === 'answers') return 'JSON: {"question": "…", "context": "…"}, or an array of them';
-  const { noun, standsInLists } = modalityOf(task);
+  const { noun, canBeInline: standsInLists } = modalityOf(task);
   const fields = hasPairs ? '{"text": "…", "text_pair": "…"}' : '{"text": "…"}';
   const json = standsInLists ? `, or JSON: ${fields}, or an array of them` : '';
   return `the bytes of one ${noun}, or a multipart form with several files${json}`;
 }
 
 /** Files always get an array response. A single text field is treated like a single JSON object. */
-function ofForm({ fields, files }: Extract<SentBody, { kind: 'form' }>, asked: AskedModel): SentSamples {
-  const { task } = asked;
+function ofForm({ fields, files }: Extract<RequestBody, { kind: 'form' }>, model: ModelInputKind): SentSamples {
+  const { task } = model;
   const names = [...new Set(fields.map(([name]) => name))];
-  const isText = modalityOf(task).standsInLists === true && (files.length === 0 || names.includes('text'));
+  const isText = modalityOf(task).canBeInline === true && (files.length === 0 || names.includes('text'));
   const found = `found a form${fieldsOf(Object.fromEntries(fields))}`;
   if (files.length > 0 && (isText || objectiveOf(task).labels === 'answers'))
-    throw new ThawError('DataInvalid', `${found} and files; expected ${wanted(asked)}`);
+    throw new ThawError('DataInvalid', `${found} and files; expected ${expectedBody(model)}`);
   if (!isText || fields.length === 0) return { samples: files, isList: true };
   const isList = names.length === 1 && fields.length > 1;
   if (!isList && names.length < fields.length)
-    throw new ThawError('DataInvalid', `${found}, some of them repeated; expected ${wanted(asked)}`);
+    throw new ThawError('DataInvalid', `${found}, some of them repeated; expected ${expectedBody(model)}`);
   const value = isList ? fields.map((field) => Object.fromEntries([field])) : Object.fromEntries(fields);
-  return ofJson(value, asked, 'a form');
+  return ofJson(value, model, 'a form');
 }
 
-function ofJson(value: unknown, asked: AskedModel, what = 'unexpected JSON'): SentSamples {
+function ofJson(value: unknown, model: ModelInputKind, what = 'unexpected JSON'): SentSamples {
   const isList = Array.isArray(value);
   const samples = (isList ? value : [value]).map((one, i) => {
-    const text = textOf(one, asked);
-    if (text === null) throw new ThawError('DataInvalid', `found ${what}${fieldsOf(one)}; expected ${wanted(asked)}`);
+    const text = textOf(one, model);
+    if (text === null)
+      throw new ThawError('DataInvalid', `found ${what}${fieldsOf(one)}; expected ${expectedBody(model)}`);
     return { name: isList ? String(i) : 'sample', bytes: Buffer.from(text) };
   });
   return { samples, isList };
@@ -94,12 +95,12 @@ function fieldsOf(value: unknown): string {
   return names.length === 0 ? '' : ` with the fields ${names.slice(0, 5).join(', ')}`;
 }
 
-function textOf(value: unknown, { task, hasPairs }: AskedModel): string | null {
+function textOf(value: unknown, { task, hasPairs }: ModelInputKind): string | null {
   if (objectiveOf(task).labels === 'answers') {
     const { data } = questionSchema.safeParse(value);
     return data ? joinQuestion(data.question, data.context) : null;
   }
-  if (!modalityOf(task).standsInLists) return null;
+  if (!modalityOf(task).canBeInline) return null;
   if (hasPairs) {
     const { data } = pairSchema.safeParse(value);
     return data ? joinQuestion(data.text, data.text_pair) : null;

@@ -2,7 +2,7 @@
 // string as text/plain, and curl sends every file as a form. Ambiguous bodies are rejected with advice.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeText, isEncoding, type NoText } from '@thaw/common/text/decode-text.ts';
+import { type DecodeFailure, decodeText, isEncoding } from '@thaw/common/text/decode-text.ts';
 
 export interface SentFile {
   /** The file name given by the client. */
@@ -10,7 +10,7 @@ export interface SentFile {
   readonly bytes: Uint8Array;
 }
 
-export type SentBody =
+export type RequestBody =
   | { readonly kind: 'json'; readonly value: unknown }
   | {
       readonly kind: 'form';
@@ -25,7 +25,7 @@ const formType = 'application/x-www-form-urlencoded';
 const typesByDefault: ReadonlySet<string> = new Set(['', 'text/plain', formType]);
 
 /** Throws DataInvalid. `wanted` describes the expected body. */
-export async function readBody(body: Uint8Array, contentType: string, wanted: string): Promise<SentBody> {
+export async function readBody(body: Uint8Array, contentType: string, wanted: string): Promise<RequestBody> {
   const [type = ''] = contentType
     .toLowerCase()
     .split(';', 1)
@@ -36,21 +36,23 @@ export async function readBody(body: Uint8Array, contentType: string, wanted: st
     const encoding = encodingOf(contentType);
     const text = type.includes('json') || typesByDefault.has(type) ? decodeText(body, encoding) : null;
     if (type.includes('json')) return { kind: 'json', value: JSON.parse(stringIn(text)) };
-    const asItIs = { kind: 'file', bytes: body } as const;
+    const rawFile = { kind: 'file', bytes: body } as const;
     if (type === formType && isWithoutZeros(text, body))
-      throw new NotClear('a file with its zero bytes stripped, as `curl -d` sends it; use `curl --data-binary @FILE`');
-    if (typeof text !== 'string') return asItIs; // the sample reader reports invalid text
+      throw new AmbiguousBody(
+        'a file with its zero bytes stripped, as `curl -d` sends it; use `curl --data-binary @FILE`',
+      );
+    if (typeof text !== 'string') return rawFile; // the sample reader reports invalid text
     const other = ofJsonText(text) ?? (type === formType ? ofFormText(text) : requireNoForm(text));
-    return other ?? (encoding === undefined ? asItIs : { kind: 'file', bytes: Buffer.from(text) });
+    return other ?? (encoding === undefined ? rawFile : { kind: 'file', bytes: Buffer.from(text) });
   } catch (thrown) {
-    if (!(thrown instanceof NotClear || thrown instanceof SyntaxError)) throw thrown;
-    const found = thrown instanceof NotClear ? thrown.message : `invalid JSON (${thrown.message})`;
+    if (!(thrown instanceof AmbiguousBody || thrown instanceof SyntaxError)) throw thrown;
+    const found = thrown instanceof AmbiguousBody ? thrown.message : `invalid JSON (${thrown.message})`;
     throw new ThawError('DataInvalid', `found ${found}; expected ${wanted}`, { cause: thrown });
   }
 }
 
 /** Describes a rejected body, phrased to follow "found". */
-class NotClear extends Error {
+class AmbiguousBody extends Error {
   override readonly name = 'AmbiguousBody';
 }
 
@@ -60,10 +62,10 @@ const formStart = /^--([^\r\n]{1,200})\r\n(?:[\w-]{1,40}:[^\r\n]{0,200}\r\n){0,3
 async function ofParts(
   body: Uint8Array,
   { contentType, boundary }: { readonly contentType: string; readonly boundary: string | undefined },
-): Promise<SentBody> {
+): Promise<RequestBody> {
   const type = boundary === undefined ? contentType : `multipart/form-data; boundary="${boundary}"`;
   const form = await new Response(body, { headers: { 'content-type': type } }).formData().catch(() => {
-    throw new NotClear('a form that cannot be read');
+    throw new AmbiguousBody('a form that cannot be read');
   });
   const fields: (readonly [string, string])[] = [];
   const files: SentFile[] = [];
@@ -80,7 +82,7 @@ async function ofParts(
 const jsonStart = /^\s*(?:\[\s*)?\{\s*(?:["'}]|\w+\s*:|$)/;
 
 /** Parses text that is or looks like JSON. Returns null for other text, even if it starts with a bracket. */
-function ofJsonText(text: string): SentBody | null {
+function ofJsonText(text: string): RequestBody | null {
   if (!/^\s*[[{]/.test(text)) return null;
   try {
     return { kind: 'json', value: JSON.parse(text) };
@@ -94,28 +96,28 @@ const fieldStart = /^[\w.[\]-]+=/;
 const howToEncode = "; send it with `curl --data-urlencode 'text=…'`, or send plain text as application/octet-stream";
 
 /** Parses a URL-encoded form. Returns null for plain text, which `curl -d` also labels as a form. */
-function ofFormText(text: string): SentBody | null {
+function ofFormText(text: string): RequestBody | null {
   const isEncoded = !/[\s\u0080-\uffff]/.test(text.trimEnd());
   if (!fieldStart.test(text)) {
     if (!isEncoded || !/%[0-9a-f]{2}|[^+]\+[^+]/i.test(text)) return null;
-    throw new NotClear(`URL-encoded text without a field name${howToEncode}`);
+    throw new AmbiguousBody(`URL-encoded text without a field name${howToEncode}`);
   }
   if (!isEncoded && /[&+%]/.test(text))
-    throw new NotClear(`a form that is not URL-encoded but contains "&", "+" or "%"${howToEncode}`);
+    throw new AmbiguousBody(`a form that is not URL-encoded but contains "&", "+" or "%"${howToEncode}`);
   const fields = [...new URLSearchParams(text)];
   if (fields.some(([, value]) => value.includes('\ufffd')) && !/%ef%bf%bd/i.test(text))
-    throw new NotClear('a form that is not valid UTF-8');
+    throw new AmbiguousBody('a form that is not valid UTF-8');
   return { kind: 'form', fields, files: [] };
 }
 
 function requireNoForm(text: string): null {
   if (!/^(text|question|context)=/.test(text)) return null;
   const remedy = `send a form as ${formType}, and a text as application/octet-stream`;
-  throw new NotClear(`text that starts like a form; ${remedy}`);
+  throw new AmbiguousBody(`text that starts like a form; ${remedy}`);
 }
 
 /** Whether the body is an image or video with its zero bytes stripped. Valid files have some in their header. */
-function isWithoutZeros(text: string | NoText | null, body: Uint8Array): boolean {
+function isWithoutZeros(text: string | DecodeFailure | null, body: Uint8Array): boolean {
   return text !== null && typeof text !== 'string' && /^(an image|a video)$/.test(text.found) && !body.includes(0);
 }
 
@@ -124,10 +126,10 @@ function encodingOf(contentType: string): string | undefined {
   const encoding = /;\s*charset="?([^\s";]+)/i.exec(contentType)?.[1];
   if (encoding === undefined || /^utf-?(8|16)/i.test(encoding)) return undefined;
   if (isEncoding(encoding)) return encoding;
-  throw new NotClear(`the unknown encoding ${encoding}`);
+  throw new AmbiguousBody(`the unknown encoding ${encoding}`);
 }
 
-function stringIn(text: string | NoText | null): string {
+function stringIn(text: string | DecodeFailure | null): string {
   if (typeof text === 'string') return text;
-  throw new NotClear(text?.found ?? 'no text');
+  throw new AmbiguousBody(text?.found ?? 'no text');
 }

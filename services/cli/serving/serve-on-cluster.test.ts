@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as client from '@kubernetes/client-node';
-import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster, fakeCluster } from '../cluster/testing/played-cluster.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { noOpenShift } from '../testing/played-kubectl.ts';
 import { type ServeOnCluster, serveOnCluster } from './serve-on-cluster.ts';
@@ -53,9 +53,9 @@ function faults(value: unknown, type: string, path: string): string[] {
 }
 
 test('prints a Deployment and a Service for the result of a job, as Kubernetes takes them', async (context) => {
-  const { world, calls } = await aPlayedCluster(context, script);
+  const { world, calls } = await aFakeCluster(context, script);
   await serveOnCluster(world, 'digits', { namespace: 'team', arguments: ['--engine', 'wasm'] });
-  const [deployment, service, ...others] = parseAllDocuments(world.written()).map((document) => document.toJS());
+  const [deployment, service, ...others] = parseAllDocuments(world.stdoutText()).map((document) => document.toJS());
   assert.deepEqual(others, []);
   assert.deepEqual(faults(deployment, 'V1Deployment', 'Deployment'), []);
   assert.deepEqual(faults(service, 'V1Service', 'Service'), []);
@@ -75,20 +75,20 @@ test('prints a Deployment and a Service for the result of a job, as Kubernetes t
 });
 
 test('a serving pod is labeled with its workspace and releases it before a new pod starts', async (context) => {
-  const { world } = await aPlayedCluster(context, script);
+  const { world } = await aFakeCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
-  const [printed] = parseAllDocuments(world.written());
+  const [printed] = parseAllDocuments(world.stdoutText());
   const { spec }: client.V1Deployment = printed?.toJS() ?? {};
   assert.deepEqual(spec?.strategy, { type: 'Recreate' });
   assert.equal(spec?.template.metadata?.labels?.['thaw.dev/workspace'], 'results');
-  assert.deepEqual(spec?.template.spec?.affinity, besideWorkspace('results'));
+  assert.deepEqual(spec?.template.spec?.affinity, workspaceAffinity('results'));
   assert.deepEqual(spec?.template.spec?.nodeSelector, { 'kubernetes.io/arch': 'amd64' });
   assert.ok(!('thaw.dev/workspace' in (spec?.selector.matchLabels ?? {})), 'a selector cannot be changed by an update');
 });
 
 test('names a job that has no result yet', async (context) => {
   const running = { metadata: { name: 'digits', namespace: 'team' }, spec: {}, status: { conditions: [] } };
-  const { world } = await aPlayedCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
+  const { world } = await aFakeCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
   await assert.rejects(serveOnCluster(world, 'digits', { arguments: [] }), {
     code: 'SourceNotFound',
     message: /^digits .*no trained model.*status digits --kube`/,
@@ -98,14 +98,14 @@ test('names a job that has no result yet', async (context) => {
 /** Serves the copied result of a recurring job. Returns the Deployment's container, and the Service. */
 async function servedRepeating(context: TestContext, repeat: object, options: Partial<ServeOnCluster> = {}) {
   const cwd = await temporaryFolder(context);
-  await writeMark(join(cwd, 'copy'), {
+  await writeJobMarker(join(cwd, 'copy'), {
     uid: '1',
     name: 'digits',
     jobDigest: 'sha256:0',
     pid: null,
     state: 'Succeeded',
   });
-  playCluster(context, {
+  fakeCluster(context, {
     'get finetunejobs.thaw.dev digits': { metadata: {}, spec: { repeat: {} }, status: { conditions: [], repeat } },
     'get persistentvolumeclaims thaw': { metadata: { namespace: 'team' } },
     'get persistentvolumeclaims': '',
@@ -114,7 +114,7 @@ async function servedRepeating(context: TestContext, repeat: object, options: Pa
   });
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await serveOnCluster(world, 'copy', { arguments: [], ...options });
-  const [deployment, service] = parseAllDocuments(world.written()).map((document) => document.toJS());
+  const [deployment, service] = parseAllDocuments(world.stdoutText()).map((document) => document.toJS());
   return { container: deployment.spec.template.spec.containers[0], service };
 }
 
@@ -143,9 +143,9 @@ for (const [what, repeat, options, message] of [
 }
 
 test('a pod is selected by job name, is restricted and has a volume for each mount', async (context) => {
-  const { world } = await aPlayedCluster(context, script);
+  const { world } = await aFakeCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
-  const { spec } = parseAllDocuments(world.written())[0]?.toJS({ maxAliasCount: 0 }) ?? {};
+  const { spec } = parseAllDocuments(world.stdoutText())[0]?.toJS({ maxAliasCount: 0 }) ?? {};
   const {
     containers: [container],
     volumes,

@@ -7,17 +7,17 @@ import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { stringify } from 'yaml';
-import { endOfJob, nameOnCluster, readJob } from '../cluster/cluster-job.ts';
-import type { ClusterPlace } from '../cluster/kubectl.ts';
+import { nameOnCluster, readJob, terminalCondition } from '../cluster/cluster-job.ts';
+import type { ClusterTarget } from '../cluster/kubectl.ts';
 import { namespaceOfClaim } from '../cluster/workspace/claim.ts';
 import { readSettings } from '../cluster/workspace/operator-settings.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { servingObjects } from './serving-objects.ts';
 
-export interface ServeOnCluster extends ClusterPlace {
+export interface ServeOnCluster extends ClusterTarget {
   /** Further arguments of `thaw serve`, for the pod. */
   readonly arguments: readonly string[];
   readonly image?: string | undefined;
@@ -26,12 +26,15 @@ export interface ServeOnCluster extends ClusterPlace {
 
 /** `asked` is a job name, a job file or a folder downloaded by `thaw results`. */
 export async function serveOnCluster(world: World, asked: string, options: ServeOnCluster): Promise<void> {
-  const mark = await readMark(resultFiles(path.resolve(world.cwd, asked)).jobMark);
+  const mark = await readJobMarker(resultFiles(path.resolve(world.cwd, asked)).jobMark);
   const named = await nameOnCluster(world, mark?.name ?? asked, options);
   const { name, kubectl } = named;
   const job = await readJob(named).catch(() => null);
   const isFollowed = job !== null && isRepeating(job);
-  if (job?.status && (isFollowed ? job.status.repeat?.served === undefined : endOfJob(job)?.type !== 'Complete')) {
+  if (
+    job?.status &&
+    (isFollowed ? job.status.repeat?.served === undefined : terminalCondition(job)?.type !== 'Complete')
+  ) {
     const how = `\`${world.command} status ${name} --kube${kubectl.flags}\` shows the job's state`;
     throw new ThawError('SourceNotFound', `${name} has no trained model on the cluster; ${how}`);
   }

@@ -3,11 +3,11 @@
 import path from 'node:path';
 import { labels } from '@thaw/common/cluster/names.ts';
 import {
-  besideWorkspace,
-  nodesOf,
+  architectureSelector,
   type PodUsers,
   restrictedContainer,
   restrictedPod,
+  workspaceAffinity,
   workspaceLabel,
 } from '@thaw/common/cluster/restricted-pod.ts';
 import { pullSecretsOf } from '@thaw/operator/objects/pull-secrets.ts';
@@ -74,21 +74,21 @@ export function servingObjects(model: ServedModel): readonly object[] {
 
 function podSpec(model: ServedModel): object {
   const { name, claim, folder, isFollowed, image, imagePullSecrets, architecture, users, options } = model;
-  const place = `${modelFolder}/${name}`;
+  const modelPath = `${modelFolder}/${name}`;
   const mounted = isFollowed
     ? { mountPath: modelFolder, subPath: path.posix.dirname(folder) }
-    : { mountPath: place, subPath: folder };
+    : { mountPath: modelPath, subPath: folder };
   const probe = { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 5 };
   return {
     ...restrictedPod(users),
     ...pullSecretsOf({ imagePullSecrets }),
-    ...(architecture !== null && { nodeSelector: nodesOf(architecture) }),
-    affinity: besideWorkspace(claim),
+    ...(architecture !== null && { nodeSelector: architectureSelector(architecture) }),
+    affinity: workspaceAffinity(claim),
     containers: [
       {
         name: role,
         image,
-        command: ['thaw', 'serve', place, '--listen', `[::]:${port}`, ...options],
+        command: ['thaw', 'serve', modelPath, '--listen', `[::]:${port}`, ...options],
         env: [{ name: 'HOME', value: '/tmp' }],
         ports: [{ name: 'http', containerPort: port }],
         resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '4', memory: '4Gi' } },

@@ -4,10 +4,10 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { contentPolicy } from '@thaw/pages/content-policy.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
-import { wholePage } from '@thaw/pages/whole-page.ts';
-import { type Result, readsPairs } from '../inference/open-result.ts';
+import { standalonePage } from '@thaw/pages/whole-page.ts';
+import { readsPairs, type TrainedModel } from '../inference/open-result.ts';
 import { objectsScript, objectsStyle } from './objects-script.ts';
-import { type PageParts, writingPage } from './writing-page.ts';
+import { generationPage, type PageParts } from './writing-page.ts';
 
 const more = ["connect-src 'self'"];
 
@@ -80,24 +80,24 @@ export interface ServedPage {
   readonly policy: string;
 }
 
-export type ServedModel = Pick<Result, 'name' | 'task'> & Partial<Pick<Result, 'preprocessing'>>;
+export type ServedModel = Pick<TrainedModel, 'name' | 'task'> & Partial<Pick<TrainedModel, 'preprocessing'>>;
 
 export function servingPage(result: ServedModel): ServedPage {
-  const isWriter = objectiveOf(result.task).answers.areTexts;
-  const parts = isWriter ? writingPage(result) : askingPage(result);
+  const isGenerative = objectiveOf(result.task).predictions.isGenerative;
+  const parts = isGenerative ? generationPage(result) : predictionPage(result);
   const shown = { ...parts, title: result.name, style: objectsStyle, more };
-  return { html: wholePage(shown), policy: contentPolicy({ ...shown, style: pageStyle + shown.style }) };
+  return { html: standalonePage(shown), policy: contentPolicy({ ...shown, style: pageStyle + shown.style }) };
 }
 
-function askingPage(result: ServedModel): PageParts {
+function predictionPage(result: ServedModel): PageParts {
   const { name, task } = result;
-  const { noun, standsInLists } = modalityOf(task);
-  const isAsked = objectiveOf(task).labels === 'answers';
+  const { noun, canBeInline: standsInLists } = modalityOf(task);
+  const hasQuestion = objectiveOf(task).labels === 'answers';
   const first = readsPairs(result)
     ? markup`<p><label>First text<br><textarea id="first" rows="4" cols="70" required></textarea></label></p>`
     : null;
   const fields = standsInLists
-    ? markup`${first}${isAsked ? markup`<p><label>Question<br><input id="question" size="60" required></label></p>` : null}
+    ? markup`${first}${hasQuestion ? markup`<p><label>Question<br><input id="question" size="60" required></label></p>` : null}
 <p><label>${first ? 'Second text' : 'Text'}<br><textarea id="text" rows="10" cols="70" required></textarea></label></p><p><button>Predict</button></p>`
     : markup`<p><label>Drop your ${noun} anywhere on this page, or choose a file: <input id="file" type="file"></label></p>`;
   const body = markup`<header><h1>${name}</h1><p class="lead">Run the model on your own ${noun}.</p></header>

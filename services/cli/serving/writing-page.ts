@@ -3,7 +3,7 @@
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { type Insert, markup } from '@thaw/pages/markup.ts';
-import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
+import { defaultSampling } from '@thaw/trainer/generation/choose-token.ts';
 
 /** The task-specific parts of the demo page. */
 export interface PageParts {
@@ -63,14 +63,14 @@ form.addEventListener('submit', (event) => {
 });
 `;
 
-export function writingPage({ name, task }: { readonly name: string; readonly task: TaskName }): PageParts {
+export function generationPage({ name, task }: { readonly name: string; readonly task: TaskName }): PageParts {
   const isChat = task === 'chat';
   const lead = isChat ? 'Ask a question, and the model answers.' : 'Enter a prompt, and the model continues it.';
   const answer = isChat ? markup`<blockquote><output id="answer"></output></blockquote>` : '';
   const body = markup`<header><h1>${name}</h1><p class="lead">${lead}</p></header>
 <main><section><form id="form"><p><label>${isChat ? 'Question' : 'Prompt'}<br><textarea id="text" rows="${isChat ? 6 : 16}" cols="80" autofocus></textarea></label></p>
 <p><label>At most <input id="tokens" type="number" value="100" min="1" max="4096" required> tokens</label>,
-<label>temperature <input id="temperature" type="number" value="${usualChoice.temperature}" min="0" max="100" step="0.1" required></label>,
+<label>temperature <input id="temperature" type="number" value="${defaultSampling.temperature}" min="0" max="100" step="0.1" required></label>,
 <label>seed <input id="seed" type="number" value="1" min="0" max="999999999" required></label></p>
 <p><button id="button">${isChat ? 'Ask' : 'Generate'}</button> <span id="said" class="note" aria-live="polite"></span></p></form>
 ${answer}</section></main>`;

@@ -6,18 +6,18 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openResult, type Result } from '../inference/open-result.ts';
+import { openTrainedModel, type TrainedModel } from '../inference/open-result.ts';
 import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
-import { openWritingQueue, requireRoom, type WritingQueue } from './writing-queue.ts';
+import { type GenerationQueue, openGenerationQueue, requireCapacity } from './writing-queue.ts';
 
 let folder = '';
-let result: Result;
-let queue: WritingQueue;
+let result: TrainedModel;
+let queue: GenerationQueue;
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-writing-'));
   await writeTinyResult(folder, { formats: ['safetensors'], changes: { spec: textChanges }, write: writeTinyTexts });
-  result = await openResult(path.join(folder, 'out'));
-  queue = await openWritingQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  result = await openTrainedModel(path.join(folder, 'out'));
+  queue = await openGenerationQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
 });
 after(async () => {
   await queue.close();
@@ -53,9 +53,9 @@ test('counts pending requests and is full at 64', async () => {
   const listener = { tell: () => undefined, signal: AbortSignal.abort() };
   const write = () => queue.write(request, listener).catch(() => null);
   const waiting = Array.from({ length: 63 }, write);
-  requireRoom(queue);
+  requireCapacity(queue);
   waiting.push(write());
-  assert.throws(() => requireRoom(queue), /busy/);
+  assert.throws(() => requireCapacity(queue), /busy/);
   await Promise.all(waiting);
   assert.equal(queue.waiting(), 0);
 });
@@ -68,7 +68,7 @@ test('keeps the worker after a rejected request and replaces it after running ou
       return { written: { text: 'on', tokens: 1, givenTokens: 0, sparedTokens: 0, isEnded: true, seconds: 0 } };
     },
   });
-  const own = await openWritingQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  const own = await openGenerationQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
   const write = (text: string) => own.write({ ...request, text }, { tell() {}, signal: new AbortController().signal });
   for (const [code, processes] of [

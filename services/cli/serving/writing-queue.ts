@@ -1,13 +1,13 @@
 // Queue of text generation requests. Each worker handles one at a time, because it has a single KV cache.
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { TextRequest, WrittenText } from '@thaw/trainer/inference/messages.ts';
+import type { GeneratedText, TextRequest } from '@thaw/trainer/inference/messages.ts';
 import { tooBusy } from './http-answers.ts';
-import { isEndOfProcess, type ModelQueueOptions, openModelQueue } from './model-queue.ts';
+import { isWorkerLost, type ModelQueueOptions, openModelQueue } from './model-queue.ts';
 
-export interface WritingQueue {
+export interface GenerationQueue {
   /** Throws if the worker dies, and Cancelled if the queue is closed or the client has disconnected. */
-  write(request: TextRequest, listener: Listener): Promise<WrittenText>;
+  write(request: TextRequest, listener: Listener): Promise<GeneratedText>;
   /** Number of requests queued or in progress. */
   waiting(): number;
   /** Why the model is unavailable, or null if it is healthy. */
@@ -26,18 +26,18 @@ export interface Listener {
 const waitingMax = 64;
 
 /** Throws TooBusy if the queue is full. */
-export function requireRoom(queue: WritingQueue): void {
+export function requireCapacity(queue: GenerationQueue): void {
   if (queue.waiting() >= waitingMax) throw tooBusy();
 }
 
 /** Resolves once the model is loaded. Throws if loading fails. */
-export async function openWritingQueue(options: ModelQueueOptions): Promise<WritingQueue> {
+export async function openGenerationQueue(options: ModelQueueOptions): Promise<GenerationQueue> {
   let waiting = 0;
-  const queue = await openModelQueue<{ readonly text: TextRequest; readonly listener: Listener }, WrittenText>(
+  const queue = await openModelQueue<{ readonly text: TextRequest; readonly listener: Listener }, GeneratedText>(
     options,
     {
       atOnce: 1,
-      warmUp: ({ generate }) => generate(firstText, () => undefined),
+      warmUp: ({ generate }) => generate(warmUpRequest, () => undefined),
       async answer(asked, { generate }) {
         const next = asked.shift();
         if (!next) return;
@@ -45,14 +45,14 @@ export async function openWritingQueue(options: ModelQueueOptions): Promise<Writ
         const { signal } = listener;
         try {
           if (signal.aborted) throw new ThawError('Cancelled', 'the client disconnected');
-          const tell = (notice: { readonly kind: string; readonly text?: string }): void => {
+          const onNotice = (notice: { readonly kind: string; readonly text?: string }): void => {
             if (notice.kind === 'written') listener.tell(notice.text ?? '');
           };
-          next.resolve(await generate(text, tell, signal));
+          next.resolve(await generate(text, onNotice, signal));
         } catch (thrown) {
           const error = toThawError(thrown);
           next.reject(error);
-          if (isEndOfProcess(error)) throw error;
+          if (isWorkerLost(error)) throw error;
         }
       },
     },
@@ -72,4 +72,4 @@ export async function openWritingQueue(options: ModelQueueOptions): Promise<Writ
   };
 }
 
-const firstText: TextRequest = { text: 'The', tokens: 2, temperature: 0, topP: 1, seed: 0 };
+const warmUpRequest: TextRequest = { text: 'The', tokens: 2, temperature: 0, topP: 1, seed: 0 };

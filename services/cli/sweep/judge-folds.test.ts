@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { judgeFolds } from './judge-folds.ts';
+import { evaluateFolds } from './judge-folds.ts';
 import { writeTrained } from './testing/played-trials.ts';
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
@@ -14,7 +14,7 @@ test('predictions are pooled only if trials differ in the fold alone and all are
   const tested = [1, 2].map((number) => aTrial(number, 0.5, { test: { loss: 1 } }));
   const folds = { 'data.split.fold': { values: ['1/3', '2/3', '3/3'] } };
   const judged = (parameters: object, trials = tested) =>
-    judgeFolds(out, { ...record, text: aSweepFile({ parameters, testAll: true }), trials });
+    evaluateFolds(out, { ...record, text: aSweepFile({ parameters, testAll: true }), trials });
   assert.equal((await judged(folds))?.count, 20);
   assert.equal(await judged(folds, [...tested, aTrial(3, 0, { state: 'failed' })]), null);
   assert.equal(await judged({ ...folds, [rateField]: { values: [0.1, 0.2] } }), null);

@@ -4,18 +4,13 @@ import { foldField } from '@thaw/common/job/fold.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import {
-  type JudgedTogether,
-  judgedTogether,
-  type TestedFold,
-  testedFoldVersion,
-} from '@thaw/common/results/tested-fold.ts';
+import { type PooledTest, poolFolds, type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { z } from 'zod';
 import type { SweepRecord } from './sweep-folder.ts';
 
 /** Returns null if the trials differ in more than the fold, or if their predictions cannot be pooled. */
-export async function judgeFolds(out: string, record: SweepRecord): Promise<JudgedTogether | null> {
+export async function evaluateFolds(out: string, record: SweepRecord): Promise<PooledTest | null> {
   const { parameters, testAll } = parseSweep(record).sweep.spec;
   const tested = record.trials.filter(({ test }) => test !== undefined);
   const isOfFolds = testAll && Object.keys(parameters).join() === foldField && tested.length === record.trials.length;
@@ -24,5 +19,5 @@ export async function judgeFolds(out: string, record: SweepRecord): Promise<Judg
     const { testedFold } = resultFiles(sweepFiles(out).trial(number));
     return readVersionedFile(testedFold, { schema: z.custom<TestedFold>(), version: testedFoldVersion });
   });
-  return judgedTogether(await Promise.all(reading));
+  return poolFolds(await Promise.all(reading));
 }

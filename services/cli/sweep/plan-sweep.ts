@@ -2,7 +2,7 @@
 
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { type SweepPrice, type SweepShape, sweepPrice } from '@thaw/common/sweep/price.ts';
+import { type SweepCost, type SweepShape, sweepCost } from '@thaw/common/sweep/price.ts';
 import { countOf } from '@thaw/common/sweep/search-space.ts';
 import { searchOf } from '@thaw/common/sweep/suggest.ts';
 import { sweepSeconds } from '@thaw/common/sweep/sweep-seconds.ts';
@@ -10,9 +10,9 @@ import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { World } from '../world.ts';
 import { prepareSweep, readSweepFile, type SweepChoice } from './read-sweep.ts';
-import { roomFor } from './trial-room.ts';
+import { trialConcurrency } from './trial-room.ts';
 
-export interface SweepForecast extends SweepPrice, SweepShape {
+export interface SweepForecast extends SweepCost, SweepShape {
   readonly name: string;
   readonly search: string;
   /** Estimated duration on this machine at typical CPU speed. Null for GPUs and other engines of unknown speed. */
@@ -38,8 +38,8 @@ export async function planSweep(
     first ??= prepared;
   });
   const pace = (first && (await paceOf?.(first))) ?? 1;
-  const price = sweepPrice(spec, shape);
-  const seconds = sweepSeconds(spec, shape, price, spec.atOnce ?? roomFor(shape));
+  const price = sweepCost(spec, shape);
+  const seconds = sweepSeconds(spec, shape, price, spec.atOnce ?? trialConcurrency(shape));
   const plan = {
     ...{ name: metadata.name, search: searchOf(spec), seconds: seconds && seconds / pace },
     ...shape,
@@ -50,7 +50,7 @@ export async function planSweep(
 
 function planText({ sweep }: ParsedSweep, plan: SweepForecast): string {
   const { trials, search, rungs, sharedStages, sharedRuns, epochs, wholeEpochs, metric, seconds } = plan;
-  const { halving, parameters, testAll, atOnce = roomFor(plan) } = sweep.spec;
+  const { halving, parameters, testAll, atOnce = trialConcurrency(plan) } = sweep.spec;
   const values = Object.entries(parameters).map(([field, parameter]) => {
     const count = countOf(parameter);
     return `   ${field}: ${Number.isFinite(count) ? plural(count, 'value') : 'a range'}`;

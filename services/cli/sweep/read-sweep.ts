@@ -10,8 +10,8 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
 import { readJobText } from '../arguments/options.ts';
-import { sayFetching } from '../view/download-progress.ts';
-import { saidIfSlow } from '../view/said-if-slow.ts';
+import { downloadReporter } from '../view/download-progress.ts';
+import { announceIfSlow } from '../view/said-if-slow.ts';
 import type { World } from '../world.ts';
 import { readFolds } from './read-folds.ts';
 import type { ReadSweep } from './sweep-folder.ts';
@@ -49,7 +49,7 @@ export function prepareSweep(
   const shape = sweepShape(parsed, async ({ given: job }) => {
     const prepared = await prepareJob({
       ...{ jobText: JSON.stringify(job), fileName: given.fileName, baseDir: given.baseDir },
-      ...{ cacheDirectory: world.cacheDirectory, s3: world.s3, hub: world.hub, fetching: sayFetching(world) },
+      ...{ cacheDirectory: world.cacheDirectory, s3: world.s3, hub: world.hub, fetching: downloadReporter(world) },
     });
     seen(prepared);
     const { stages, replicas } = prepared.plan;
@@ -62,7 +62,7 @@ export function prepareSweep(
       ...(times && { times }),
     };
   });
-  return saidIfSlow(world, 'reading the model and the data of the trials', () => shape);
+  return announceIfSlow(world, 'reading the model and the data of the trials', () => shape);
 }
 
 /** Returns a digest per stage of all inputs that affect its result and are known before training. */

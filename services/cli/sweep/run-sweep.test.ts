@@ -6,16 +6,16 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { endless } from '@thaw/common/sweep/advance.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { unlimitedEpochs } from '@thaw/common/sweep/advance.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import type { RunOptions } from '../commands/run-options.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { isForSweep, sweepFolder, sweepHere } from './sweep-command.ts';
+import { isForSweep, sweepFolder, sweepLocally } from './sweep-command.ts';
 import { readSweepRecord, writeTrialJob } from './sweep-folder.ts';
-import { type Outcome, playTrials, writeTrained } from './testing/played-trials.ts';
+import { fakeTrials, type Outcome, writeTrained } from './testing/played-trials.ts';
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
 const usual: RunOptions = {
@@ -24,13 +24,13 @@ const usual: RunOptions = {
 };
 const waitsForOthers = { timeout: 60_000 };
 
-async function aMachine(context: TestContext, ...played: [Parameters<typeof playTrials>[1], object?]) {
+async function aMachine(context: TestContext, ...played: [Parameters<typeof fakeTrials>[1], object?]) {
   const folder = await temporaryFolder(context);
-  const { env, starts } = await playTrials(context, ...played);
+  const { env, starts } = await fakeTrials(context, ...played);
   const run = async (file: string | undefined, options: Partial<RunOptions> = {}) => {
     const world = { ...capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }), env };
-    const status = await sweepHere(world, file, { ...usual, ...options });
-    const lines = world.written().trim().split('\n');
+    const status = await sweepLocally(world, file, { ...usual, ...options });
+    const lines = world.stdoutText().trim().split('\n');
     const events = lines.map((line) => JSON.parse(line));
     return { status, events, end: events.at(-1) };
   };
@@ -39,7 +39,7 @@ async function aMachine(context: TestContext, ...played: [Parameters<typeof play
 }
 
 async function stored(out: string) {
-  const [mark, record] = [await readMark(resultFiles(out).jobMark), await readSweepRecord(out)];
+  const [mark, record] = [await readJobMarker(resultFiles(out).jobMark), await readSweepRecord(out)];
   assert.ok(mark && record);
   return { ...record, mark: [mark.state, mark.pid], states: record.trials.map(({ state }) => state) };
 }
@@ -54,7 +54,7 @@ test('all trials train to the first rung, and only the best one continues and is
   const goesOn = { number: 2, hasFile: false, overwrite: false, resume: true, fresh: 0 };
   assert.deepEqual(starts, [
     ...[1, 2, 3].map((number) => ({ number, ...begun })),
-    { ...goesOn, pause: { stage: 1, epochs: endless } },
+    { ...goesOn, pause: { stage: 1, epochs: unlimitedEpochs } },
     goesOn,
   ]);
   assert.deepEqual(

@@ -2,22 +2,27 @@
 // tests the winner. Each trial is stored before it starts, so that a killed sweep can resume.
 
 import path from 'node:path';
-import { writtenSources } from '@thaw/common/cluster/job-sources.ts';
+import { uncheckedFileSources } from '@thaw/common/cluster/job-sources.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { changedSources } from '@thaw/common/job/short-form.ts';
+import { mapSources } from '@thaw/common/job/short-form.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/common/sweep/advance.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { jobToBegin } from '@thaw/common/sweep/features-for-all.ts';
+import { trialJobWithSharedFeatures } from '@thaw/common/sweep/features-for-all.ts';
 import { jobsOfValues, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { folderWith } from '@thaw/coordinator/output/job-folder.ts';
-import { claimOutput, reclaimOutput, runningMark, writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import {
+  claimOutput,
+  reclaimOutput,
+  requireJobMarker,
+  writeJobMarker,
+} from '@thaw/coordinator/output/output-folder.ts';
 import { ulid } from 'ulid';
 import { typedPath } from '../arguments/paths.ts';
 import type { RunOptions } from '../commands/run-options.ts';
@@ -26,7 +31,7 @@ import { watchSignals } from '../processes/signals.ts';
 import { comparePage } from '../runs/compare-page.ts';
 import { sweepComparison } from '../runs/sweep-comparison.ts';
 import type { World } from '../world.ts';
-import { judgeFolds } from './judge-folds.ts';
+import { evaluateFolds } from './judge-folds.ts';
 import { prepareSweep } from './read-sweep.ts';
 import { runTrial, type TrialOutcome } from './run-trial.ts';
 import { nothingShared, type Shared, SharedStages } from './shared-stages.ts';
@@ -39,7 +44,7 @@ import {
   writeTrialJob,
 } from './sweep-folder.ts';
 import type { SweepEnding, SweepView } from './sweep-view.ts';
-import { roomFor } from './trial-room.ts';
+import { trialConcurrency } from './trial-room.ts';
 
 export interface SweepOptions extends Pick<RunOptions, 'trainers' | 'fresh' | 'overwrite'> {
   readonly out: string;
@@ -51,11 +56,11 @@ export async function runSweep(
   given: ReadSweep | null,
   { options, view }: { readonly options: SweepOptions; readonly view: SweepView },
 ): Promise<SweepEnding> {
-  const record = given ? await begun(world, given, options) : await takenUp(options.out);
+  const record = given ? await startSweep(world, given, options) : await resumeSweep(options.out);
   return new Sweep(world, record, options, view).run();
 }
 
-async function begun(world: World, given: ReadSweep, { out, overwrite }: SweepOptions): Promise<SweepRecord> {
+async function startSweep(world: World, given: ReadSweep, { out, overwrite }: SweepOptions): Promise<SweepRecord> {
   const parsed = parseSweep(given);
   await refuseUnfinished(world, { out, overwrite });
   const shape = await prepareSweep(world, given, parsed);
@@ -81,16 +86,16 @@ async function refuseUnfinished(
   );
 }
 
-async function takenUp(out: string): Promise<SweepRecord> {
+async function resumeSweep(out: string): Promise<SweepRecord> {
   await reclaimOutput(out);
   const record = await readSweepRecord(out);
   if (record) {
     const parsed = parseSweep(record);
     const { sweep } = parsed;
-    const sources = jobsOfValues(parsed).flatMap(writtenSources);
+    const sources = jobsOfValues(parsed).flatMap(uncheckedFileSources);
     const locations = sources.map(({ location }) => location);
     const baseDir = folderWith(locations, { baseDir: record.baseDir, out });
-    return { ...record, baseDir, trials: triedAgain(record, sweep.spec.failuresMax) };
+    return { ...record, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
   }
   throw new ThawError('OutputConflict', `${out} contains no sweep to resume; start over with --overwrite`);
 }
@@ -98,7 +103,7 @@ async function takenUp(out: string): Promise<SweepRecord> {
 /**
  * Returns the trials of a resumed sweep. If too many failed, they are retried, because the cause may have been fixed.
  */
-function triedAgain({ trials }: SweepRecord, failuresMax: number): readonly Trial[] {
+function retryFailedTrials({ trials }: SweepRecord, failuresMax: number): readonly Trial[] {
   if (trials.filter(({ state }) => state === 'failed').length <= failuresMax) return trials;
   return trials.map((trial) => {
     const { failure: _failure, ...rest } = trial;
@@ -107,10 +112,10 @@ function triedAgain({ trials }: SweepRecord, failuresMax: number): readonly Tria
 }
 
 /** Makes the job's file sources absolute, so that the trial's job file works from any folder. */
-function withWholePaths(job: object, baseDir: string): object {
-  const whole = (source: string): string =>
+function withAbsolutePaths(job: object, baseDir: string): object {
+  const absolute = (source: string): string =>
     source.startsWith('file:') ? `file:${path.resolve(baseDir, source.slice('file:'.length))}` : source;
-  return changedSources(job, whole) as object;
+  return mapSources(job, absolute) as object;
 }
 
 class Sweep {
@@ -138,7 +143,7 @@ class Sweep {
     this.#before = record.seconds;
     this.#shared = new SharedStages(record.shape);
     this.#plan = sweepPlan(parseSweep(record), record.shape);
-    this.#atOnce = this.#plan.parsed.sweep.spec.atOnce ?? roomFor(record.shape, options.trainers);
+    this.#atOnce = this.#plan.parsed.sweep.spec.atOnce ?? trialConcurrency(record.shape, options.trainers);
     this.#stopping = watchSignals(world.env, () => {
       for (const child of [...this.#children].flat()) void child.stop(0);
     });
@@ -219,7 +224,7 @@ class Sweep {
   /** Writes a trial's job file, also on resume, because the data may have moved with the sweep. */
   #writeTrialJob(trial: Trial): Promise<void> {
     const comment = `Trial ${trial.number} of the sweep ${this.#name}: ${JSON.stringify(trial.settings)}`;
-    const job = jobToBegin(this.#plan.parsed, trial);
+    const job = trialJobWithSharedFeatures(this.#plan.parsed, trial);
     return this.#writeJob(sweepFiles(this.#options.out).trialJob(trial.number), comment, job);
   }
 
@@ -261,11 +266,11 @@ class Sweep {
     const { ending } = await this.#runTrial(trial, null);
     if (ending.kind === 'cancelled') return { kind: 'stopped' };
     if (ending.kind !== 'succeeded') {
-      const said = ending.kind === 'failed' ? ending : { code: 'Internal', message: ending.kind };
+      const failure = ending.kind === 'failed' ? ending : { code: 'Internal', message: ending.kind };
       return {
         kind: 'failed',
-        code: said.code,
-        message: `trial ${trial.number}, the best one: ${said.message}`,
+        code: failure.code,
+        message: `trial ${trial.number}, the best one: ${failure.message}`,
         isBegun: true,
       };
     }
@@ -273,15 +278,15 @@ class Sweep {
     const { given } = this.#plan.parsed.trialJob(`${this.#name}-best`, trial.settings);
     await this.#writeJob(sweepFiles(out).bestJob, comment, given);
     await markBest(out, trial.number);
-    const together = await judgeFolds(out, this.#record);
+    const together = await evaluateFolds(out, this.#record);
     await this.#store({ winner: trial.number, ...(together && { together }) });
     const page = comparePage(await sweepComparison(out, this.#record, out));
-    await writeFileWhole(sweepFiles(out).page, page, "writing the sweep's report");
+    await writeFileAtomic(sweepFiles(out).page, page, "writing the sweep's report");
     return { kind: 'succeeded', trial, report: ending.report, record: this.#record };
   }
 
   #writeJob(file: string, comment: string, job: object): Promise<void> {
-    return writeTrialJob(file, comment, withWholePaths(job, this.#record.baseDir));
+    return writeTrialJob(file, comment, withAbsolutePaths(job, this.#record.baseDir));
   }
 
   async #store(changes: Partial<SweepRecord>): Promise<void> {
@@ -292,7 +297,7 @@ class Sweep {
   /** Records the sweep's outcome in the output folder's marker file, which other commands read. */
   async #mark(state: string): Promise<void> {
     const { out } = this.#options;
-    const { uid, name, jobDigest } = await runningMark(out);
-    await writeMark(out, { uid, name, jobDigest, pid: null, state });
+    const { uid, name, jobDigest } = await requireJobMarker(out);
+    await writeJobMarker(out, { uid, name, jobDigest, pid: null, state });
   }
 }

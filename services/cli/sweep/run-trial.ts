@@ -10,9 +10,9 @@ import { newEvents } from '@thaw/common/results/job-event.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
-import { readGivenJob } from '@thaw/coordinator/output/given-job.ts';
+import { readSavedJob } from '@thaw/coordinator/output/given-job.ts';
 import { readJobText } from '../arguments/options.ts';
-import { namesTrainers } from '../commands/job-to-run.ts';
+import { hasExplicitReplicas } from '../commands/job-to-run.ts';
 import { successOf } from '../commands/run-ending.ts';
 import type { Run, RunOptions } from '../commands/run-options.ts';
 import { train } from '../commands/train-run.ts';
@@ -67,25 +67,25 @@ async function started({
   stopping,
   children,
 }: TrialRun): Promise<RunEnding> {
-  const isBegun = existsSync(resultFiles(out).givenJob);
+  const hasStarted = existsSync(resultFiles(out).givenJob);
   // The sweep may have been killed after the trial finished but before that was recorded.
   const finished = await successOf(world, out).catch(() => null);
   if (finished) return finished;
   const jobText = await readJobText(jobFile);
   const parsed = parseJobFile(jobText, jobFile);
   const { trainers: ofJob } = parsed.job.spec;
-  const isFree = options.trainers === undefined && !namesTrainers(parsed);
+  const isFree = options.trainers === undefined && !hasExplicitReplicas(parsed);
   let isOver = false;
   const run: Run = {
     world,
     // The job file differs from the trial's original one if the data has moved.
-    jobFile: isBegun && (await readGivenJob(out)).jobText === jobText ? null : jobFile,
+    jobFile: hasStarted && (await readSavedJob(out)).jobText === jobText ? null : jobFile,
     out,
     options: {
       ...noOptions,
       ...(options.trainers !== undefined && { trainers: options.trainers }),
-      overwrite: !isBegun,
-      ...(isBegun && { resume: out }),
+      overwrite: !hasStarted,
+      ...(hasStarted && { resume: out }),
     },
     trainers: options.trainers ?? ofJob.replicas,
     isAutoscaled: (stage) => ofJob.autoscale !== undefined || (isFree && isAlone(stage)),

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { isSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { fieldsOf, readJobText } from '../arguments/options.ts';
+import { fieldOverrides, readJobText } from '../arguments/options.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
 import { exitStatus, type RunOptions } from '../commands/run-options.ts';
 import { viewMode } from '../view/run-view.ts';
@@ -33,7 +33,7 @@ export async function sweepFolder(world: World, file: string | undefined, option
 }
 
 function choiceOf(options: RunOptions): SweepChoice {
-  return { set: fieldsOf(options), folds: options.folds };
+  return { set: fieldOverrides(options), folds: options.folds };
 }
 
 function folderOf({ cwd }: World, given: ReadSweep): string {
@@ -41,7 +41,7 @@ function folderOf({ cwd }: World, given: ReadSweep): string {
 }
 
 /** Runs the sweep and returns the exit status. */
-export async function sweepHere(world: World, file: string | undefined, options: RunOptions): Promise<number> {
+export async function sweepLocally(world: World, file: string | undefined, options: RunOptions): Promise<number> {
   const { stdout, stderr, env } = world;
   const view = createSweepView(viewMode({ json: options.json, isTerminal: stderr.isTTY === true, env }), {
     stdout,

@@ -5,11 +5,11 @@ import { readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import type { JudgedTogether } from '@thaw/common/results/tested-fold.ts';
+import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { GivenSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import type { SweepShape } from '@thaw/common/sweep/price.ts';
-import { writeFileWhole, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { stringify } from 'yaml';
 
 const sweepRecordVersion = 1;
@@ -25,7 +25,7 @@ export interface SweepRecord extends GivenSweep {
   /** Number of the best trial, once it is tested. */
   readonly winner: number | null;
   /** Metrics of the pooled out-of-fold predictions; only for cross-validation. */
-  readonly together?: JudgedTogether;
+  readonly together?: PooledTest;
 }
 
 /** A sweep definition with the base folder for its job's relative sources. */
@@ -46,7 +46,7 @@ export async function readSweepRecord(out: string): Promise<SweepRecord | null> 
 }
 
 export async function writeSweepRecord(out: string, record: Omit<SweepRecord, 'version'>): Promise<void> {
-  await writeJsonWhole(
+  await writeJsonAtomic(
     sweepFiles(out).record,
     { version: sweepRecordVersion, ...record },
     "storing the sweep's progress",
@@ -55,7 +55,7 @@ export async function writeSweepRecord(out: string, record: Omit<SweepRecord, 'v
 
 /** Writes the job of a trial as a file that can be run alone. */
 export async function writeTrialJob(file: string, comment: string, job: object): Promise<void> {
-  await writeFileWhole(file, `# ${comment.replace(/\s+/g, ' ')}\n${stringify(job)}`, 'writing the job of a trial');
+  await writeFileAtomic(file, `# ${comment.replace(/\s+/g, ' ')}\n${stringify(job)}`, 'writing the job of a trial');
 }
 
 /** Points the `best` symlink at the best trial's output folder. */

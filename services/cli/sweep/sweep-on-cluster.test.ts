@@ -5,17 +5,17 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { aPlayedCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster } from '../cluster/testing/played-cluster.ts';
 import { runCommand } from '../commands/run.ts';
-import type { Answers } from '../testing/played-kubectl.ts';
+import type { KubectlResponses } from '../testing/played-kubectl.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 
 const file = 'kind: FineTuneSweep\nspec:\n  job: tiny.yaml\n  parameters: {train.seed: {values: [1, 2]}}\n';
 const resource = 'get finetunesweeps.thaw.dev rates';
 const over = { status: { conditions: [{ type: 'Complete', status: 'True', reason: 'Chosen' }] } };
 
-async function aCluster(context: TestContext, answers: Answers = {}) {
-  const cluster = await aPlayedCluster(context, { [resource]: '', apply: {}, ...answers });
+async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
+  const cluster = await aFakeCluster(context, { [resource]: '', apply: {}, ...answers });
   await writeFile(path.join(cluster.folder, 'tiny.yaml'), aTinyJob());
   await writeFile(path.join(cluster.folder, 'rates.yaml'), file);
   const run = (...args: readonly string[]) =>
@@ -32,14 +32,14 @@ it('a cluster gets the sweep with the job that its file names, and without defau
   const { apiVersion, metadata, spec } = JSON.parse(applied?.input ?? '{}');
   assert.deepEqual([apiVersion, metadata, spec.failuresMax], ['thaw.dev/v1alpha1', { name: 'rates' }, undefined]);
   assert.deepEqual([spec.job.task, spec.job.trainers.replicas], ['imageClassification', 2]);
-  assert.match(world.written(), /next: thaw status rates --kube -n team --watch/);
+  assert.match(world.stdoutText(), /next: thaw status rates --kube -n team --watch/);
   assert.equal(world.status(), 0);
 });
 
 it('a sweep that has finished is replaced only when its user reports it', async (context) => {
   const { run, calls, world } = await aCluster(context, { [resource]: over, delete: '' });
   await run();
-  assert.match(world.complaints(), /OutputConflict.*--overwrite/);
+  assert.match(world.stderrText(), /OutputConflict.*--overwrite/);
   assert.equal(world.status(), 1);
   await run('--overwrite');
   const verbs = calls.map(({ args }) => args[0]);
@@ -50,14 +50,14 @@ it("JSON output has the sweep's name and watch command", async (context) => {
   const { run, world } = await aCluster(context);
   await run('--json');
   const watchCommand = 'thaw status rates --kube --watch';
-  assert.deepEqual(JSON.parse(world.written()), { kind: 'sweepApplied', name: 'rates', watchCommand });
+  assert.deepEqual(JSON.parse(world.stdoutText()), { kind: 'sweepApplied', name: 'rates', watchCommand });
 });
 
 it('no success is reported after Ctrl-C', async (context) => {
   const { run, world } = await aCluster(context);
   const calls = scriptedPrograms(context, ({ child }) => [process.emit('SIGINT', 'SIGINT'), child.end(0)]);
   await run();
-  assert.deepEqual([world.written(), world.status(), calls.length], ['', 130, 1]);
+  assert.deepEqual([world.stdoutText(), world.status(), calls.length], ['', 130, 1]);
 });
 
 it('a sweep goes to the namespace of its file unless the command names one, with the fields of --set', async (context) => {
@@ -65,7 +65,7 @@ it('a sweep goes to the namespace of its file unless the command names one, with
   await writeFile(path.join(folder, 'rates.yaml'), `${file}metadata: {namespace: own}\n`);
   await run('--set', 'data.shards=4');
   await run('-n', 'team');
-  assert.deepEqual(world.written().match(/-n \w+/g), ['-n own', '-n team']);
+  assert.deepEqual(world.stdoutText().match(/-n \w+/g), ['-n own', '-n team']);
   const applied = calls.find(({ args }) => args.includes('apply'));
   assert.equal(JSON.parse(applied?.input ?? '{}').spec.job.data.shards, 4);
 });

@@ -3,8 +3,8 @@
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { fieldsOf } from '../arguments/options.ts';
-import { applyObject, objectUnderWay } from '../cluster/apply-job.ts';
+import { fieldOverrides } from '../arguments/options.ts';
+import { activeObject, applyObject } from '../cluster/apply-job.ts';
 import { sweepResource } from '../cluster/cluster-job.ts';
 import { createKubectl } from '../cluster/kubectl.ts';
 import type { RunOptions } from '../commands/run-options.ts';
@@ -18,21 +18,21 @@ import { readSweepFile } from './read-sweep.ts';
 export async function sweepOnCluster(world: World, file: string, options: RunOptions): Promise<number> {
   try {
     const { trainers } = options;
-    const set = [...fieldsOf(options), ...(trainers === undefined ? [] : [`trainers.replicas=${trainers}`])];
+    const set = [...fieldOverrides(options), ...(trainers === undefined ? [] : [`trainers.replicas=${trainers}`])];
     const { sweep, given } = parseSweep(await readSweepFile(world, file, { set, folds: options.folds }));
     const { name, namespace } = sweep.metadata;
     const kubectl = createKubectl(world, { ...options, namespace: options.namespace ?? namespace });
     const named = { name, resource: sweepResource, kubectl };
     const apply = async (): Promise<FineTuneSweep> => {
       const remedy = '--overwrite deletes it with its trials and starts over';
-      return applyObject(named, given, await objectUnderWay<FineTuneSweep>(named, options.overwrite, remedy));
+      return applyObject(named, given, await activeObject<FineTuneSweep>(named, options.overwrite, remedy));
     };
     const applied = await unlessStopped(world, apply, kubectl.close);
     if (applied === null) return 130;
-    const look = `${world.command} status ${name} --kube${kubectl.flags} --watch`;
+    const statusCommand = `${world.command} status ${name} --kube${kubectl.flags} --watch`;
     if (options.json)
-      writeText(world.stdout, `${JSON.stringify({ kind: 'sweepApplied', name, watchCommand: look })}\n`);
-    else writeText(world.stdout, `${name}: sweep submitted to the cluster\nnext: ${look}\n`);
+      writeText(world.stdout, `${JSON.stringify({ kind: 'sweepApplied', name, watchCommand: statusCommand })}\n`);
+    else writeText(world.stdout, `${name}: sweep submitted to the cluster\nnext: ${statusCommand}\n`);
     return 0;
   } catch (thrown) {
     writeText(world.stderr, errorText(thrown, world.command));

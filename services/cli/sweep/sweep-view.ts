@@ -2,26 +2,26 @@
 // on a terminal, and the best trials at the end.
 
 import {
-  figuresIn,
-  isLess,
-  lossWords,
-  mainFigure,
+  isLowerBetter,
+  lossSummary,
+  mainMetric,
   metricsIn,
   metricText,
   metricTitle,
+  namedMetricsIn,
 } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { ranked, type SweepRules, type Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { spreadText, testedFigures } from '@thaw/common/sweep/tested-figures.ts';
+import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { plainText } from '../view/display-width.ts';
 import { createLiveArea } from '../view/live-area.ts';
 import { progressText } from '../view/progress-text.ts';
 import type { RunView } from '../view/run-view.ts';
-import { cutLine, line, paint } from '../view/styled-line.ts';
+import { line, paint, truncateLine } from '../view/styled-line.ts';
 import { guardTerminal } from '../view/terminal-guard.ts';
 import type { ViewMode } from '../view/view-mode.ts';
 import { writeText } from '../view/write-text.ts';
@@ -33,7 +33,7 @@ export type SweepEnding =
   /** `isBegun` is true if the sweep can be resumed. */
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly isBegun: boolean };
 
-export interface SweepBeginning {
+export interface SweepStart {
   readonly name: string;
   readonly rules: SweepRules;
   /** Maximum number of concurrent trials. */
@@ -54,7 +54,7 @@ export interface SweepCommands {
 }
 
 export interface SweepView {
-  begin(beginning: SweepBeginning): void;
+  begin(beginning: SweepStart): void;
   /** Returns the view of a running trial. */
   of(trial: Trial): Pick<RunView, 'update' | 'warn' | 'stopping'>;
   /** Shows a trial's result. */
@@ -77,13 +77,13 @@ const columnsDefault = 80;
 
 function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
   const area = createLiveArea(stderr);
-  const underWay = new Map<number, string>();
+  const running = new Map<number, string>();
   let metric = 'loss';
   let isStopping = false;
   const draw = (above: readonly string[] = []): void => {
     const width = (stderr.columns || columnsDefault) - 1;
-    const block = [...underWay].map(([number, text]) =>
-      paint(cutLine(line(`  trial ${number}: ${text}`), width), false),
+    const block = [...running].map(([number, text]) =>
+      paint(truncateLine(line(`  trial ${number}: ${text}`), width), false),
     );
     if (isLive) area.draw(above.map(plainText), block.length > 0 ? block : ['']);
     else for (const text of above) writeText(stderr, `${plainText(text)}\n`);
@@ -98,7 +98,7 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
     of: ({ number }) => ({
       update({ status }: JobUpdate__Output) {
         if (!status || !isLive || isStopping) return;
-        underWay.set(number, progressText(status));
+        running.set(number, progressText(status));
         draw();
       },
       warn: (message) => draw([`trial ${number}: warning: ${message}`]),
@@ -106,12 +106,12 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
       stopping(how) {
         if (isStopping) return;
         isStopping = true;
-        underWay.clear();
+        running.clear();
         draw([how]);
       },
     }),
     ended(trial) {
-      underWay.delete(trial.number);
+      running.delete(trial.number);
       draw([trialLine(trial, metric)]);
     },
     finishing: ({ number, test }) => (test ? undefined : draw([`trial ${number} is the best: testing it`])),
@@ -138,7 +138,7 @@ function halvingText({ rungs, factor, testAll }: SweepRules): string {
 function trialLine({ number, state, standings, settings, failure, seconds, test }: Trial, metric: string): string {
   const last = standings.at(-1);
   const value = test
-    ? `test ${lossWords(test)}`
+    ? `test ${lossSummary(test)}`
     : last
       ? `${metricTitle(metric)} ${metricText(metric, last.value)} after ${plural(last.epochs, 'epoch')}`
       : '';
@@ -153,9 +153,9 @@ const shownTrials = 5;
 function testedText({ record }: Succeeded, { page, predict }: SweepCommands): string {
   const { trials, seconds, together } = record;
   const tested = trials.filter(({ test }) => test !== undefined);
-  const ofAll = new Map(figuresIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]));
-  const rows = testedFigures(tested).map((figure) => {
-    return [metricTitle(figure.name), spreadText(figure), ofAll.get(figure.name) ?? ''];
+  const ofAll = new Map(namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]));
+  const rows = testedMetrics(tested).map((testMetric) => {
+    return [metricTitle(testMetric.name), spreadText(testMetric), ofAll.get(testMetric.name) ?? ''];
   });
   const header = ['test', 'mean ± std', ...(together ? [`pooled (${together.count} samples)`] : [])];
   const table = [header, ...rows];
@@ -182,10 +182,10 @@ function succeededText(ending: Succeeded, commands: SweepCommands): string {
   const { trial, report, record } = ending;
   if (trial.test) return testedText(ending, commands);
   const { metric } = record.shape;
-  const best = ranked(record.trials, { isLessBetter: isLess(metric) }).slice(0, shownTrials);
-  const figure = mainFigure(report.test);
-  const test = figure
-    ? `${figure.title} ${metricText(figure.name, figure.value)}`
+  const best = ranked(record.trials, { isLessBetter: isLowerBetter(metric) }).slice(0, shownTrials);
+  const testMetric = mainMetric(report.test);
+  const test = testMetric
+    ? `${testMetric.title} ${metricText(testMetric.name, testMetric.value)}`
     : `loss ${metricText('loss', report.test.loss)}`;
   return [
     `the best of ${record.trials.length} trials in ${secondsText(record.seconds)}: trial ${trial.number}, test ${test}`,
@@ -203,25 +203,25 @@ function succeededText(ending: Succeeded, commands: SweepCommands): string {
 }
 
 function jsonView({ stdout, stderr }: Streams): SweepView {
-  const say = (event: object): void => void writeText(stdout, `${JSON.stringify(event)}\n`);
+  const emit = (event: object): void => void writeText(stdout, `${JSON.stringify(event)}\n`);
   return {
-    begin: ({ name, rules, atOnce, shape }) => say({ kind: 'sweepBegun', name, atOnce, ...rules, ...shape }),
+    begin: ({ name, rules, atOnce, shape }) => emit({ kind: 'sweepBegun', name, atOnce, ...rules, ...shape }),
     of: ({ number }) => ({
       update: () => undefined,
       warn: (message) => writeText(stderr, `trial ${number}: warning: ${message}\n`),
       stopping: (how) => writeText(stderr, `trial ${number}: ${how}\n`),
     }),
-    ended: ({ places: _places, ...trial }) => say({ kind: 'trialCompared', ...trial }),
-    finishing: ({ number }) => say({ kind: 'sweepDecided', number }),
+    ended: ({ places: _places, ...trial }) => emit({ kind: 'trialCompared', ...trial }),
+    finishing: ({ number }) => emit({ kind: 'sweepDecided', number }),
     end(ending, { predict }) {
       if (ending.kind === 'succeeded') {
         const { trial, report, record } = ending;
         const { weightsDigest, test } = report;
         const winner = { number: trial.number, settings: trial.settings, weightsDigest, test: metricsIn(test) };
-        const ofAll = trial.test && { tested: testedFigures(record.trials), together: record.together };
-        say({ kind: 'sweepEnded', outcome: 'succeeded', ...winner, ...ofAll, predictCommand: predict });
-      } else if (ending.kind === 'stopped') say({ kind: 'sweepEnded', outcome: 'cancelled' });
-      else say({ kind: 'sweepEnded', outcome: 'failed', code: ending.code, message: ending.message });
+        const ofAll = trial.test && { tested: testedMetrics(record.trials), together: record.together };
+        emit({ kind: 'sweepEnded', outcome: 'succeeded', ...winner, ...ofAll, predictCommand: predict });
+      } else if (ending.kind === 'stopped') emit({ kind: 'sweepEnded', outcome: 'cancelled' });
+      else emit({ kind: 'sweepEnded', outcome: 'failed', code: ending.code, message: ending.message });
     },
   };
 }

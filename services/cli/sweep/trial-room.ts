@@ -3,18 +3,18 @@
 import { foldField } from '@thaw/common/job/fold.ts';
 import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import { placesIn } from '@thaw/plan/trainer-needs.ts';
-import { usableProcessors } from '../processes/processors.ts';
+import { trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
+import { usableCpuCores } from '../processes/processors.ts';
 
 /**
  * Folds train sequentially, each using the whole machine, because later folds reuse the first fold's features.
  * `trainers` overrides the number of trainers per trial.
  */
-export function roomFor(
+export function trialConcurrency(
   { needs, order }: Pick<SweepShape, 'needs' | 'order'>,
   trainers = needs?.trainers ?? 1,
 ): number {
   if (!needs || order.includes(foldField)) return 1;
-  const places = placesIn(availableMemory(), needs, Math.floor(usableProcessors() / needs.processors));
-  return Math.max(1, Math.floor(places / trainers));
+  const slots = trainerSlotsIn(availableMemory(), needs, Math.floor(usableCpuCores() / needs.processors));
+  return Math.max(1, Math.floor(slots / trainers));
 }

@@ -1,13 +1,13 @@
 // Derives the progress and validation metric of a paused or finished trial from its events.
 
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { type JudgedEpoch, judgedEpoch } from '@thaw/common/results/judged-epoch.ts';
+import { type ValidatedEpoch, validatedEpoch } from '@thaw/common/results/judged-epoch.ts';
 import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import { progressOf, type TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 
 export function trialProgress(events: readonly JobEvent[], { sharedStages, metric }: SweepShape): TrialProgress {
   // A resumed run reevaluates its last epoch, with the same metrics.
-  const judgedEpochs = new Map<number, JudgedEpoch>();
+  const judgedEpochs = new Map<number, ValidatedEpoch>();
   const ended = new Set<number>();
   /** Maps each completed epoch to its stage, including epochs reused from another run. */
   const done = new Map<number, number>();
@@ -18,7 +18,7 @@ export function trialProgress(events: readonly JobEvent[], { sharedStages, metri
     if (event.kind === 'stageReused' || event.kind === 'stageContinued') {
       for (let back = 0; back < event.epochs; back++) done.set(event.lastEpoch - back, event.stage);
     }
-    const judged = judgedEpoch(event);
+    const judged = validatedEpoch(event);
     if (judged) {
       judgedEpochs.set(judged.epoch, judged);
       done.set(judged.epoch, judged.stage);

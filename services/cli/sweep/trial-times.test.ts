@@ -3,8 +3,8 @@ import { type TestContext, test } from 'node:test';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { usableProcessors } from '../processes/processors.ts';
-import { roomFor } from './trial-room.ts';
+import { usableCpuCores } from '../processes/processors.ts';
+import { trialConcurrency } from './trial-room.ts';
 import { trialTimes } from './trial-times.ts';
 
 /** Returns a function that reckons the tiny job with other fields. */
@@ -57,20 +57,20 @@ test('folds share their features, and trials do not where they have trained the 
 
 test('a trial begins only where all of its trainers have room', () => {
   // The machine has room for seven and a half trainers.
-  const needs = { trainers: 2, processors: usableProcessors() / 7.5, memoryBytes: 1 };
-  assert.deepEqual([roomFor({ needs, order: [] }), roomFor({ needs, order: [] }, 1)], [3, 7]);
+  const needs = { trainers: 2, processors: usableCpuCores() / 7.5, memoryBytes: 1 };
+  assert.deepEqual([trialConcurrency({ needs, order: [] }), trialConcurrency({ needs, order: [] }, 1)], [3, 7]);
 });
 
 test('trials share the CPU cores, but folds and trials of unknown needs have the machine alone', () => {
   const needs = { trainers: 1, processors: 1, memoryBytes: 1 };
-  const all = usableProcessors();
-  assert.equal(roomFor({ needs, order: [] }), all);
+  const all = usableCpuCores();
+  assert.equal(trialConcurrency({ needs, order: [] }), all);
   const alone = [
-    roomFor({ needs: { ...needs, processors: all }, order: [] }),
-    roomFor({ needs: { ...needs, memoryBytes: 2 ** 50 }, order: [] }),
-    roomFor({ needs, order: [] }, all + 1),
-    roomFor({ needs, order: ['data.split.fold'] }),
-    roomFor({ order: [] }),
+    trialConcurrency({ needs: { ...needs, processors: all }, order: [] }),
+    trialConcurrency({ needs: { ...needs, memoryBytes: 2 ** 50 }, order: [] }),
+    trialConcurrency({ needs, order: [] }, all + 1),
+    trialConcurrency({ needs, order: ['data.split.fold'] }),
+    trialConcurrency({ order: [] }),
   ];
   assert.deepEqual(alone, [1, 1, 1, 1, 1]);
 });

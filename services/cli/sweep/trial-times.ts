@@ -2,13 +2,13 @@
 // job.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { isStoredBefore, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import type { StageTimes, TrialTimes } from '@thaw/common/sweep/sweep-times.ts';
-import { wholeSeconds } from '@thaw/coordinator/core/stages/remaining-time.ts';
+import { maxJobSeconds } from '@thaw/coordinator/core/stages/remaining-time.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { cachedSamples, viewsMet } from '@thaw/plan/trainer-needs.ts';
-import { usualForwardSeconds } from '@thaw/plan/usual-times.ts';
+import { cachedSamples, viewsUsed } from '@thaw/plan/trainer-needs.ts';
+import { estimateForwardSeconds } from '@thaw/plan/usual-times.ts';
 
 /** Seconds in which a trial's processes start, load the model and end. */
 const processSeconds = 8;
@@ -35,15 +35,15 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
     job.stages.map((stage) => withEveryBlock(stage, graph)),
   );
   return prepared.stages.map(({ partition, plan: ofStage }, index) => {
-    const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsMet(prepared, ofStage)) : 0;
+    const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, ofStage)) : 0;
     // Features after a previously trained layer depend on all earlier stages.
     const isTrained = cuts.slice(0, index).some(({ trained }) => partition.prefix.some((path) => trained.has(path)));
     const before = isTrained ? plan.stages.slice(0, index).map(({ facts }) => facts) : [];
     return {
       trainSeconds: trainSeconds(prepared, index),
       features: digestOfJson([ofRows, partition.boundary, before]),
-      passSeconds: (rows * usualForwardSeconds(prepared, partition.prefix)) / plan.replicas,
-      isStoredBefore: isStoredBefore(cuts, index),
+      passSeconds: (rows * estimateForwardSeconds(prepared, partition.prefix)) / plan.replicas,
+      isStoredBefore: isCachedEarlier(cuts, index),
     };
   });
 }
@@ -53,5 +53,5 @@ function trainSeconds({ plan }: PreparedJob, index: number): number {
   const [stage, times] = [plan.stages[index], plan.usualTimes?.stages[index]];
   if (!stage || !times) return 0;
   const alone = { stages: [{ ...times, passSeconds: 0 }], testSeconds: 0 };
-  return wholeSeconds({ ...plan, stages: [stage], usualTimes: alone }) ?? 0;
+  return maxJobSeconds({ ...plan, stages: [stage], usualTimes: alone }) ?? 0;
 }

@@ -5,9 +5,9 @@ import type { World } from '../world.ts';
 
 export interface CapturedWorld extends World {
   /** Everything written to stdout so far. */
-  written(): string;
+  stdoutText(): string;
   /** Everything written to stderr so far. */
-  complaints(): string;
+  stderrText(): string;
   /** The status that the process would end with. */
   status(): number;
 }
@@ -20,7 +20,7 @@ export interface WorldOptions {
 
 export function capturedWorld({ stdin = '', ...folders }: WorldOptions): CapturedWorld {
   let text = '';
-  let complaints = '';
+  let errorOutput = '';
   let status = 0;
   return {
     ...folders,
@@ -29,19 +29,19 @@ export function capturedWorld({ stdin = '', ...folders }: WorldOptions): Capture
     hub: {},
     command: 'thaw',
     argv: [],
-    underWay: () => undefined,
+    notifyStarted: () => undefined,
     stdin: Readable.from([stdin]),
     stdout: sink((chunk) => {
       text += chunk;
     }),
     stderr: sink((chunk) => {
-      complaints += chunk;
+      errorOutput += chunk;
     }),
     exitWith(wanted) {
       status ||= wanted;
     },
-    written: () => text,
-    complaints: () => complaints,
+    stdoutText: () => text,
+    stderrText: () => errorOutput,
     status: () => status,
   };
 }

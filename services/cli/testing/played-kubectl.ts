@@ -5,13 +5,13 @@
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Kubectl, Started } from '../cluster/kubectl.ts';
+import type { Kubectl, KubectlProcess } from '../cluster/kubectl.ts';
 import { kubectlError } from '../cluster/kubectl-error.ts';
 import { openChannel } from '../cluster/workspace/channel.ts';
 import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
 
 /** Output after which a started call exits, like a watch that the API server closes. */
-export class LastWords {
+export class FinalOutput {
   readonly text: string;
 
   constructor(text: string) {
@@ -20,52 +20,53 @@ export class LastWords {
 }
 
 /** kubectl's output, or the error that it fails with. */
-type Answer = string | object | LastWords | ThawError;
+type KubectlResponse = string | object | FinalOutput | ThawError;
 
 /** Responses by argument prefix. An array lists the responses to successive calls. */
-export type Answers = Readonly<Record<string, Answer | readonly Answer[]>>;
+export type KubectlResponses = Readonly<Record<string, KubectlResponse | readonly KubectlResponse[]>>;
 
-export interface PlayedKubectl {
+export interface FakeKubectl {
   readonly kubectl: Kubectl;
   /** The arguments of every call. */
   readonly calls: readonly string[];
 }
 
 /**
- * A started call prints its response and keeps running, unless the response is an error or `LastWords`. `workspace` is
+ * A started call prints its response and keeps running, unless the response is an error or `FinalOutput`. `workspace` is
  * the folder that pods mount.
  */
-export function playedKubectl(answers: Answers, workspace?: string): PlayedKubectl {
+export function fakeKubectl(responses: KubectlResponses, workspace?: string): FakeKubectl {
   const calls: string[] = [];
-  const answerTo = (words: readonly string[]): string | LastWords | ThawError => {
+  const respondTo = (words: readonly string[]): string | FinalOutput | ThawError => {
     const args = words.join(' ');
-    const key = Object.keys(answers).find((start) => args.startsWith(start));
+    const key = Object.keys(responses).find((start) => args.startsWith(start));
     const turn = calls.filter((call) => call.startsWith(key ?? '')).length;
     calls.push(args);
     if (key === undefined) return new ThawError('ClusterFailed', `the test has no answer for ${args}`);
-    const all = [answers[key]].flat();
-    const answer = all[Math.min(turn, all.length - 1)];
-    if (typeof answer === 'string' || answer instanceof LastWords || answer instanceof ThawError) return answer;
-    return `${JSON.stringify(answer)}\n`;
+    const all = [responses[key]].flat();
+    const response = all[Math.min(turn, all.length - 1)];
+    if (typeof response === 'string' || response instanceof FinalOutput || response instanceof ThawError)
+      return response;
+    return `${JSON.stringify(response)}\n`;
   };
   const kubectl: Kubectl = {
     flags: ' -n team',
     async run(words) {
-      const answer = answerTo(words);
-      if (answer instanceof ThawError) throw answer;
-      return answer instanceof LastWords ? answer.text : answer;
+      const response = respondTo(words);
+      if (response instanceof ThawError) throw response;
+      return response instanceof FinalOutput ? response.text : response;
     },
     start(words) {
       const { started, end } = aCall();
-      const answer = answerTo(words);
+      const response = respondTo(words);
       if (workspace !== undefined && words.includes('serve')) {
-        const place = { root: workspace, cacheDirectory: path.join(workspace, 'cache') };
-        void serveWorkspace(openChannel(started.input, started.output), place).then(started.stop);
-      } else if (answer instanceof ThawError) end(answer);
-      else if (answer instanceof LastWords) {
-        started.output.write(answer.text);
+        const folders = { root: workspace, cacheDirectory: path.join(workspace, 'cache') };
+        void serveWorkspace(openChannel(started.input, started.output), folders).then(started.stop);
+      } else if (response instanceof ThawError) end(response);
+      else if (response instanceof FinalOutput) {
+        started.output.write(response.text);
         end(null);
-      } else started.output.write(answer);
+      } else started.output.write(response);
       return started;
     },
     close: () => undefined,
@@ -82,7 +83,7 @@ function aCall() {
       resolve(error);
     };
   });
-  return { started: { input, output, ended, stop: () => end(null) } satisfies Started, end };
+  return { started: { input, output, ended, stop: () => end(null) } satisfies KubectlProcess, end };
 }
 
 /** kubectl's error message for an API that the cluster does not have. */
@@ -91,10 +92,12 @@ export const noSuchApi = 'Error from server (NotFound): the server could not fin
 /**
  * The response of a cluster that is not OpenShift, with kubectl's own message for played-cluster.ts to write to stderr.
  */
-export const noOpenShift: Answers = { 'get --raw': Object.assign(kubectlError(noSuchApi, ''), { message: noSuchApi }) };
+export const noOpenShift: KubectlResponses = {
+  'get --raw': Object.assign(kubectlError(noSuchApi, ''), { message: noSuchApi }),
+};
 
 /** The responses of a cluster whose namespace `team` has a workspace, and whose transfer pod starts immediately. */
-export const workspaceAnswers: Answers = {
+export const workspaceResponses: KubectlResponses = {
   ...noOpenShift,
   'get persistentvolumeclaims': { metadata: { namespace: 'team' } },
   'get configmap thaw-operator': { data: { image: 'thaw:7' } },

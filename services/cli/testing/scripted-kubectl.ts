@@ -9,7 +9,7 @@ import type { TestContext } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type CapturedWorld, capturedWorld } from './captured-world.ts';
 
-export interface ScriptedAnswer {
+export interface ScriptedResponse {
   readonly stdout?: string | object;
   /** If set, the call writes this to stderr and fails. */
   readonly complaint?: string;
@@ -34,7 +34,7 @@ export interface ScriptedCluster {
 /**
  * Responses by argument prefix, ignoring --namespace and --context. An array lists the responses to successive calls.
  */
-export type Script = Readonly<Record<string, ScriptedAnswer | readonly ScriptedAnswer[]>>;
+export type Script = Readonly<Record<string, ScriptedResponse | readonly ScriptedResponse[]>>;
 
 const program = `#!/usr/bin/env node
 const { appendFileSync, readFileSync, existsSync } = require('node:fs');

@@ -44,21 +44,21 @@ export interface Spawned extends SpawnOptions {
 }
 
 /**
- * Replaces `spawn` during the test: `play` handles the programs that `isPlayed` selects, and the others really start.
+ * Replaces `spawn` during the test: `handle` handles the programs that `isFaked` selects, and the others really start.
  * Returns the faked processes in order.
  */
 export function scriptedPrograms(
   context: TestContext,
-  play: (spawned: Spawned) => unknown,
-  isPlayed: (args: readonly string[], options: SpawnOptions) => boolean = () => true,
+  handle: (spawned: Spawned) => unknown,
+  isFaked: (args: readonly string[], options: SpawnOptions) => boolean = () => true,
 ): readonly Spawned[] {
   const all: Spawned[] = [];
   const { spawn } = childProcess;
   replace(context, childProcess, 'spawn', (command: string, args: readonly string[], options: SpawnOptions = {}) => {
-    if (!isPlayed(args, options)) return spawn(command, args, options);
+    if (!isFaked(args, options)) return spawn(command, args, options);
     const spawned = { ...options, command, args, child: new ScriptedProcess() };
     all.push(spawned);
-    play(spawned);
+    handle(spawned);
     return spawned.child;
   });
   return all;
@@ -76,13 +76,13 @@ type Replied<Kind extends Request['kind']> = Omit<Extract<Reply, { kind: (typeof
 export type ModelScript = {
   readonly [Kind in Request['kind']]?: (
     request: Extract<Request, { kind: Kind }>,
-    tell: (notice: Notice) => void,
+    notify: (notice: Notice) => void,
   ) => Replied<Kind> | Promise<Replied<Kind>>;
 };
 
 export const engineClass = { engine: 'cpu', version: 'scripted 1', cpuFeatures: 'none', device: 'cpu' } as never;
 
-const usual: ModelScript = {
+const defaultScript: ModelScript = {
   open: () => ({ engineClass }),
   openVectors: () => ({ engineClass }),
   prepare: () => ({ samplesAtOnce: 1 }),
@@ -94,20 +94,20 @@ export function scriptedModels(context: TestContext, script: ModelScript = {}): 
   const all: ScriptedProcess[] = [];
   replace(context, childProcess, 'fork', () => {
     const child = new ScriptedProcess();
-    const answer = async (number: number, request: Request): Promise<void> => {
-      const say = (message: object): void => void child.emit('message', { number, ...message });
-      const reply = { ...usual, ...script }[request.kind] as (...asked: unknown[]) => object;
+    const respond = async (number: number, request: Request): Promise<void> => {
+      const emit = (message: object): void => void child.emit('message', { number, ...message });
+      const reply = { ...defaultScript, ...script }[request.kind] as (...asked: unknown[]) => object;
       try {
-        const replied = await reply(request, (notice: Notice) => say({ kind: 'notice', notice }));
-        say({ kind: 'reply', reply: { kind: replyKinds[request.kind], ...replied } });
+        const replied = await reply(request, (notice: Notice) => emit({ kind: 'notice', notice }));
+        emit({ kind: 'reply', reply: { kind: replyKinds[request.kind], ...replied } });
       } catch (thrown) {
         const { code, message } = toThawError(thrown);
-        say({ kind: 'failed', code, message });
+        emit({ kind: 'failed', code, message });
       }
     };
     const send = (message: ToInference, sent: () => void): void => {
       sent();
-      if (message.kind === 'request') void answer(message.number, message.request);
+      if (message.kind === 'request') void respond(message.number, message.request);
     };
     all.push(child);
     return Object.assign(child, { send });
@@ -131,13 +131,13 @@ export function withoutPauses(context: TestContext): readonly number[] {
 const replaced = new WeakMap<TestContext, readonly PropertyKey[]>();
 
 /** Replaces a function of a built-in Node module during the test, including its named imports. */
-export function replace<Module>(context: TestContext, module: Module, name: keyof Module, standIn: unknown): void {
+export function replace<Module>(context: TestContext, module: Module, name: keyof Module, replacement: unknown): void {
   const real = module[name];
   const put = (value: unknown): void => {
     module[name] = value as typeof real;
     syncBuiltinESMExports();
   };
-  put(standIn);
+  put(replacement);
   // Hooks run in the order in which they were added, so a second hook would restore the first replacement.
   const names = replaced.get(context) ?? [];
   if (names.includes(name)) return;

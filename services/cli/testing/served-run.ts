@@ -7,7 +7,7 @@ import type { TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { type GrpcServer, startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
@@ -32,7 +32,7 @@ export interface ServedOptions {
 
 const uid = '01TEST';
 /** A PID above the Linux maximum, so no such process exists. */
-const nobody = 4_194_305;
+const unusedPid = 4_194_305;
 
 /** Serves a run in `folder`/out. `status` overrides the default of a job that trains on one trainer. */
 export async function serveRun(
@@ -66,7 +66,7 @@ export async function serveRun(
   const server: GrpcServer = await startGrpcServer('127.0.0.1:0', services, openAccess);
   context.after(() => server.close());
   const job = { uid, name: 'digits', jobDigest: 'sha256:0' };
-  await writeMark(out, { ...job, pid: process.pid, state: 'Running' });
+  await writeJobMarker(out, { ...job, pid: process.pid, state: 'Running' });
   await writeRunAddress(out, {
     ...{ address: `127.0.0.1:${server.port}`, pid: process.pid, uid },
     page: '127.0.0.1:7003',
@@ -79,9 +79,9 @@ export async function serveRun(
       await mkdir(out, { recursive: true });
       const lines = events.map((event) => `${JSON.stringify({ id: '1.1', sequence: 1, ...event })}\n`);
       await writeFile(resultFiles(out).events, lines.join(''));
-      await writeMark(out, { ...job, pid: null, state });
+      await writeJobMarker(out, { ...job, pid: null, state });
     },
-    kill: () => writeMark(out, { ...job, pid: nobody, state: 'Running' }),
+    kill: () => writeJobMarker(out, { ...job, pid: unusedPid, state: 'Running' }),
     close: () => server.close(),
   };
 }

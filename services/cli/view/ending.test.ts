@@ -5,11 +5,11 @@ import { goldenFile } from '../../../test/support/golden.ts';
 import { endingLines, type RunEnding, writeEnding } from './ending.ts';
 import { paint } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { playRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/played-run.ts';
 
 const golden = goldenFile(import.meta.url);
 
-const { report } = playRun();
+const { report } = simulateRun();
 const kept = 'out/digits keeps logs/ and events.jsonl.';
 const succeeded: RunEnding = {
   kind: 'succeeded',

@@ -5,7 +5,7 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
-import { changeWords, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { metricChangesText, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
@@ -15,7 +15,7 @@ import { elideEnd, elideStart } from '../inference/text-columns.ts';
 import { displayWidth, padToWidth, plainText } from './display-width.ts';
 import { lossText } from './number-text.ts';
 import { type Line, line, paint, span } from './styled-line.ts';
-import { takesColour } from './view-mode.ts';
+import { supportsColor } from './view-mode.ts';
 
 export type RunEnding =
   | {
@@ -72,10 +72,10 @@ const kindsWithResult: readonly RunEnding['kind'][] = ['succeeded', 'succeededUn
 export function writeEnding(ending: RunEnding, { stdout, stderr }: EndingStreams, seconds = 0): void {
   const stream = kindsWithResult.includes(ending.kind) ? stdout : stderr;
   const width = stream.isTTY ? stream.columns || Number.POSITIVE_INFINITY : Number.POSITIVE_INFINITY;
-  const colour = takesColour(stream);
+  const color = supportsColor(stream);
   stream.write(
     endingLines(ending, width, seconds)
-      .map((spans) => `${paint(spans, colour)}\n`)
+      .map((spans) => `${paint(spans, color)}\n`)
       .join(''),
   );
 }
@@ -102,8 +102,8 @@ export function endingLines(ending: RunEnding, width: number, seconds = 0): Line
       return [
         [span('succeeded', 'good'), span(` ${name}`)],
         [],
-        fact('output', out),
-        fact('weights', weightsDigest),
+        labeledLine('output', out),
+        labeledLine('weights', weightsDigest),
         line(`The report could not be read from this machine: ${why}`),
         [],
         [span('next: ', 'dim'), span(next, 'bold')],
@@ -112,7 +112,7 @@ export function endingLines(ending: RunEnding, width: number, seconds = 0): Line
     case 'left':
       return [
         line(`${ending.name} keeps running on the cluster`),
-        ...ending.next.map(({ what, command }) => fact(what, command)),
+        ...ending.next.map(({ what, command }) => labeledLine(what, command)),
       ];
   }
 }
@@ -134,12 +134,15 @@ function succeededLines(
   return [
     [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(seconds.total, elapsed))}`)],
     [],
-    fact('output', out),
-    fact('report', resultFiles(out).page),
-    fact('test', `${changeWords(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${seen}`),
-    ...(report.serving ? [fact(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
+    labeledLine('output', out),
+    labeledLine('report', resultFiles(out).page),
+    labeledLine(
+      'test',
+      `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${seen}`,
+    ),
+    ...(report.serving ? [labeledLine(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
     ...completionFacts(report),
-    ...(checked?.checks.map((check) => fact('export', checkText(check, checked.command))) ?? []),
+    ...(checked?.checks.map((check) => labeledLine('export', checkText(check, checked.command))) ?? []),
     ...calibrationFacts(report),
     ...nearDuplicateFacts(report, out),
     ...featureFacts(report),
@@ -154,13 +157,13 @@ function succeededLines(
 
 function adviceLines({ advice }: Report, command: string | undefined): Line[] {
   if (!advice) return [];
-  const said = [span('tip: ', 'dim'), span(`${advice.reason}${command ? ':' : ''}`)];
-  return command ? [said, [span('  '), span(command, 'bold')]] : [said];
+  const tip = [span('tip: ', 'dim'), span(`${advice.reason}${command ? ':' : ''}`)];
+  return command ? [tip, [span('  '), span(command, 'bold')]] : [tip];
 }
 
 const labelCells = 13;
 
-function fact(label: string, text: string): Line {
+function labeledLine(label: string, text: string): Line {
   return [span(label.padEnd(labelCells), 'dim'), span(text)];
 }
 
@@ -174,14 +177,14 @@ function completionFacts({ completions: [first] = [] }: Report): Line[] {
   const inLine = (text: string): string => plainText(text.replace(/\s+/g, ' '));
   const shown = (text: string): string =>
     `${elideStart(inLine(prompt), promptCells)}${elideEnd(inLine(text), completionCells)}`;
-  return [fact('pretrained', shown(before)), fact('fine-tuned', shown(after))];
+  return [labeledLine('pretrained', shown(before)), labeledLine('fine-tuned', shown(after))];
 }
 
 function calibrationFacts({ test: { calibrated } }: Report): Line[] {
   if (calibrated === undefined) return [];
   const { temperature, errorBefore, errorAfter } = calibrated;
   const error = `${lossText(errorBefore).trim()} → ${lossText(errorAfter).trim()}`;
-  return [fact('calibration', `temperature ${temperature}, expected calibration error ${error}`)];
+  return [labeledLine('calibration', `temperature ${temperature}, expected calibration error ${error}`)];
 }
 
 /** The summary mentions the coverage of the near-duplicate check only below this fraction of the samples. */
@@ -192,13 +195,14 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
   const { noun } = modalityOf(task);
   const { validation, test } = nearDuplicates.found;
   const sumOf = (counts: Readonly<Record<string, number>>): number =>
-    splitNames.reduce((sum, set) => sum + (counts[set] ?? 0), 0);
+    splitNames.reduce((sum, split) => sum + (counts[split] ?? 0), 0);
   const [compared, all] = [sumOf(nearDuplicates.compared), sumOf(samples)];
   const part = compared < comparedMin * all ? `${compared} of ${plural(all, noun)} compared` : '';
-  if (validation + test === 0) return part === '' ? [] : [fact('duplicates', `no near-duplicates found, ${part}`)];
+  if (validation + test === 0)
+    return part === '' ? [] : [labeledLine('duplicates', `no near-duplicates found, ${part}`)];
   const { report } = resultFiles(out);
   const found = `${test} test and ${validation} validation ${noun}s have a near-duplicate in another split`;
-  return [fact('duplicates', `${found}${part && `, ${part}`}, listed in ${report} under nearDuplicates`)];
+  return [labeledLine('duplicates', `${found}${part && `, ${part}`}, listed in ${report} under nearDuplicates`)];
 }
 
 function featureFacts({ featureCache }: Report): Line[] {
@@ -207,19 +211,19 @@ function featureFacts({ featureCache }: Report): Line[] {
   const kept = writtenBytes > 0 ? `; ${bytesText(writtenBytes)} cached for the next run` : '';
   const damaged = corrupt > 0 ? `; ${corrupt} corrupt on disk and recomputed` : '';
   const saved = `about ${secondsText(savedSeconds)} of compute saved`;
-  return [fact('features', `computed ${computed} times, read ${read} times: ${saved}${kept}${damaged}`)];
+  return [labeledLine('features', `computed ${computed} times, read ${read} times: ${saved}${kept}${damaged}`)];
 }
 
 function badSampleFacts({ badSamples }: Report, out: string): Line[] {
   const counts = Object.entries(badSamples.counts).filter(([, count]) => count > 0);
   if (counts.length === 0) return [];
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
-  const bySet = counts.map(([set, count]) => `${set} ${count}`).join(', ');
+  const bySplit = counts.map(([split, count]) => `${split} ${count}`).join(', ');
   const { report } = resultFiles(out);
   return [
-    fact(
+    labeledLine(
       'bad samples',
-      `${plural(total, 'unreadable sample')} skipped (${bySet}), listed in ${report} under badSamples`,
+      `${plural(total, 'unreadable sample')} skipped (${bySplit}), listed in ${report} under badSamples`,
     ),
   ];
 }

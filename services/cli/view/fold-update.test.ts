@@ -4,10 +4,10 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochInStage } from '@thaw/common/results/seen-run.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { foldUpdate, lossesMax } from './fold-update.ts';
-import { overTheWire, playRun } from './testing/played-run.ts';
+import { overTheWire, simulateRun } from './testing/played-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';
 
-const run = playRun();
+const run = simulateRun();
 const start = initialViewState({ monotonic: 0, wall: run.began });
 
 function folded(updates: readonly { readonly update: Parameters<typeof foldUpdate>[1] }[], from = start): ViewState {

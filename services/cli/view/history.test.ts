@@ -4,17 +4,17 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { metricRules } from '@thaw/common/results/metric-text.ts';
-import type { SeenRun } from '@thaw/common/results/seen-run.ts';
+import type { ObservedRun } from '@thaw/common/results/seen-run.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { type Evaluated, type HistoryEntry, headingOf, historyLines, historyOf } from './history.ts';
 import { paint } from './styled-line.ts';
-import { playRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/played-run.ts';
 import { initialViewState } from './view-state.ts';
 
 const golden = goldenFile(import.meta.url);
 
-const run = playRun();
+const run = simulateRun();
 const entries: HistoryEntry[] = [];
 let state = initialViewState({ monotonic: 0, wall: run.began });
 for (const { update } of run.updates) {
@@ -174,7 +174,7 @@ it('right-aligns every metric name with its values', () => {
       kind: 'epochTrained',
       seconds: 3,
       ...event.validation,
-    } as unknown as SeenRun['trained'];
+    } as unknown as ObservedRun['trained'];
     const [heading, row] = [headingOf, historyOf].map((make) => textOf(make(event, { ...view, trained })));
     const ends = [...(heading ?? '').matchAll(new RegExp(`${title}(?= )`, 'g'))].map((at) => at.index + title.length);
     const figures = [...(row ?? '').matchAll(/0\.2000 +\S+( %)?/g)].map((at) => at.index + at[0].length);
@@ -194,7 +194,7 @@ it('shows fewer columns as the terminal narrows', () => {
   const retention = { accuracy: 0.875, loss: 0.4, drop: 0.025 };
   const event = { ...evaluated(1, { loss: 0.2, accuracy: 0.9, count: 500 }), retention } as Evaluated;
   const textAt = (width: number, epoch = 1, best = true): string => {
-    const trained = { epoch, loss: 0.3, accuracy: 0.8, seconds: 3 } as unknown as SeenRun['trained'];
+    const trained = { epoch, loss: 0.3, accuracy: 0.8, seconds: 3 } as unknown as ObservedRun['trained'];
     const entry = historyOf({ ...event, best }, { ...initialViewState({ monotonic: 0, wall: run.began }), trained });
     return paint(historyLines(entry as HistoryEntry, width).flat(), false)
       .replaceAll(/ +/g, ' ')

@@ -3,11 +3,11 @@
 
 import { eventText, isMinor, retentionText } from '@thaw/common/results/event-text.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { mainFigure } from '@thaw/common/results/metric-text.ts';
+import { mainMetric } from '@thaw/common/results/metric-text.ts';
 import { epochInStage, stageOf } from '@thaw/common/results/seen-run.ts';
 import { durationText, secondsText } from '@thaw/common/text/number-text.ts';
 import { plainText, wrapText } from './display-width.ts';
-import { cells, mainCell } from './number-text.ts';
+import { mainCell, metricCells } from './number-text.ts';
 import { fitLine, type Line, line, type Style, span } from './styled-line.ts';
 import type { ViewState } from './view-state.ts';
 
@@ -72,10 +72,10 @@ export type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 /** Returns the heading variants, which match the widths of the evaluation lines. */
 function headingVariants({ epoch, validation, retention }: Evaluated, state: ViewState): Line[] {
   const { trained } = state;
-  const deciding = stageOf(state, epoch)?.metric;
+  const monitored = stageOf(state, epoch)?.metric;
   // A long metric title also uses the space above the split name and the loss.
   const titles = (set: object, width: number): string => {
-    const title = mainFigure(set, deciding)?.title;
+    const title = mainMetric(set, monitored)?.title;
     const both = title === undefined ? 'loss        ' : `loss ${title}`;
     return (both.length > width ? (title ?? '') : both).padStart(width);
   };
@@ -87,30 +87,30 @@ function headingVariants({ epoch, validation, retention }: Evaluated, state: Vie
     `  ${train}  ${titles(validation, 18)}`,
     titles(validation, 19),
   ];
-  const variants = withOldTask(columns, retention && 'accuracy (change)');
+  const variants = withPreviousTask(columns, retention && 'accuracy (change)');
   return [...variants.map((text) => line(head + text, 'dim')), line('')];
 }
 
 /** Width of the previous task's column, enough for "prev. task 100.0 % (+100.0 points)". */
-const oldTaskCells = 35;
+const previousTaskCells = 35;
 
 /**
  * Adds the previous task's column to each variant. The column is dropped only if the narrowest variant cannot fit it.
  */
-function withOldTask(variants: readonly string[], column: string | null | undefined): readonly string[] {
+function withPreviousTask(variants: readonly string[], column: string | null | undefined): readonly string[] {
   if (!column) return variants;
-  return [...variants.map((text) => text + column.padStart(oldTaskCells)), ...variants.slice(-1)];
+  return [...variants.map((text) => text + column.padStart(previousTaskCells)), ...variants.slice(-1)];
 }
 
 /** Returns the variants of an evaluation line, with aligned columns. `best` comes early, so it is never truncated. */
 function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, state: ViewState): Line[] {
   const number = String(epochInStage(state, epoch)).padStart(3);
   const head = [span(`epoch ${number} `), span(best ? 'best' : '    ', 'good')];
-  const deciding = stageOf(state, epoch)?.metric;
-  const validated = cells(validation, deciding);
+  const monitored = stageOf(state, epoch)?.metric;
+  const validated = metricCells(validation, monitored);
   const { trained } = state;
   const of = trained?.epoch === epoch ? trained : null;
-  const train = (of ? cells(of, deciding) : '').padStart(14);
+  const train = (of ? metricCells(of, monitored) : '').padStart(14);
   const took = of ? secondsText(of.seconds).padStart(8) : '';
   const columns = [
     `  train ${train}  validation ${validated} ${took}`,
@@ -118,9 +118,9 @@ function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, st
     `  train ${train}  val ${validated}`,
     ` val ${validated}`,
   ];
-  const variants = withOldTask(columns, retention && `prev. task ${retentionText(retention)}`);
+  const variants = withPreviousTask(columns, retention && `prev. task ${retentionText(retention)}`);
   return [
     ...variants.map((text) => [...head, span(text)]),
-    [span(`${number.trim()}${best ? ' best' : ''} ${mainCell(validation, deciding).trim()}`)],
+    [span(`${number.trim()}${best ? ' best' : ''} ${mainCell(validation, monitored).trim()}`)],
   ];
 }

@@ -9,16 +9,16 @@ import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock } from './live-block.ts';
 import { lineWidth, paint } from './styled-line.ts';
-import { overTheWire, type PlayedUpdate, playRun } from './testing/played-run.ts';
+import { overTheWire, type SimulatedUpdate, simulateRun } from './testing/played-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';
 
 const golden = goldenFile(import.meta.url);
 
-const run = playRun();
+const run = simulateRun();
 const start = initialViewState({ monotonic: 0, wall: run.began });
 
 /** Returns the state and time at the first matching update. */
-function until(found: (update: PlayedUpdate) => boolean): { readonly state: ViewState; readonly now: number } {
+function until(found: (update: SimulatedUpdate) => boolean): { readonly state: ViewState; readonly now: number } {
   const index = run.updates.findIndex(found);
   assert.notEqual(index, -1);
   const state = run.updates.slice(0, index + 1).reduce((before, { update }) => foldUpdate(before, update).state, start);
@@ -26,7 +26,7 @@ function until(found: (update: PlayedUpdate) => boolean): { readonly state: View
 }
 
 function during(phase: string, stage: number, epoch: number) {
-  return ({ update: { status } }: PlayedUpdate): boolean => {
+  return ({ update: { status } }: SimulatedUpdate): boolean => {
     const { progress } = status ?? {};
     const here = progress?.stage === stage && progress.epochInStage === epoch;
     return (

@@ -2,15 +2,15 @@
 // truncated if needed. The number of lines is constant during training, so that the block does not jump.
 
 import { adviceText } from '@thaw/common/results/advice-text.ts';
-import { figuresOfSet } from '@thaw/common/results/metric-text.ts';
-import { isWaiting, phaseWords, trainersExpected } from '@thaw/common/results/phase-words.ts';
+import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
+import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/phase-words.ts';
 import { epochInStage } from '@thaw/common/results/seen-run.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { sparkline, stepBar } from './charts.ts';
 import { plainText, wrapText } from './display-width.ts';
-import { cells, lossText, mainCell, titledCells } from './number-text.ts';
+import { lossText, mainCell, metricCells, titledCells } from './number-text.ts';
 import { fitLine, type Line, line, lineWidth, type Span, span } from './styled-line.ts';
 import { elapsedSeconds, type ViewState } from './view-state.ts';
 
@@ -28,13 +28,13 @@ export function liveBlock(state: ViewState, width: number, now: number): Line[] 
 function blockLines(state: ViewState, width: number, now: number): (readonly Line[])[] {
   const { status, starting, stopping, stages } = state;
   const elapsed = durationText(elapsedSeconds(state, now));
-  const alone = (what: string) => [...wrappedLines(what, width), [line(`elapsed ${elapsed}`, 'dim')]];
+  const alone = (message: string) => [...wrappedLines(message, width), [line(`elapsed ${elapsed}`, 'dim')]];
   // Steps and remaining time do not apply to a run that is stopping.
   if (stopping !== null) return alone(stopping);
   if (!status) return alone(starting || 'starting');
   const { progress } = status;
   const trainers = trainersLine(status, elapsed);
-  if (!progress || stages.length === 0 || isWaiting(status.state)) return [[line(phaseWords(status))], trainers];
+  if (!progress || stages.length === 0 || isWaiting(status.state)) return [[line(describePhase(status))], trainers];
   return [
     stageLine(status, progress),
     [barLine(progress, width)],
@@ -45,14 +45,14 @@ function blockLines(state: ViewState, width: number, now: number): (readonly Lin
 }
 
 /** Wraps the startup or shutdown message, which may need several lines. */
-function wrappedLines(what: string, width: number): (readonly Line[])[] {
-  const lines = wrapText(plainText(what), width).slice(0, wrappedLinesMax);
+function wrappedLines(message: string, width: number): (readonly Line[])[] {
+  const lines = wrapText(plainText(message), width).slice(0, wrappedLinesMax);
   return lines.map((text) => [line(text)]);
 }
 
 function stageLine(status: JobStatus__Output, progress: JobProgress__Output): Line[] {
   const { stage, stages, stageName, epochInStage: epoch, epochsInStage } = progress;
-  const words = phaseWords(status);
+  const words = describePhase(status);
   return [
     [
       span(`stage ${stage + 1} of ${stages} "${stageName}"`, 'bold'),
@@ -82,7 +82,7 @@ function barLine({ stepInEpoch, stepsInEpoch, pace, paceUnit }: JobProgress__Out
 function trainVariants({ loss, metrics }: JobProgress__Output): Line[] {
   const known = loss > 0;
   const shown = known ? { ...metrics, loss } : null;
-  const both = shown ? cells(shown) : '     –';
+  const both = shown ? metricCells(shown) : '     –';
   return [line(`train       ${shown ? titledCells(shown) : 'loss      –'}`), line(`train ${both}`), line(`t ${both}`)];
 }
 
@@ -96,22 +96,22 @@ function withSparkline(variants: readonly Line[], losses: readonly number[], wid
 }
 
 function validationVariants(state: ViewState, progress: JobProgress__Output): Line[] {
-  const validation = figuresOfSet(progress.metrics, 'validation');
+  const validation = metricsOfSplit(progress.metrics, 'validation');
   if (!validation) return [line('validation  after the epoch'), line('val –')];
   const { best, metric } = state.stages.at(-1) ?? {};
-  const [titled, both] = [titledCells(validation, metric), cells(validation, metric)];
-  const bestFigure = best ? mainCell(best.validation, metric).trim() : '';
+  const [titled, both] = [titledCells(validation, metric), metricCells(validation, metric)];
+  const bestValue = best ? mainCell(best.validation, metric).trim() : '';
   const bestEpoch = best ? epochInStage(state, best.epoch) : 0;
   const optional = (text: string): Span[] => (best ? [span(text, 'good')] : []);
   return [
     [
       span(`validation  ${titled}`),
       ...optional(
-        `  best ${bestFigure}, loss ${best ? lossText(best.validation.loss).trim() : ''} (epoch ${bestEpoch})`,
+        `  best ${bestValue}, loss ${best ? lossText(best.validation.loss).trim() : ''} (epoch ${bestEpoch})`,
       ),
     ],
-    [span(`validation  ${titled}`), ...optional(`  best ${bestFigure}`)],
-    [span(`val   ${both}`), ...optional(`  best ${bestFigure} (${bestEpoch})`)],
+    [span(`validation  ${titled}`), ...optional(`  best ${bestValue}`)],
+    [span(`val   ${both}`), ...optional(`  best ${bestValue} (${bestEpoch})`)],
     [span(`v ${both}`)],
   ];
 }

@@ -5,11 +5,11 @@ import type { RunEnding } from './ending.ts';
 import { createLiveView } from './live-view.ts';
 import { createRunView } from './open-run-view.ts';
 import { type FakeTerminal, fakeTerminal } from './testing/fake-terminal.ts';
-import { playRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/played-run.ts';
 
 const golden = goldenFile(import.meta.url);
 
-const run = playRun();
+const run = simulateRun();
 const cancelled: RunEnding = { kind: 'cancelled', kept: 'nothing was kept' };
 
 function aView(terminal: FakeTerminal = fakeTerminal({ columns: 80, rows: 24 })) {

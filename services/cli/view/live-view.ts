@@ -12,7 +12,7 @@ import { pageLines } from './page-place.ts';
 import type { RunView } from './run-view.ts';
 import { type Line, line, paint, span } from './styled-line.ts';
 import { guardTerminal } from './terminal-guard.ts';
-import { takesColour } from './view-mode.ts';
+import { supportsColor } from './view-mode.ts';
 import { elapsedSeconds, initialViewState } from './view-state.ts';
 import { writeText } from './write-text.ts';
 
@@ -36,7 +36,7 @@ export function everyFrame(frame: () => void): () => void {
 
 export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOptions): RunView {
   const area = createLiveArea(stderr);
-  const colour = takesColour(stderr);
+  const color = supportsColor(stderr);
   let state = initialViewState({ monotonic: clock.monotonic(), wall: clock.wall() });
   let waiting: Line[] = [];
   let ended = false;
@@ -44,7 +44,7 @@ export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOption
   /** The last column stays empty, because writing to it leaves the cursor in a pending-wrap state. */
   const width = (): number => (stderr.columns || columnsDefault) - 1;
   const draw = (): void => {
-    const text = (spans: Line): string => paint(spans, colour);
+    const text = (spans: Line): string => paint(spans, color);
     area.draw(waiting.map(text), liveBlock(state, width(), clock.monotonic()).map(text));
     waiting = [];
   };
@@ -58,15 +58,15 @@ export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOption
     area.clear();
   };
   const stopFrames = frames(draw);
-  const takeGuardOff = guardTerminal({ release, resume: draw });
+  const removeGuard = guardTerminal({ release, resume: draw });
   stderr.on('resize', draw);
 
   return {
-    starting(what) {
-      state = { ...state, starting: what, status: null };
+    starting(activity) {
+      state = { ...state, starting: activity, status: null };
     },
     // The terminal wraps these lines itself, so that they can be copied in one piece.
-    page: (place) => print(pageLines(place).map((text) => line(text))),
+    page: (link) => print(pageLines(link).map((text) => line(text))),
     update(update) {
       const folded = foldUpdate(state, update);
       state = folded.state;
@@ -85,7 +85,7 @@ export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOption
       stopFrames();
       stderr.off('resize', draw);
       release();
-      takeGuardOff();
+      removeGuard();
       writeEnding(ending, { stdout, stderr }, elapsedSeconds(state, clock.monotonic()));
     },
   };

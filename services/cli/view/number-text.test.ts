@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { cells, groupedText, lossText, percentText, titledCells } from './number-text.ts';
+import { groupedText, lossText, metricCells, percentText, titledCells } from './number-text.ts';
 
 interface Cases {
   readonly what: string;
@@ -64,7 +64,7 @@ it('keeps columns of losses and ratios aligned', () => {
 it('names the loss, and the deciding metric where there is one', () => {
   const figures = { loss: 0.25, accuracy: 0.5, balancedAccuracy: 0.75 };
   assert.deepEqual(
-    [titledCells({ loss: 0.25 }), titledCells(figures), cells(figures, 'balancedAccuracy')],
+    [titledCells({ loss: 0.25 }), titledCells(figures), metricCells(figures, 'balancedAccuracy')],
     ['loss 0.2500', 'loss 0.2500  accuracy  50.0 %', '0.2500  75.0 %'],
   );
   assert.match(titledCells(figures, 'balancedAccuracy'), /^loss 0\.2500 {2}bal.* 75\.0 %$/);

@@ -4,11 +4,11 @@ import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { createPlainView } from './plain-view.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { overTheWire, playRun } from './testing/played-run.ts';
+import { overTheWire, simulateRun } from './testing/played-run.ts';
 
 const golden = goldenFile(import.meta.url);
 
-const run = playRun();
+const run = simulateRun();
 
 function aView() {
   let now = 0;

@@ -37,8 +37,8 @@ export function createPlainView({ stdout, stderr, clock }: PlainViewOptions): Ru
   };
 
   return {
-    starting: (what) => print(now(what)),
-    page: (place) => print(pageLines(place).flatMap(now)),
+    starting: (activity) => print(now(activity)),
+    page: (link) => print(pageLines(link).flatMap(now)),
     update(update) {
       const folded = foldUpdate(state, update);
       state = folded.state;

@@ -1,14 +1,14 @@
 // Formats a job's status as one line: progress, phase, metrics and remaining time.
 
-import { lossWords } from '@thaw/common/results/metric-text.ts';
-import { isWaiting, phaseWords, trainersExpected } from '@thaw/common/results/phase-words.ts';
+import { lossSummary } from '@thaw/common/results/metric-text.ts';
+import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/phase-words.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { plainText } from './display-width.ts';
 
 export function progressText(status: JobStatus__Output): string {
   const { progress, trainersReady } = status;
-  const words = phaseWords(status);
+  const words = describePhase(status);
   const trainers = `${trainersReady}/${trainersExpected(status)} trainers`;
   if (!progress || isWaiting(status.state)) return plainText(words);
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;
@@ -18,7 +18,7 @@ export function progressText(status: JobStatus__Output): string {
     `epoch ${epochInStage + 1} of at most ${epochsInStage}`,
     `step ${stepInEpoch}/${stepsInEpoch}`,
     words,
-    ...(loss > 0 ? [lossWords({ ...metrics, loss })] : []),
+    ...(loss > 0 ? [lossSummary({ ...metrics, loss })] : []),
     ...(pace > 0 ? [`${rateText(pace)} ${paceUnit}/s`] : []),
     trainers,
     ...(remainingSeconds > 0 ? [`about ${durationText(remainingSeconds)} left`] : []),

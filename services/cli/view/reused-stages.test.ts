@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { epochInStage } from '@thaw/common/results/seen-run.ts';
 import { jobProgress, jobStatus } from '@thaw/coordinator/core/stages/progress.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
-import { aPlan, aStage, Play } from '@thaw/coordinator/testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock } from './live-block.ts';
@@ -15,9 +15,9 @@ import { initialViewState } from './view-state.ts';
 
 const plan = aPlan({ stages: [aStage(), aStage({ name: 'block' })] });
 const script = [5, 8, 7, 9];
-const kept = new Play(plan).gather(2).playOn(script).kept();
+const kept = new JobDriver(plan).gather(2).runToEnd(script).cachedStages();
 
-function shown(play: Play) {
+function shown(play: JobDriver) {
   const status = jobStatus(play.state, [], play.now);
   const update = overTheWire({ status, events: play.state.outbox.map(eventLine) });
   const { state, history } = foldUpdate(initialViewState({ monotonic: 0, wall: 0 }), update);
@@ -26,7 +26,7 @@ function shown(play: Play) {
 }
 
 it("shows a reused stage's origin, date, cost and best epoch", () => {
-  const { text } = shown(new Play(plan, kept.slice(0, 1)).gather(2));
+  const { text } = shown(new JobDriver(plan, kept.slice(0, 1)).gather(2));
   assert.match(
     text,
     /stage 1 of 2 "head" reused: trained by job digits at 1970-01-01 00:16 UTC \(2 epochs, 8 steps in 12\.0 s\); best epoch 2$/m,
@@ -34,7 +34,7 @@ it("shows a reused stage's origin, date, cost and best epoch", () => {
 });
 
 it('counts epochs of the stages after it from their own first one', () => {
-  const play = new Play(plan, kept.slice(0, 1)).gather(2).playOn(script);
+  const play = new JobDriver(plan, kept.slice(0, 1)).gather(2).runToEnd(script);
   const { state, text } = shown(play);
   assert.deepEqual(
     state.stages.map(({ name, firstEpoch, best }) => [name, firstEpoch, best?.epoch]),
@@ -48,9 +48,9 @@ it('counts epochs of the stages after it from their own first one', () => {
 });
 
 it('shows no stage in progress while trainers gather', () => {
-  const play = new Play(plan, kept);
-  play.tell({ kind: 'started' });
-  const gathering = new Play(aPlan({ stages: plan.stages, replicas: 3 }), kept).gather(2);
+  const play = new JobDriver(plan, kept);
+  play.dispatch({ kind: 'started' });
+  const gathering = new JobDriver(aPlan({ stages: plan.stages, replicas: 3 }), kept).gather(2);
   const { state } = shown(gathering);
   assert.equal(state.stages.length, 2);
   assert.match(
@@ -62,10 +62,10 @@ it('shows no stage in progress while trainers gather', () => {
 });
 
 it('estimates the time left by what was trained here, not by what was reused', () => {
-  const play = new Play(plan, kept.slice(0, 1)).gather(2);
+  const play = new JobDriver(plan, kept.slice(0, 1)).gather(2);
   assert.equal(jobProgress(play.state, [], play.now).remainingSeconds, 0);
   play.now += 60_000;
-  play.answer(script);
+  play.reportAll(script);
   const { ratio, remainingSeconds } = jobProgress(play.state, [], play.now);
   assert.equal(ratio, 12 / 16);
   const trained = (play.now - (play.state.stages[1]?.startedAt ?? 0)) / 1000;

@@ -3,16 +3,16 @@
 
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { RunEnding } from './ending.ts';
-import type { PagePlace } from './page-place.ts';
+import type { LivePageLink } from './page-place.ts';
 
 export type { RunEnding } from './ending.ts';
 export { viewMode } from './view-mode.ts';
 
 export interface RunView {
   /** Shows the current startup step, such as "starting 2 trainers", or the reason why the job is waiting. */
-  starting(what: string): void;
+  starting(activity: string): void;
   /** Shows the link to the live page. Called at most once, before the first event. */
-  page(place: PagePlace): void;
+  page(link: LivePageLink): void;
   /**
    * Takes each message of the coordinator's Jobs.Watch stream, in order. A stream that is opened again may repeat
    * events.

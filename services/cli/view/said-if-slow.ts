@@ -5,13 +5,13 @@ import { writeText } from './write-text.ts';
 
 const silentMilliseconds = 3000;
 
-/** Runs `work`. `what` describes it, for example "reading the data". */
-export async function saidIfSlow<T>(
+/** Runs `work`. `activity` describes it, for example "reading the data". */
+export async function announceIfSlow<T>(
   { stderr }: Pick<World, 'stderr'>,
-  what: string,
+  activity: string,
   work: () => Promise<T>,
 ): Promise<T> {
-  const timer = setTimeout(() => void writeText(stderr, `${what} …\n`), silentMilliseconds);
+  const timer = setTimeout(() => void writeText(stderr, `${activity} …\n`), silentMilliseconds);
   try {
     return await work();
   } finally {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { factText, type StatusFacts, statusLines } from './status-lines.ts';
+import { oneLineStatus, type StatusFacts, statusLines } from './status-lines.ts';
 import { paint } from './styled-line.ts';
 
 const progress = {
@@ -63,15 +63,15 @@ test('a sweep reports how many trials were tried, and which is best', () => {
     '            rate 0.1',
   ]);
   assert.equal(linesOf({ ...(sweep as StatusFacts), running: false }, {})[1], 'trials      4 of 9');
-  assert.equal(factText(sweep), 'digits training, 4 of 9 trials');
+  assert.equal(oneLineStatus(sweep), 'digits training, 4 of 9 trials');
 });
 
 test('a line of a log has the stage, or the reason why nothing trains', () => {
-  assert.equal(factText(training), 'stage "block5", epoch 3, 41.6 %, about 1:23 left, 1/2 trainers');
+  assert.equal(oneLineStatus(training), 'stage "block5", epoch 3, 41.6 %, about 1:23 left, 1/2 trainers');
   const waiting = { ...training, state: 'Suspended', code: 'Suspended', message: 'by its user', trainersReady: 0 };
-  assert.equal(factText({ ...waiting, trainersWanted: 0 } as never), 'digits suspended');
+  assert.equal(oneLineStatus({ ...waiting, trainersWanted: 0 } as never), 'digits suspended');
   assert.equal(
-    factText({ ...waiting, code: 'Unschedulable' } as never),
+    oneLineStatus({ ...waiting, code: 'Unschedulable' } as never),
     'digits suspended: [Unschedulable] by its user, 0/2 trainers',
   );
 });
@@ -95,7 +95,7 @@ test('a run on a cluster reports what its object knows, and leaves out what is n
     '            more would help',
   ]);
   assert.deepEqual(linesOf({ ...facts, running: false, state: 'Cancelled' }, {}), ['digits cancelled']);
-  assert.equal(factText({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
+  assert.equal(oneLineStatus({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
 });
 
 test('a reason is reported once, and weights only of a run that is over', () => {

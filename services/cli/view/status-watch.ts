@@ -4,9 +4,9 @@ import type { RunStatus } from '../job-control/steered-run.ts';
 import { wrapText } from './display-width.ts';
 import { createLiveArea } from './live-area.ts';
 import type { StatusFacts } from './status-lines.ts';
-import { cutLine, type Line, lineWidth, paint, span } from './styled-line.ts';
+import { type Line, lineWidth, paint, span, truncateLine } from './styled-line.ts';
 import { guardTerminal } from './terminal-guard.ts';
-import { takesColour, viewMode } from './view-mode.ts';
+import { supportsColor, viewMode } from './view-mode.ts';
 import { writeText } from './write-text.ts';
 
 export interface StatusWatch {
@@ -25,17 +25,17 @@ export function createStatusWatch(stdout: NodeJS.WriteStream, env: NodeJS.Proces
 
 function liveWatch(stdout: NodeJS.WriteStream): StatusWatch {
   const area = createLiveArea(stdout);
-  const colour = takesColour(stdout);
+  const color = supportsColor(stdout);
   let lines: readonly Line[] = [];
   let isEnded = false;
   const draw = (): void => {
     const width = (stdout.columns || columnsDefault) - 1;
     area.draw(
       [],
-      lines.flatMap((spans) => wrapLine(spans, width)).map((spans) => paint(cutLine(spans, width), colour)),
+      lines.flatMap((spans) => wrapLine(spans, width)).map((spans) => paint(truncateLine(spans, width), color)),
     );
   };
-  const takeGuardOff = guardTerminal({ release: () => area.clear(), resume: draw });
+  const removeGuard = guardTerminal({ release: () => area.clear(), resume: draw });
   return {
     update(status) {
       lines = status.lines;
@@ -44,7 +44,7 @@ function liveWatch(stdout: NodeJS.WriteStream): StatusWatch {
     end() {
       isEnded = true;
       area.clear();
-      takeGuardOff();
+      removeGuard();
     },
   };
 }
@@ -66,16 +66,16 @@ function plainWatch(stdout: NodeJS.WriteStream): StatusWatch {
   let last = '';
   return {
     update({ facts, line }) {
-      const turn = turnOf(facts);
-      if (turn !== last && line !== null) writeText(stdout, `${line}\n`);
-      last = turn;
+      const key = changeKey(facts);
+      if (key !== last && line !== null) writeText(stdout, `${line}\n`);
+      last = key;
     },
     end: () => undefined,
   };
 }
 
 /** Returns a key that changes whenever a new line should be printed. */
-function turnOf({ state, code, tried, trainersReady, trainersWanted, progress }: StatusFacts): string {
+function changeKey({ state, code, tried, trainersReady, trainersWanted, progress }: StatusFacts): string {
   const { stage, stageName, epochInStage } = progress ?? {};
   return [state, code, tried, trainersReady, trainersWanted, stage, stageName, epochInStage].join();
 }

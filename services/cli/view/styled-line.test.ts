@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { cutLine, fitLine, type Line, line, lineWidth, paint, type Style, span } from './styled-line.ts';
+import { fitLine, type Line, line, lineWidth, paint, type Style, span, truncateLine } from './styled-line.ts';
 
 const anyStyle = fc.constantFrom<Style>('plain', 'bold', 'dim', 'good', 'warning', 'bad');
 const anyLine = fc.array(fc.tuple(fc.string({ unit: 'grapheme', maxLength: 12 }), anyStyle), { maxLength: 5 });
@@ -11,7 +11,7 @@ it('cuts to the width, marks the cut, and keeps a start of the text', () => {
   fc.assert(
     fc.property(anyLine, fc.integer({ min: 1, max: 40 }), (parts, width) => {
       const whole = parts.map(([text, style]) => span(text, style));
-      const cut = cutLine(whole, width);
+      const cut = truncateLine(whole, width);
       assert.ok(lineWidth(cut) <= width);
       if (lineWidth(whole) <= width) assert.deepEqual(cut, whole);
       else assert.ok(textOf(cut).endsWith('…') && textOf(whole).startsWith(textOf(cut).slice(0, -1)));
@@ -21,9 +21,9 @@ it('cuts to the width, marks the cut, and keeps a start of the text', () => {
 
 it('cuts across spans', () => {
   const spans = [span('stage ', 'bold'), span('模型 epoch')];
-  assert.equal(textOf(cutLine(spans, 9)), 'stage 模…');
-  assert.equal(textOf(cutLine(spans, 6)), 'stage…');
-  assert.deepEqual(cutLine(spans, 16), spans);
+  assert.equal(textOf(truncateLine(spans, 9)), 'stage 模…');
+  assert.equal(textOf(truncateLine(spans, 6)), 'stage…');
+  assert.deepEqual(truncateLine(spans, 16), spans);
 });
 
 it('takes the first variant that fits, and cuts the last', () => {

@@ -27,13 +27,13 @@ export function lineWidth(spans: Line): number {
 
 /** Returns the first variant that fits (they are ordered widest first), or else truncates the last one. */
 export function fitLine(variants: readonly Line[], width: number): Line {
-  return variants.find((variant) => lineWidth(variant) <= width) ?? cutLine(variants.at(-1) ?? [], width);
+  return variants.find((variant) => lineWidth(variant) <= width) ?? truncateLine(variants.at(-1) ?? [], width);
 }
 
 const ellipsis = '…';
 
 /** Truncates the line to `width` cells, with an ellipsis. */
-export function cutLine(spans: Line, width: number): Line {
+export function truncateLine(spans: Line, width: number): Line {
   if (lineWidth(spans) <= width) return spans;
   const kept: Span[] = [];
   let left = width - displayWidth(ellipsis);
@@ -47,10 +47,10 @@ export function cutLine(spans: Line, width: number): Line {
 }
 
 /** Renders the line, with ANSI escape codes if colors are enabled. */
-export function paint(spans: Line, colour: boolean): string {
+export function paint(spans: Line, color: boolean): string {
   return spans
     .map(({ text, style }) =>
-      colour && style !== 'plain' && text !== '' ? `\x1b[${codes[style]}m${text}\x1b[0m` : text,
+      color && style !== 'plain' && text !== '' ? `\x1b[${codes[style]}m${text}\x1b[0m` : text,
     )
     .join('');
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { takesColour, viewMode } from './view-mode.ts';
+import { supportsColor, viewMode } from './view-mode.ts';
 
 for (const { json = false, isTerminal = true, env = {}, mode } of [
   { mode: 'live' },
@@ -24,7 +24,7 @@ for (const { json = false, isTerminal = true, env = {}, mode } of [
 
 it('takes colors from the terminal, and none where there is no terminal', () => {
   const size = { columns: 80, rows: 24 };
-  assert.equal(takesColour(fakeTerminal({ ...size, colours: true }).stream), true);
-  assert.equal(takesColour(fakeTerminal({ ...size, colours: false }).stream), false);
-  assert.equal(takesColour(fakeTerminal({ ...size, colours: true, isTTY: false }).stream), false);
+  assert.equal(supportsColor(fakeTerminal({ ...size, colours: true }).stream), true);
+  assert.equal(supportsColor(fakeTerminal({ ...size, colours: false }).stream), false);
+  assert.equal(supportsColor(fakeTerminal({ ...size, colours: true, isTTY: false }).stream), false);
 });

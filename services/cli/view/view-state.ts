@@ -1,10 +1,10 @@
 // The view's state: the latest status, plus data accumulated from earlier updates (each stage's best epoch, recent
 // losses and bad samples).
 
-import { nothingSeen, type SeenRun } from '@thaw/common/results/seen-run.ts';
+import { emptyObservedRun, type ObservedRun } from '@thaw/common/results/seen-run.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 
-export interface ViewState extends SeenRun {
+export interface ViewState extends ObservedRun {
   /** Start time of the command on both clocks, in milliseconds. */
   readonly began: { readonly monotonic: number; readonly wall: number };
   /** The current startup step, shown until the first status arrives. */
@@ -23,7 +23,7 @@ export interface ViewState extends SeenRun {
 
 export function initialViewState(began: ViewState['began']): ViewState {
   return {
-    ...{ ...nothingSeen, began, starting: '', status: null, stopping: null },
+    ...{ ...emptyObservedRun, began, starting: '', status: null, stopping: null },
     ...{ losses: [], lossStep: 0, sequence: 0, headedStage: -1 },
   };
 }

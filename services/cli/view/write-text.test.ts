@@ -1,24 +1,27 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { shownText } from './write-text.ts';
+import { escapeControls } from './write-text.ts';
 
 it('escapes control characters', () => {
-  assert.equal(shownText('a\x1b[2Jb\x07\x9b31m\u202Ecod.exe\r'), 'a\\u001b[2Jb\\u0007\\u009b31m\\u202ecod.exe\\u000d');
+  assert.equal(
+    escapeControls('a\x1b[2Jb\x07\x9b31m\u202Ecod.exe\r'),
+    'a\\u001b[2Jb\\u0007\\u009b31m\\u202ecod.exe\\u000d',
+  );
 });
 
 it('leaves names in any language, lines and tabs as they are', () => {
   const text = 'Käfer\tمی‌خواهم 👩‍🔬\n山';
-  assert.equal(shownText(text), text);
+  assert.equal(escapeControls(text), text);
 });
 
 it('leaves the values of JSON as they are', () => {
   const value = { name: 'a\x1b\x7f\u202e"\\' };
-  const text = shownText(JSON.stringify(value));
+  const text = escapeControls(JSON.stringify(value));
   assert.deepEqual(JSON.parse(text), value);
   assert.match(text, /^[ -~]*$/);
 });
 
 it('escapes every bidirectional control and line separator', () => {
   const signs = ['061c', '200e', '200f', '202a', '202e', '2066', '2069', '2028', '2029'];
-  for (const code of signs) assert.equal(shownText(String.fromCharCode(Number.parseInt(code, 16))), `\\u${code}`);
+  for (const code of signs) assert.equal(escapeControls(String.fromCharCode(Number.parseInt(code, 16))), `\\u${code}`);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { endless } from '../sweep/advance.ts';
+import { unlimitedEpochs } from '../sweep/advance.ts';
 import {
   type Condition,
   conditionOf,
@@ -44,7 +44,7 @@ test('a trial pauses where its annotation says so in the form that the operator 
     assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': other } })), null, other);
   }
   assert.equal(pauseOf(aJob({})), null);
-  const atItsEnd = JSON.stringify({ stage: 0, epochs: endless, comparedBy: 'macroF1' });
+  const atItsEnd = JSON.stringify({ stage: 0, epochs: unlimitedEpochs, comparedBy: 'macroF1' });
   assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': atItsEnd } })), atItsEnd);
 });
 

@@ -39,12 +39,12 @@ export interface Condition {
 }
 
 /** A job or sweep, reduced to its metadata and conditions. */
-export interface Conditioned {
+export interface WithConditions {
   readonly metadata: FineTuneJob['metadata'];
   readonly status?: { readonly conditions: readonly Condition[] };
 }
 
-export function conditionOf({ status }: Pick<Conditioned, 'status'>, type: ConditionType): Condition | undefined {
+export function conditionOf({ status }: Pick<WithConditions, 'status'>, type: ConditionType): Condition | undefined {
   return status?.conditions.find((condition) => condition.type === type);
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ParsedJob } from '../job/parse.ts';
-import { fileSources, isOfCluster, writtenSources } from './job-sources.ts';
+import { fileSources, isInClusterFolder, uncheckedFileSources } from './job-sources.ts';
 
 function aJob(spec: object): ParsedJob {
   const job = { spec: { model: { source: 'hf:some/model' }, data: { source: 'example:digits', split: {} }, ...spec } };
@@ -25,12 +25,12 @@ test('only file: sources need an upload, each listed with its field and normaliz
 
 test('with a folder per split, data.source is only a base path', () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
-  const sources = writtenSources(aJob({ data: { source: 'file:all', split: { folders } } }));
+  const sources = uncheckedFileSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(
     sources.map(({ kind, location }) => `${kind} ${location}`),
     ['place all', 'data a', 'data b'],
   );
-  assert.equal(writtenSources(aJob({ data: { source: 'file:all', split: {} } }))[0]?.kind, 'data');
+  assert.equal(uncheckedFileSources(aJob({ data: { source: 'file:all', split: {} } }))[0]?.kind, 'data');
 });
 
 test("a path outside the job file's folder is rejected, with a symlink as the remedy", () => {
@@ -45,6 +45,6 @@ test("a path outside the job file's folder is rejected, with a symlink as the re
 });
 
 test("sources in the cluster's own folders need no upload", () => {
-  const isThere = (location: string) => isOfCluster({ field: [], kind: 'data', location });
+  const isThere = (location: string) => isInClusterFolder({ field: [], kind: 'data', location });
   assert.deepEqual(['jobs/team/a/model', 'cache/x', 'jobs2/a', 'data/jobs'].map(isThere), [true, true, false, false]);
 });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { ParsedJob } from '../job/parse.ts';
 import type { FieldPath } from '../job/problem.ts';
-import { leadsOut } from '../system/leads-out.ts';
+import { escapesFolder } from '../system/leads-out.ts';
 import { workspaceCache } from './names.ts';
 
 export interface JobSource {
@@ -18,17 +18,17 @@ export interface JobSource {
 type Named = readonly [JobSource['field'], JobSource['kind'], string | undefined];
 
 /** Folders of the workspace that belong to the cluster. */
-export const ownFolders: readonly string[] = [workspaceCache, 'jobs'];
+export const clusterFolders: readonly string[] = [workspaceCache, 'jobs'];
 
 /** A job's `file:` sources. Throws JobInvalid for a path outside the job file's folder. */
 export function fileSources(parsed: ParsedJob): JobSource[] {
-  const sources = writtenSources(parsed);
-  for (const { field, location } of sources) requireBelow(location, parsed.where(field));
+  const sources = uncheckedFileSources(parsed);
+  for (const { field, location } of sources) requireInsideFolder(location, parsed.where(field));
   return sources;
 }
 
 /** A job's `file:` sources, unchecked, because a pod may mount volumes other than the workspace. */
-export function writtenSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
+export function uncheckedFileSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
   const { model, data, retention } = job.spec;
   const { folders } = data.split;
   const inFolders = (['train', 'validation', 'test'] as const).map(
@@ -51,13 +51,13 @@ export function writtenSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
 }
 
 /** Whether a source is already in the workspace, such as another job's trained model. */
-export function isOfCluster({ location }: JobSource): boolean {
-  return ownFolders.includes(location.split('/')[0] ?? '');
+export function isInClusterFolder({ location }: JobSource): boolean {
+  return clusterFolders.includes(location.split('/')[0] ?? '');
 }
 
-function requireBelow(location: string, where: string): void {
+function requireInsideFolder(location: string, where: string): void {
   const normal = path.posix.normalize(location);
-  if (!leadsOut(normal)) return;
+  if (!escapesFolder(normal)) return;
   const name = path.posix.basename(normal).replace('..', 'data');
   const remedy = `run \`ln -s ${normal} ${name}\` next to the job file and use file:${name}`;
   throw new ThawError(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reachOf } from './operator-reach.ts';
+import { watchedNamespacesOf } from './operator-reach.ts';
 
 const name = 'THAW_ONLY_NAMESPACE';
 
@@ -12,6 +12,6 @@ for (const [what, env, reach] of [
 ] as const) {
   test(`an operator serves ${what}`, () => {
     const spec = { template: { spec: { containers: [{}, { env }] } } };
-    assert.deepEqual(reachOf({ metadata: { namespace: 'team' }, spec }), reach);
+    assert.deepEqual(watchedNamespacesOf({ metadata: { namespace: 'team' }, spec }), reach);
   });
 }

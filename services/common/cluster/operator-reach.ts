@@ -27,7 +27,7 @@ export function servedNamespaces(value = ''): readonly string[] | null {
 }
 
 /** The namespaces that an operator watches; null for all. A downward API value means the operator's own namespace. */
-export function reachOf({ metadata, spec }: OperatorPods): readonly string[] | null {
+export function watchedNamespacesOf({ metadata, spec }: OperatorPods): readonly string[] | null {
   const variables = spec.template?.spec.containers.flatMap(({ env = [] }) => env) ?? [];
   const variable = variables.find(({ name }) => name === onlyNamespaces);
   return variable ? servedNamespaces(variable.value ?? metadata.namespace ?? 'default') : null;

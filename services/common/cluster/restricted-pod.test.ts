@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { besideWorkspace, restrictedContainer, restrictedPod, workspaceLabel } from './restricted-pod.ts';
+import { restrictedContainer, restrictedPod, workspaceAffinity, workspaceLabel } from './restricted-pod.ts';
 
 it('a pod prefers those that mount its claim, and far less coordinators, which may lack the label', () => {
-  const terms = besideWorkspace('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
+  const terms = workspaceAffinity('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
   assert.deepEqual(
     terms.map(({ weight, podAffinityTerm }) => [weight, podAffinityTerm.labelSelector.matchLabels]),
     [

@@ -43,7 +43,7 @@ export const defaultArchitecture = 'amd64';
 export const ownArchitecture: string = process.arch === 'x64' ? 'amd64' : process.arch;
 
 /** Selects nodes with the images' CPU architecture. The scheduler does not know what an image was built for. */
-export function nodesOf(architecture: string): Readonly<Record<string, string>> {
+export function architectureSelector(architecture: string): Readonly<Record<string, string>> {
   return { 'kubernetes.io/arch': architecture };
 }
 
@@ -58,7 +58,7 @@ export function workspaceLabel(claim: string): Readonly<Record<string, string>> 
  * Prefers the node on which the claim is in use. Most volumes can be mounted on one node at a time, so a pod that mounts
  * a workspace goes there, if there is room.
  */
-export function besideWorkspace(claim: string) {
+export function workspaceAffinity(claim: string) {
   const near = (weight: number, matchLabels: Readonly<Record<string, string>>) => ({
     weight,
     podAffinityTerm: { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' },

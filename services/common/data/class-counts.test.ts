@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classCounts, classSizes, classSizesText, classWords } from './class-counts.ts';
-import { packRegions } from './regions.ts';
+import { classCounts, classSizes, classSizesText, classSummary } from './class-counts.ts';
+import { packAnnotations } from './regions.ts';
 
 const textOf = (names: readonly string[], train: readonly number[]): string => {
   const labels = train.flatMap((count, label) => Array<number>(count).fill(label));
@@ -26,7 +26,7 @@ test('a few classes are all listed; of many, only the smallest', () => {
 test('a sample with several classes counts for each, in its own split', () => {
   const shows = (...labels: readonly number[]): Uint8Array => {
     const boxes = labels.map((label) => ({ label, edges: [0, 0, 1, 1], isIgnored: false }) as const);
-    return packRegions({ kind: 'boxes', width: 1, height: 1, boxes });
+    return packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });
   };
   const set = (...regions: readonly Uint8Array[]) => ({ labels: regions.map(() => 0), regions: regions as never });
   const sets = { train: set(shows(0, 1, 1), shows(1)), validation: set(shows()), test: set(shows(0)) };
@@ -41,6 +41,6 @@ test('up to twelve classes are listed, truncated to 100 characters, and none for
   const named = (length: number) => classSizes(counts(Array(length).fill('a'))).named.length;
   assert.deepEqual([named(12), named(13)], [12, 3]);
   const long = 'a'.repeat(100);
-  assert.deepEqual(classWords(counts([long, `${long}b`])), [`2 classes (${long} 7, ${long}… 7)`]);
-  assert.deepEqual(classWords([]), []);
+  assert.deepEqual(classSummary(counts([long, `${long}b`])), [`2 classes (${long} 7, ${long}… 7)`]);
+  assert.deepEqual(classSummary([]), []);
 });

@@ -64,7 +64,7 @@ function shortened(name: string): string {
 }
 
 /** The class sizes as a summary item; empty if the task has no classes. */
-export function classWords(counts: readonly ClassCounts[]): readonly string[] {
+export function classSummary(counts: readonly ClassCounts[]): readonly string[] {
   return counts.length === 0 ? [] : [classSizesText(classSizes(counts))];
 }
 

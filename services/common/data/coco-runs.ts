@@ -1,22 +1,22 @@
 // pycocotools' compressed run-length encoding (RLE). Each character holds five value bits and a continuation bit. After
 // the third count, each value is the difference from the count two positions earlier.
 
-export function runsIn(text: string): number[] {
+export function decodeCocoRle(text: string): number[] {
   const counts: number[] = [];
   for (let at = 0; at < text.length; ) {
-    let [value, factor, sign] = [0, 1, 32];
-    while (sign & 32) {
-      sign = text.charCodeAt(at++) - 48;
-      value += (sign & 31) * factor;
+    let [value, factor, charBits] = [0, 1, 32];
+    while (charBits & 32) {
+      charBits = text.charCodeAt(at++) - 48;
+      value += (charBits & 31) * factor;
       factor *= 32;
     }
-    if (sign & 16) value -= factor;
+    if (charBits & 16) value -= factor;
     counts.push(counts.length > 2 ? value + (counts.at(-2) as number) : value);
   }
   return counts;
 }
 
-export function runsText(counts: readonly number[]): string {
+export function encodeCocoRle(counts: readonly number[]): string {
   let text = '';
   for (const [i, count] of counts.entries()) {
     let rest = i > 2 ? count - (counts[i - 2] as number) : count;

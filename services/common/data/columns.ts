@@ -28,8 +28,8 @@ export class TextColumn implements Column<string> {
     return this.ends.length;
   }
 
-  at(place: number): string | undefined {
-    const row = place < 0 ? place + this.length : place;
+  at(index: number): string | undefined {
+    const row = index < 0 ? index + this.length : index;
     const end = this.ends[row];
     return end === undefined ? undefined : this.bytes.toString('utf8', this.ends[row - 1] ?? 0, end);
   }
@@ -58,8 +58,8 @@ export class DigestColumn implements Column<string> {
     return this.bytes.length / this.#width;
   }
 
-  at(place: number): string | undefined {
-    const row = place < 0 ? place + this.length : place;
+  at(index: number): string | undefined {
+    const row = index < 0 ? index + this.length : index;
     if (!(row >= 0 && row < this.length)) return undefined;
     return this.bytes.toString('hex', row * this.#width, (row + 1) * this.#width);
   }
@@ -103,8 +103,8 @@ export class PieceColumn implements Column<Uint8Array> {
     return this.ends.length;
   }
 
-  at(place: number): Uint8Array | undefined {
-    const row = place < 0 ? place + this.length : place;
+  at(index: number): Uint8Array | undefined {
+    const row = index < 0 ? index + this.length : index;
     const end = this.ends[row];
     return end === undefined ? undefined : this.bytes.subarray(this.ends[row - 1] ?? 0, end);
   }
@@ -125,7 +125,7 @@ class GrowingPieces {
   }
 
   /** Appends at most `bytesMax` bytes. `write` fills the buffer and returns the number of bytes written. */
-  push(bytesMax: number, write: (room: Buffer, start: number) => number): void {
+  push(bytesMax: number, write: (buffer: Buffer, start: number) => number): void {
     const needed = this.#used + bytesMax;
     if (needed > this.#bytes.length) {
       const larger = Buffer.allocUnsafe(Math.max(needed, 2 * this.#bytes.length));
@@ -150,15 +150,15 @@ export class PieceList {
     return this.#pieces.ends.length;
   }
 
-  at(place: number): Uint8Array | undefined {
+  at(index: number): Uint8Array | undefined {
     const { bytes, ends } = this.#pieces;
-    const end = ends.at(place);
-    return end === undefined ? undefined : bytes.subarray(ends.at(place - 1) ?? 0, end);
+    const end = ends.at(index);
+    return end === undefined ? undefined : bytes.subarray(ends.at(index - 1) ?? 0, end);
   }
 
   push(piece: Uint8Array): void {
-    this.#pieces.push(piece.length, (room, start) => {
-      room.set(piece, start);
+    this.#pieces.push(piece.length, (buffer, start) => {
+      buffer.set(piece, start);
       return piece.length;
     });
   }
@@ -179,13 +179,13 @@ export class TextList implements Column<string> {
 
   push(text: string): void {
     // A UTF-16 unit takes at most three bytes in UTF-8.
-    this.#pieces.push(3 * text.length, (room, start) => room.write(text, start));
+    this.#pieces.push(3 * text.length, (buffer, start) => buffer.write(text, start));
   }
 
-  at(place: number): string | undefined {
+  at(index: number): string | undefined {
     const { bytes, ends } = this.#pieces;
-    const end = ends.at(place);
-    return end === undefined ? undefined : bytes.toString('utf8', ends.at(place - 1) ?? 0, end);
+    const end = ends.at(index);
+    return end === undefined ? undefined : bytes.toString('utf8', ends.at(index - 1) ?? 0, end);
   }
 
   [Symbol.iterator](): Iterator<string> {
@@ -195,11 +195,11 @@ export class TextList implements Column<string> {
   /** Row indices, stably sorted by the bytes of their strings. */
   order(): Uint32Array {
     const [bytes, ends] = this.#pieces.packed();
-    const startOf = (place: number): number => ends[place - 1] ?? 0;
+    const startOf = (index: number): number => ends[index - 1] ?? 0;
     const compare = (a: number, b: number): number =>
       bytes.compare(bytes, startOf(b), ends[b], startOf(a), ends[a]) || a - b;
     // The input is usually almost sorted. Array's sort exploits that; a typed array's does not.
-    return Uint32Array.from(Array.from(ends, (_, place) => place).sort(compare));
+    return Uint32Array.from(Array.from(ends, (_, index) => index).sort(compare));
   }
 
   /** The texts that were added so far, as a column. */
@@ -227,8 +227,8 @@ export class CountList implements Column<number> {
     this.#length += 1;
   }
 
-  at(place: number): number | undefined {
-    return place < this.#length ? this.#counts[place] : undefined;
+  at(index: number): number | undefined {
+    return index < this.#length ? this.#counts[index] : undefined;
   }
 
   [Symbol.iterator](): Iterator<number> {

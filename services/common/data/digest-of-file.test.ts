@@ -4,16 +4,16 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { digestOf } from './digest.ts';
-import { digestOfFile, keepDigestOf, knownDigestOf } from './digest-of-file.ts';
-import { KeptFindings } from './kept-findings.ts';
+import { cachedDigestOf, digestOfFile, rememberDigestOf } from './digest-of-file.ts';
+import { DigestCache } from './kept-findings.ts';
 
 test('a multi-chunk file is hashed completely, and the digest of a small file is not cached', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const [file, bytes] = [path.join(cacheDirectory, 'file'), Buffer.alloc(600_000, 'seven b')];
   await writeFile(file, bytes);
   assert.deepEqual(await digestOfFile(file), { found: digestOf(bytes), bytes: 600_000 });
-  for (const findings of [null, new KeptFindings({ cacheDirectory, name: 'a' })]) {
-    assert.equal(await knownDigestOf(file, findings), digestOf(bytes));
+  for (const findings of [null, new DigestCache({ cacheDirectory, name: 'a' })]) {
+    assert.equal(await cachedDigestOf(file, findings), digestOf(bytes));
   }
   assert.deepEqual(await readdir(cacheDirectory), ['file']);
 });
@@ -26,7 +26,7 @@ test('a large file with a cached digest is not read', async (context) => {
   // A file stamp is valid only after the file has been unchanged for a while.
   const later = Date.now() + 60_000;
   context.mock.method(Date, 'now', () => later);
-  const findings = () => new KeptFindings({ cacheDirectory, name: 'a' });
-  await keepDigestOf(file, digestOf('told'), findings());
-  assert.equal(await knownDigestOf(file, findings()), digestOf('told'));
+  const findings = () => new DigestCache({ cacheDirectory, name: 'a' });
+  await rememberDigestOf(file, digestOf('told'), findings());
+  assert.equal(await cachedDigestOf(file, findings()), digestOf('told'));
 });

@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { settledLook } from '../system/file-look.ts';
+import { settledStamp } from '../system/file-look.ts';
 import type { Digest } from './digest.ts';
-import type { KeptFindings } from './kept-findings.ts';
+import type { DigestCache } from './kept-findings.ts';
 
 const pieceBytes = 512 * 1024;
 
@@ -24,27 +24,27 @@ export async function digestOfFile(file: string): Promise<{ readonly found: Dige
 const smallBytesMax = 2 ** 22;
 
 /** A file's digest. A large file is reread only if its file stamp has changed. Read errors propagate. */
-export function knownDigestOf(file: string, findings: KeptFindings | null): Promise<Digest> {
-  return foundByLook(file, findings, async () => (await digestOfFile(file)).found);
+export function cachedDigestOf(file: string, cache: DigestCache | null): Promise<Digest> {
+  return digestByStamp(file, cache, async () => (await digestOfFile(file)).found);
 }
 
-/** Caches the digest of a file that was just read under another name, so that knownDigestOf() need not read it. */
-export async function keepDigestOf(file: string, digest: Digest, findings: KeptFindings | null): Promise<void> {
-  await foundByLook(file, findings, async () => digest);
+/** Caches the digest of a file that was just read under another name, so that cachedDigestOf() need not read it. */
+export async function rememberDigestOf(file: string, digest: Digest, cache: DigestCache | null): Promise<void> {
+  await digestByStamp(file, cache, async () => digest);
 }
 
-async function foundByLook(file: string, findings: KeptFindings | null, find: () => Promise<Digest>): Promise<Digest> {
+async function digestByStamp(file: string, cache: DigestCache | null, find: () => Promise<Digest>): Promise<Digest> {
   const handle = await open(file);
   try {
-    const look = findings && (await handle.stat()).size > smallBytesMax ? settledLook(handle.fd) : null;
-    if (!findings || look === null) return await find();
-    const key = findings.keyOf({ file, look });
-    const known = findings.find(key);
+    const stamp = cache && (await handle.stat()).size > smallBytesMax ? settledStamp(handle.fd) : null;
+    if (!cache || stamp === null) return await find();
+    const key = cache.keyOf({ file, look: stamp });
+    const known = cache.find(key);
     if (known !== undefined) return known as Digest;
     // A power failure can lose unsynced data but keep the file stamp. Some file systems do not support fsync.
     const isSynced = handle.sync().then(() => true, () => false); // biome-ignore format: one question
     const found = await find();
-    if (await isSynced) findings.keep(key, found);
+    if (await isSynced) cache.keep(key, found);
     return found;
   } finally {
     await handle.close();

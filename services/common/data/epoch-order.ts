@@ -13,7 +13,7 @@ export interface EpochOrderOptions {
 }
 
 export function epochOrder({ seed, epoch, shard, rows }: EpochOrderOptions): Uint32Array {
-  return permutation(keyedStream(seed, 'order', epoch, shard), rows.length).map((place) => rows[place] as number);
+  return permutation(keyedStream(seed, 'order', epoch, shard), rows.length).map((index) => rows[index] as number);
 }
 
 /** Rows of one step, a view on `order`. `stepInEpoch` counts from 0. */

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { contentDigits } from './manifest.ts';
 
-export function etagLook(etag: string): string {
+export function etagStamp(etag: string): string {
   const [, md5] = /^"([0-9a-f]{32})"$/.exec(etag) ?? [];
   return md5 ?? createHash('sha256').update(etag).digest('hex').slice(0, contentDigits);
 }

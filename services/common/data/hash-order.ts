@@ -5,11 +5,11 @@ import { createHash } from 'node:crypto';
 const digestBytes = 32;
 
 /** Row indices, stably sorted by the SHA-256 of their strings. */
-export function hashOrder(length: number, textOf: (place: number) => string): Uint32Array {
+export function hashOrder(length: number, textOf: (index: number) => string): Uint32Array {
   const digests = Buffer.allocUnsafe(length * digestBytes);
-  for (let place = 0; place < length; place++) {
+  for (let index = 0; index < length; index++) {
     // Going through a binary string is twice as fast as allocating a Buffer per digest.
-    digests.write(createHash('sha256').update(textOf(place)).digest('binary'), place * digestBytes, 'binary');
+    digests.write(createHash('sha256').update(textOf(index)).digest('binary'), index * digestBytes, 'binary');
   }
   return digestOrder(digests, digestBytes);
 }
@@ -17,8 +17,8 @@ export function hashOrder(length: number, textOf: (place: number) => string): Ui
 /** Row indices, stably sorted by their concatenated digests. */
 export function digestOrder(digests: Buffer, width: number): Uint32Array {
   // The sort key is a digest's first 32 bits plus its row. The rare ties are resolved with the full digests.
-  const keys = BigUint64Array.from({ length: digests.length / width }, (_, place) => {
-    return (BigInt(digests.readUInt32BE(place * width)) << 32n) | BigInt(place);
+  const keys = BigUint64Array.from({ length: digests.length / width }, (_, index) => {
+    return (BigInt(digests.readUInt32BE(index * width)) << 32n) | BigInt(index);
   }).sort();
   const order = Uint32Array.from(keys, (key) => Number(BigInt.asUintN(32, key)));
   const isTied = (at: number): boolean => (keys[at] as bigint) >> 32n === (keys[at - 1] as bigint) >> 32n;

@@ -8,11 +8,11 @@ import { programIdentity } from '../system/program-file.ts';
 import { canonicalJson } from './digest.ts';
 
 /** The folder under the cache directory. */
-export const findingsFolder = 'proofs';
+export const digestCacheFolder = 'proofs';
 /** Each line has a key and the cached digest. A truncated line does not match. */
 const line = /^([0-9a-f]{64}) ((?:sha256:)?[0-9a-f]{64})$/;
 
-export interface FindingsOptions {
+export interface DigestCacheOptions {
   readonly cacheDirectory: string;
   /** File name. Change it when the format changes. */
   readonly name: string;
@@ -22,14 +22,14 @@ export interface FindingsOptions {
   readonly keeps?: boolean | undefined;
 }
 
-export class KeptFindings {
+export class DigestCache {
   readonly #file: string;
   readonly #scope: object;
   readonly #keeps: boolean;
   #known: Map<string, string> | undefined;
 
-  constructor({ cacheDirectory, name, scope = {}, keeps = true }: FindingsOptions) {
-    this.#file = path.join(cacheDirectory, findingsFolder, name);
+  constructor({ cacheDirectory, name, scope = {}, keeps = true }: DigestCacheOptions) {
+    this.#file = path.join(cacheDirectory, digestCacheFolder, name);
     this.#scope = scope;
     this.#keeps = keeps;
   }
@@ -42,7 +42,7 @@ export class KeptFindings {
   }
 
   find(key: string): string | undefined {
-    this.#known ??= readFindings(this.#file);
+    this.#known ??= readEntries(this.#file);
     return this.#known.get(key);
   }
 
@@ -68,7 +68,7 @@ export class KeptFindings {
   }
 }
 
-function readFindings(file: string): Map<string, string> {
+function readEntries(file: string): Map<string, string> {
   try {
     const lines = readFileSync(file, 'latin1').split('\n');
     return new Map(

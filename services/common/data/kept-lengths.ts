@@ -3,27 +3,27 @@
 
 import path from 'node:path';
 import type { FileSeconds } from '../modalities/modality.ts';
-import { KeptLines } from './kept-lines.ts';
+import { LineCache } from './kept-lines.ts';
 
 /** The folder under the cache directory. */
-export const lengthFolder = 'lengths';
+export const durationFolder = 'lengths';
 /** Change the name when the format or the way of measuring durations changes. */
 const fileName = 'seconds-1';
 /** Each line has a SHA-256 prefix and the duration. */
 const line = /^([0-9a-f]{32}) (?:(\d+(?:\.\d+)?) s|unsaid)$/;
 
-export class KeptLengths {
-  readonly #lines: KeptLines;
+export class DurationCache {
+  readonly #lines: LineCache;
   #known: Promise<Map<string, FileSeconds | Promise<FileSeconds>>> | null = null;
 
   constructor(cacheDirectory: string) {
-    this.#lines = new KeptLines(path.join(cacheDirectory, lengthFolder, fileName));
+    this.#lines = new LineCache(path.join(cacheDirectory, durationFolder, fileName));
   }
 
   /** A file's duration. `content` identifies its bytes, if known. `ask` probes the file and never throws. */
   async of(content: string | undefined, ask: () => Promise<FileSeconds>): Promise<FileSeconds> {
     if (content === undefined) return ask();
-    this.#known ??= readLengths(this.#lines);
+    this.#known ??= readDurations(this.#lines);
     const known = await this.#known;
     const found = known.get(content);
     if (found !== undefined) return found;
@@ -40,7 +40,7 @@ export class KeptLengths {
   }
 }
 
-async function readLengths(lines: KeptLines): Promise<Map<string, FileSeconds | Promise<FileSeconds>>> {
+async function readDurations(lines: LineCache): Promise<Map<string, FileSeconds | Promise<FileSeconds>>> {
   return new Map(
     (await lines.read()).flatMap((one): [string, FileSeconds][] => {
       const [, content, seconds] = line.exec(one) ?? [];

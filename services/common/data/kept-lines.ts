@@ -3,7 +3,7 @@
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-export class KeptLines {
+export class LineCache {
   readonly #file: string;
   #lines: string[] = [];
   #writing: Promise<void> | null = null;

@@ -3,9 +3,9 @@
 import type { TaskName } from '../task-names.ts';
 import { objectiveOf } from '../tasks.ts';
 import { type DataManifest, splitNames } from './manifest.ts';
-import { unpackRegions } from './regions.ts';
+import { unpackAnnotations } from './regions.ts';
 
-export interface LearnedParts {
+export interface LossMaskStats {
   /** Mean loss weight of a training sample. */
   readonly usualWeight: number;
   /** Maximum number of positions in one sample for which the objective needs logits. */
@@ -13,13 +13,13 @@ export interface LearnedParts {
 }
 
 /** Returns null for objectives without a loss mask. */
-export function learnedParts(task: TaskName, { sets }: Pick<DataManifest, 'sets'>): LearnedParts | null {
-  const { weightOf, askedPlaces } = objectiveOf(task).learning;
+export function lossMaskStats(task: TaskName, { sets }: Pick<DataManifest, 'sets'>): LossMaskStats | null {
+  const { weightOf, lossPositions: askedPlaces } = objectiveOf(task).learning;
   if (!weightOf || !askedPlaces) return null;
   let [weight, askedMax] = [0, 1];
   for (const set of splitNames) {
     for (const regions of sets[set].regions ?? []) {
-      const found = unpackRegions(regions);
+      const found = unpackAnnotations(regions);
       if (found.kind !== 'mask') continue;
       if (set === 'train') weight += weightOf(found.mask);
       askedMax = Math.max(askedMax, askedPlaces(found.mask).length);

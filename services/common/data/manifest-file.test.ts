@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { PieceList } from './columns.ts';
 import { digestOf } from './digest.ts';
 import type { DataManifest, SampleColumns } from './manifest.ts';
-import { columnsOf, fileIdentityOf, fileNameOf, identityOf, stretchOf, stretchTimes } from './manifest.ts';
+import { columnsOf, fileIdentityOf, fileNameOf, identityOf, timeRangeMilliseconds, timeRangeOf } from './manifest.ts';
 import { readManifest, writeManifest } from './manifest-file.ts';
 
 const listed = { ids: ['a', 'bé'], paths: ['x/a.png', '/b.png'], labels: [1, 0], byteLengths: [2 ** 33, 5] };
@@ -86,8 +86,11 @@ test('a sample is identified by its content, or by its file stamp and name', () 
 
 test('a time range round-trips through milliseconds, even with an open end', () => {
   const given = [{ start: 0.5, end: 2 }, { start: 3 }];
-  const stretches = Uint32Array.from(given.flatMap(stretchTimes));
-  assert.deepEqual([stretchOf({ stretches }, 0), stretchOf({ stretches }, 1), stretchOf({}, 0)], [...given, undefined]);
+  const stretches = Uint32Array.from(given.flatMap(timeRangeMilliseconds));
+  assert.deepEqual(
+    [timeRangeOf({ stretches }, 0), timeRangeOf({ stretches }, 1), timeRangeOf({}, 0)],
+    [...given, undefined],
+  );
 });
 
 test('paths equal to the IDs are stored once, and a missing split is reported', () => {

@@ -1,55 +1,55 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { runsIn, runsText } from './coco-runs.ts';
+import { decodeCocoRle, encodeCocoRle } from './coco-runs.ts';
 import {
-  commonPixels,
-  countsOf,
-  eachPiece,
-  edgesOf,
-  isInOutline,
-  type Outline,
-  outlineOf,
-  outlineOfCounts,
-  outlineWithin,
-  pixelsOf,
+  forEachColumnRun,
+  type InstanceMask,
+  isInMask,
+  maskArea,
+  maskBounds,
+  maskFromRleCounts,
+  maskFromRuns,
+  maskIntersection,
+  maskWithinBox,
+  rleCountsOf,
 } from './outline.ts';
-import { packRegions, unpackRegions } from './regions.ts';
+import { packAnnotations, unpackAnnotations } from './regions.ts';
 
 const [width, height] = [7, 5];
 const pixels = fc.array(fc.boolean(), { minLength: width * height, maxLength: width * height });
 const seeded = { seed: 3, numRuns: 200 };
-const traced = (covered: readonly boolean[]): Outline =>
-  outlineWithin([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
+const traced = (covered: readonly boolean[]): InstanceMask =>
+  maskWithinBox([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
 
 test('a mask contains the pixels it was built from, individually and as runs', () => {
   const holds = (covered: boolean[]): void => {
     const outline = traced(covered);
     const visited = covered.map(() => false);
-    eachPiece(outline, (x, top, bottom) => {
+    forEachColumnRun(outline, (x, top, bottom) => {
       assert.ok(top < bottom && bottom <= height);
       visited.fill(true, x * height + top, x * height + bottom);
     });
     assert.deepEqual(visited, covered);
     assert.deepEqual(
-      covered.map((_, at) => isInOutline(outline, Math.floor(at / height) + 0.9, (at % height) + 0.1)),
+      covered.map((_, at) => isInMask(outline, Math.floor(at / height) + 0.9, (at % height) + 0.1)),
       covered,
     );
-    assert.equal(pixelsOf(outline), covered.filter(Boolean).length);
-    assert.ok(!isInOutline(outline, 0, height) && !isInOutline(outline, 1, -1));
+    assert.equal(maskArea(outline), covered.filter(Boolean).length);
+    assert.ok(!isInMask(outline, 0, height) && !isInMask(outline, 1, -1));
   };
   fc.assert(fc.property(pixels, holds), seeded);
 });
 
 test('the intersection counts the pixels that both masks cover', () => {
   const holds = (one: boolean[], other: boolean[]): boolean =>
-    commonPixels(traced(one), traced(other)) === one.filter((is, at) => is && other[at]).length;
+    maskIntersection(traced(one), traced(other)) === one.filter((is, at) => is && other[at]).length;
   fc.assert(fc.property(pixels, pixels, holds), seeded);
 });
 
 test('runs that overlap or touch become one, and empty ones none', () => {
   assert.deepEqual(
-    outlineOf(
+    maskFromRuns(
       [
         [8, 9],
         [0, 4],
@@ -65,19 +65,19 @@ test('runs that overlap or touch become one, and empty ones none', () => {
 
 test('a mask round-trips through COCO RLE, which counts every pixel', () => {
   const holds = (covered: boolean[]): void => {
-    const counts = countsOf(traced(covered), width);
+    const counts = rleCountsOf(traced(covered), width);
     assert.equal(
       counts.reduce((sum, count) => sum + count),
       width * height,
     );
-    assert.deepEqual(outlineOfCounts(runsIn(runsText(counts)), height), traced(covered));
+    assert.deepEqual(maskFromRleCounts(decodeCocoRle(encodeCocoRle(counts)), height), traced(covered));
   };
   fc.assert(fc.property(pixels, holds), { ...seeded, examples: [[Array(35).fill(true)], [Array(35).fill(false)]] });
 });
 
 test('objects round-trip with their instance masks or keypoints', () => {
   const box = { label: 300, isIgnored: true, edges: [0.5, 1, 6, 4.25] } as const;
-  const outline = outlineOf(
+  const outline = maskFromRuns(
     [
       [0, 3],
       [30, 35],
@@ -97,16 +97,16 @@ test('objects round-trip with their instance masks or keypoints', () => {
       { ...box, label: 0, isIgnored: false, ...more },
     ];
     const regions = { kind: 'boxes', width, height, boxes } as const;
-    assert.deepEqual(unpackRegions(packRegions(regions)), regions);
+    assert.deepEqual(unpackAnnotations(packAnnotations(regions)), regions);
   }
 });
 
 test('a box includes partly covered pixels, and a point on the top edge is inside', () => {
-  const outline = outlineWithin([1.5, 0.5, 2.5, 2], height, () => true);
-  assert.deepEqual([outline.borders, edgesOf(outline)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
-  assert.ok(isInOutline(outline, 1, 0));
+  const outline = maskWithinBox([1.5, 0.5, 2.5, 2], height, () => true);
+  assert.deepEqual([outline.borders, maskBounds(outline)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
+  assert.ok(isInMask(outline, 1, 0));
   assert.deepEqual(
-    [edgesOf({ height, borders: [7, 8, 10, 14, 16, 17] }), edgesOf({ height, borders: [] })],
+    [maskBounds({ height, borders: [7, 8, 10, 14, 16, 17] }), maskBounds({ height, borders: [] })],
     [[1, 0, 4, 4], null],
   );
 });
@@ -114,10 +114,10 @@ test('a box includes partly covered pixels, and a point on the top edge is insid
 test('run lengths are written as pycocotools writes them', () => {
   // 40 is 8 + 32, and from the fourth count on the differences are -2 and 16, whose highest bit needs another character.
   const [counts, text] = [[3, 40, 5, 38, 21], '3X15N`0'];
-  assert.deepEqual([runsText(counts), runsIn(text)], [text, counts]);
+  assert.deepEqual([encodeCocoRle(counts), decodeCocoRle(text)], [text, counts]);
 });
 
 test('run lengths begin outside of the object, and end with its last run where that is the last pixel', () => {
-  assert.deepEqual(countsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
-  assert.ok(isInOutline({ height, borders: [0, 3] }, 0, 0));
+  assert.deepEqual(rleCountsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
+  assert.ok(isInMask({ height, borders: [0, 3] }, 0, 0));
 });

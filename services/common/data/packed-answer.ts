@@ -1,10 +1,10 @@
 // Serializes a question-answering label: varints, then the strings whose lengths they give. Each word takes three bytes
 // in addition to its text.
 
-import type { AskedWindow, RightAnswer, WordTokens } from '../objectives/label.ts';
-import { PackedReader, pushNumber } from './packed-numbers.ts';
+import type { AnswerSpan, ContextWindow, WordTokens } from '../objectives/label.ts';
+import { PackedReader, pushVarint } from './packed-numbers.ts';
 
-type Packed = Pick<RightAnswer, 'first' | 'last' | 'right' | 'window'>;
+type Packed = Pick<AnswerSpan, 'first' | 'last' | 'right' | 'window'>;
 
 export function packAnswer({ first, last, right, window }: Packed): Uint8Array {
   const texts = [...right, ...(window ? [window.question, window.text] : [])].map((text) => Buffer.from(text));
@@ -13,44 +13,44 @@ export function packAnswer({ first, last, right, window }: Packed): Uint8Array {
     last,
     right.length,
     ...texts.map(({ length }) => length),
-    ...(window ? ofWindow(window) : []),
+    ...(window ? windowNumbers(window) : []),
   ];
   const bytes: number[] = [Number(window !== undefined)];
-  for (const number of numbers) pushNumber(bytes, number);
+  for (const number of numbers) pushVarint(bytes, number);
   return Buffer.concat([Uint8Array.from(bytes), ...texts]);
 }
 
-function ofWindow({ start, place, count, mayLack, words }: AskedWindow): number[] {
-  let behind = 0;
+function windowNumbers({ start, place, count, mayLack, words }: ContextWindow): number[] {
+  let previousEnd = 0;
   const ofWords = words.flatMap((word) => {
-    const gap = word.start - behind;
-    behind = word.end;
+    const gap = word.start - previousEnd;
+    previousEnd = word.end;
     return [gap, word.end - word.start, word.tokens];
   });
   return [start, place, count, Number(mayLack), words[0]?.token ?? 0, words.length, ...ofWords];
 }
 
-export function answerIn(bytes: Uint8Array): Packed {
+export function unpackAnswer(bytes: Uint8Array): Packed {
   const reader = new PackedReader(bytes);
   const hasWindow = reader.byte() === 1;
   const [first, last, count] = [reader.number(), reader.number(), reader.number()];
   const lengths = Array.from({ length: count + (hasWindow ? 2 : 0) }, () => reader.number());
-  const window = hasWindow ? windowIn(reader) : null;
+  const window = hasWindow ? unpackWindow(reader) : null;
   const texts = lengths.map((length) => Buffer.from(reader.bytes(length)).toString());
   const [question = '', text = ''] = texts.slice(count);
   return { first, last, right: texts.slice(0, count), ...(window && { window: { question, text, ...window } }) };
 }
 
-function windowIn(reader: PackedReader): Omit<AskedWindow, 'question' | 'text'> {
+function unpackWindow(reader: PackedReader): Omit<ContextWindow, 'question' | 'text'> {
   const [start, place, count] = [reader.number(), reader.number(), reader.number()];
   const mayLack = reader.number() === 1;
-  let [token, behind] = [reader.number(), 0];
+  let [token, previousEnd] = [reader.number(), 0];
   const words = Array.from({ length: reader.number() }, (): WordTokens => {
-    const begin = behind + reader.number();
-    behind = begin + reader.number();
+    const begin = previousEnd + reader.number();
+    previousEnd = begin + reader.number();
     const tokens = reader.number();
     token += tokens;
-    return { start: begin, end: behind, token: token - tokens, tokens };
+    return { start: begin, end: previousEnd, token: token - tokens, tokens };
   });
   return { start, place, count, mayLack, words };
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answerIn, packAnswer } from './packed-answer.ts';
-import { PackedReader, pushNumber } from './packed-numbers.ts';
+import { packAnswer, unpackAnswer } from './packed-answer.ts';
+import { PackedReader, pushVarint } from './packed-numbers.ts';
 
 test('a number takes seven bits a byte, the lowest first', () => {
   const packed = (value: number): number[] => {
     const bytes: number[] = [];
-    pushNumber(bytes, value);
+    pushVarint(bytes, value);
     return bytes;
   };
   assert.deepEqual([0, 127, 128, 300].map(packed), [[0], [127], [128, 1], [172, 2]]);
@@ -31,8 +31,8 @@ test('an answer comes back as it was packed, with the window of its text and wit
     ],
   };
   const answer = { first: 4, last: 130, right: ['Größe', ''] };
-  assert.deepEqual(answerIn(packAnswer(answer)), answer);
-  assert.deepEqual(answerIn(packAnswer({ ...answer, window })), { ...answer, window });
+  assert.deepEqual(unpackAnswer(packAnswer(answer)), answer);
+  assert.deepEqual(unpackAnswer(packAnswer({ ...answer, window })), { ...answer, window });
   const none = { ...answer, right: [], window: { ...window, mayLack: false, words: [] } };
-  assert.deepEqual(answerIn(packAnswer(none)), none);
+  assert.deepEqual(unpackAnswer(packAnswer(none)), none);
 });

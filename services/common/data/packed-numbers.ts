@@ -1,6 +1,6 @@
 // Encodes unsigned integers as varints (LEB128): seven bits per byte, least significant first.
 
-export function pushNumber(bytes: number[], value: number): void {
+export function pushVarint(bytes: number[], value: number): void {
   let rest = value;
   for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128);
   bytes.push(rest);

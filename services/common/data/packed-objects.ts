@@ -1,58 +1,61 @@
 // Serializes bounding boxes with their optional keypoints or instance masks. Coordinates are float32.
 
-import type { LabelledBox, Point } from '../objectives/label.ts';
-import { countsOf, type Outline, outlineOfCounts } from './outline.ts';
-import { PackedReader, pushNumber } from './packed-numbers.ts';
+import type { Keypoint, LabeledBox } from '../objectives/label.ts';
+import { type InstanceMask, maskFromRleCounts, rleCountsOf } from './outline.ts';
+import { PackedReader, pushVarint } from './packed-numbers.ts';
 
 /** The kind of annotation that all objects of a sample have: boxes only, keypoints or instance masks. */
 export type ObjectForm = 'boxes' | 'points' | 'outlines';
 
-export function formOf([first]: readonly LabelledBox[]): ObjectForm {
+export function formOf([first]: readonly LabeledBox[]): ObjectForm {
   return first?.pose ? 'points' : first?.outline ? 'outlines' : 'boxes';
 }
 
 /** `width`: the image width. */
-export function packObjects(boxes: readonly LabelledBox[], width: number): Uint8Array {
+export function packObjects(boxes: readonly LabeledBox[], width: number): Uint8Array {
   const bytes: number[] = [];
   for (const { label, isIgnored, edges, pose, outline } of boxes) {
     bytes.push(label & 255, (label >> 8) & 255, Number(isIgnored));
     pushFloats(bytes, edges);
     if (pose) {
-      pushNumber(bytes, pose.points.length);
+      pushVarint(bytes, pose.points.length);
       pushFloats(bytes, [pose.area, ...pose.points.flat()]);
     } else if (outline) {
-      const counts = countsOf(outline, width);
-      pushNumber(bytes, counts.length);
-      for (const count of counts) pushNumber(bytes, count);
+      const counts = rleCountsOf(outline, width);
+      pushVarint(bytes, counts.length);
+      for (const count of counts) pushVarint(bytes, count);
     }
   }
   return Uint8Array.from(bytes);
 }
 
 /** `height`: the image height. */
-export function objectsPacked(bytes: Uint8Array, form: ObjectForm, height: number): LabelledBox[] {
+export function unpackObjects(bytes: Uint8Array, form: ObjectForm, height: number): LabeledBox[] {
   const reader = new PackedReader(bytes);
-  const boxes: LabelledBox[] = [];
+  const boxes: LabeledBox[] = [];
   while (!reader.isAtEnd) {
     const label = reader.byte() + 256 * reader.byte();
     const isIgnored = reader.byte() === 1;
-    const box = { label, isIgnored, edges: floatsIn(reader, 4) as [number, number, number, number] };
-    if (form === 'points') boxes.push({ ...box, pose: poseIn(reader) });
-    else if (form === 'outlines') boxes.push({ ...box, outline: outlineIn(reader, height) });
+    const box = { label, isIgnored, edges: readFloats(reader, 4) as [number, number, number, number] };
+    if (form === 'points') boxes.push({ ...box, pose: readPose(reader) });
+    else if (form === 'outlines') boxes.push({ ...box, outline: readInstanceMask(reader, height) });
     else boxes.push(box);
   }
   return boxes;
 }
 
-function poseIn(reader: PackedReader): NonNullable<LabelledBox['pose']> {
+function readPose(reader: PackedReader): NonNullable<LabeledBox['pose']> {
   const count = reader.number();
-  const [area = 0] = floatsIn(reader, 1);
-  return { area, points: Array.from({ length: count }, (): Point => floatsIn(reader, 3) as [number, number, number]) };
+  const [area = 0] = readFloats(reader, 1);
+  return {
+    area,
+    points: Array.from({ length: count }, (): Keypoint => readFloats(reader, 3) as [number, number, number]),
+  };
 }
 
-function outlineIn(reader: PackedReader, height: number): Outline {
+function readInstanceMask(reader: PackedReader, height: number): InstanceMask {
   const counts = Array.from({ length: reader.number() }, () => reader.number());
-  return outlineOfCounts(counts, height);
+  return maskFromRleCounts(counts, height);
 }
 
 const float = new DataView(new ArrayBuffer(4));
@@ -64,7 +67,7 @@ function pushFloats(bytes: number[], values: readonly number[]): void {
   }
 }
 
-function floatsIn(reader: PackedReader, count: number): number[] {
+function readFloats(reader: PackedReader, count: number): number[] {
   const values: number[] = [];
   while (values.length < count) {
     for (let i = 0; i < 4; i++) float.setUint8(i, reader.byte());

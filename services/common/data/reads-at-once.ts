@@ -3,13 +3,13 @@
 import type { SampleCheck } from '../modalities/modality.ts';
 
 /** Default concurrency. The image decoder uses one thread per sample. */
-const readingMax = 4;
+const defaultConcurrency = 4;
 /** Bytes of the largest sample that counts as a small one. */
 const smallBytesMax = 8 * 2 ** 20;
 
 /** `bytes`: lengths of the samples, as far as they are known. */
-export function readsAtOnce(
-  { atOnce = readingMax, smallAtOnce = atOnce }: Pick<SampleCheck, 'atOnce' | 'smallAtOnce'>,
+export function readConcurrency(
+  { atOnce = defaultConcurrency, smallAtOnce = atOnce }: Pick<SampleCheck, 'atOnce' | 'smallAtOnce'>,
   bytes: Iterable<number>,
 ): number {
   for (const one of bytes) if (one > smallBytesMax) return atOnce;

@@ -4,10 +4,9 @@ import { mkdtemp, readdir, readlink, rm, stat, truncate, utimes, writeFile } fro
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { readsAtOnce } from './reads-at-once.ts';
+import { readConcurrency } from './reads-at-once.ts';
 import {
-  lookOfSample,
-  openedPlace,
+  fileLocation,
   readSampleFile,
   readSamplePieces,
   requireContent,
@@ -15,6 +14,7 @@ import {
   requireOpenable,
   type SampleFile,
   sampleFile,
+  sampleStamp,
 } from './sample-file.ts';
 
 let folder = '';
@@ -36,7 +36,7 @@ test('a sample that is a piece of its file is read from its first byte, for its 
 test('a file of another length than was listed has changed, also one that ends within a piece', async () => {
   const changed = { code: 'DataInvalid', message: /found 13 bytes; expected the 12 that it had/ };
   await assert.rejects(readSampleFile({ file, bytes: 12, content: undefined }), changed);
-  await assert.rejects(lookOfSample({ file, bytes: 12, content: undefined }), changed);
+  await assert.rejects(sampleStamp({ file, bytes: 12, content: undefined }), changed);
   await assert.rejects(readSampleFile({ file, bytes: 9, content: undefined, offset: 8 }), {
     message: /found 5 bytes; expected the 9/,
   });
@@ -66,9 +66,9 @@ test('a file of two gibibytes is too large to be read at once, one byte less is 
 test('more samples are read at once while all of them are small', () => {
   const limits = { atOnce: 2, smallAtOnce: 9 };
   const mebibyte = 2 ** 20;
-  assert.equal(readsAtOnce(limits, [8 * mebibyte, 1]), 9);
-  assert.equal(readsAtOnce(limits, [1, 8 * mebibyte + 1]), 2);
-  assert.deepEqual([readsAtOnce({}, []), readsAtOnce({ atOnce: 3 }, [1])], [4, 3]);
+  assert.equal(readConcurrency(limits, [8 * mebibyte, 1]), 9);
+  assert.equal(readConcurrency(limits, [1, 8 * mebibyte + 1]), 2);
+  assert.deepEqual([readConcurrency({}, []), readConcurrency({ atOnce: 3 }, [1])], [4, 3]);
 });
 
 async function piecesOf(sample: SampleFile, between = async (): Promise<void> => undefined): Promise<string[]> {
@@ -118,16 +118,16 @@ test('the file of a sample is that of its row, from the root of the data', () =>
   const train = { ...none, paths: ['a.tar', 'b.tar'], byteLengths: [3, 5], contents: ['aa', 'bb'], offsets: [7, 9] };
   const sample = sampleFile({ sets: { train, validation: none, test: none } }, '/data', { set: 'train', index: 1 });
   assert.deepEqual(sample, { file: '/data/b.tar', bytes: 5, content: 'bb', offset: 9 });
-  assert.deepEqual(openedPlace(sample), { file: '/data/b.tar', bytes: 5, offset: 9 });
-  assert.equal(openedPlace({ ...sample, offset: undefined }), '/data/b.tar');
+  assert.deepEqual(fileLocation(sample), { file: '/data/b.tar', bytes: 5, offset: 9 });
+  assert.equal(fileLocation({ ...sample, offset: undefined }), '/data/b.tar');
 });
 
 test('a file stamp contains the inode, size, mtime and ctime', async () => {
   await utimes(file, 1000, 2000);
   const { ino, ctimeMs } = await stat(file);
   const piece = { file, bytes: 5, content: undefined, offset: 8 };
-  assert.equal(await lookOfSample(piece), `${ino} 13 2000000 ${ctimeMs}`);
-  await assert.rejects(lookOfSample({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
+  assert.equal(await sampleStamp(piece), `${ino} 13 2000000 ${ctimeMs}`);
+  await assert.rejects(sampleStamp({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
 });
 
 test('a byte range resumes from an offset relative to its start', async () => {

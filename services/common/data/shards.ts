@@ -11,23 +11,23 @@ export function shardTrainSet(
   shards: number,
 ): Uint32Array[] {
   const { ids, labels, regions, stretches } = sets.train;
-  if (regions && stretches) return dealtByFile(sets.train, shards);
-  const dealt = Array.from({ length: shards }, (_, shard) => new Uint32Array(shardSize(ids.length, shards, shard)));
+  if (regions && stretches) return shardByFile(sets.train, shards);
+  const assigned = Array.from({ length: shards }, (_, shard) => new Uint32Array(shardSize(ids.length, shards, shard)));
   let next = 0;
   for (const rows of rowsByClass(labels, classes.length)) {
     for (const row of byHash(rows, ids)) {
       const shard = next % shards;
-      (dealt[shard] as Uint32Array)[Math.floor(next / shards)] = row;
+      (assigned[shard] as Uint32Array)[Math.floor(next / shards)] = row;
       next += 1;
     }
   }
-  return dealt;
+  return assigned;
 }
 
 /**
  * Shards the parts of long videos. Parts of one video go to the same or adjacent shards, so a trainer reads few videos.
  */
-function dealtByFile({ ids, paths }: Pick<SampleColumns, 'ids' | 'paths'>, shards: number): Uint32Array[] {
+function shardByFile({ ids, paths }: Pick<SampleColumns, 'ids' | 'paths'>, shards: number): Uint32Array[] {
   const files = new Map<string, number[]>();
   for (const [row, path] of [...paths].entries()) {
     const rows = files.get(path) ?? [];
@@ -35,8 +35,8 @@ function dealtByFile({ ids, paths }: Pick<SampleColumns, 'ids' | 'paths'>, shard
     rows.push(row);
   }
   const names = [...files.keys()];
-  const order = hashOrder(names.length, (place) => names[place] as string);
-  const rows = Uint32Array.from([...order].flatMap((place) => files.get(names[place] as string) as number[]));
+  const order = hashOrder(names.length, (index) => names[index] as string);
+  const rows = Uint32Array.from([...order].flatMap((index) => files.get(names[index] as string) as number[]));
   let start = 0;
   return Array.from({ length: shards }, (_, shard) => {
     const end = start + shardSize(ids.length, shards, shard);
@@ -66,6 +66,6 @@ function rowsByClass(labels: NumberColumn, classes: number): Uint32Array[] {
 }
 
 function byHash(rows: Uint32Array, ids: Column<string>): Uint32Array {
-  const order = hashOrder(rows.length, (place) => ids.at(rows[place] as number) as string);
-  return order.map((place) => rows[place] as number);
+  const order = hashOrder(rows.length, (index) => ids.at(rows[index] as number) as string);
+  return order.map((index) => rows[index] as number);
 }

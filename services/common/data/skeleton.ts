@@ -3,12 +3,12 @@
 import { z } from 'zod';
 
 /** Maximum keypoints per object. A whole body with face and hands has 133. */
-export const pointsMax = 256;
+export const keypointsMax = 256;
 
-const index = z.int().min(0).lt(pointsMax);
+const index = z.int().min(0).lt(keypointsMax);
 
 export const skeletonSchema = z.object({
-  names: z.array(z.string()).min(1).max(pointsMax).readonly(),
+  names: z.array(z.string()).min(1).max(keypointsMax).readonly(),
   /** Each keypoint's index after a horizontal flip: the left hand becomes the right hand, and the nose stays. */
   mirrored: z.array(index).readonly(),
   /** COCO's OKS sigmas: each keypoint's annotation standard deviation, relative to the object's size. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { addressOf, dialled, hostOf } from './address.ts';
+import { addressOf, hostOf, localDialAddress } from './address.ts';
 
 for (const [address, host] of [
   ['127.0.0.1:0', '127.0.0.1'],
@@ -22,5 +22,5 @@ for (const [listen, address] of [
   ['trainer.local:0', 'trainer.local:4711'],
   [':0', '127.0.0.1:4711'],
 ] as const) {
-  it(`a server on ${listen} is reached at ${address}`, () => assert.equal(dialled(listen, 4711), address));
+  it(`a server on ${listen} is reached at ${address}`, () => assert.equal(localDialAddress(listen, 4711), address));
 }

@@ -21,13 +21,13 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Whether the host is a wildcard address, which servers can listen on but clients cannot connect to. */
-export function isEverywhere(host: string): boolean {
+export function isWildcardHost(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
 /** The address at which local clients reach a server. A wildcard host becomes the loopback address. */
-export function dialled(listen: string, port: number): string {
+export function localDialAddress(listen: string, port: number): string {
   const host = hostOf(listen);
   if (host === '::') return addressOf('::1', port);
-  return addressOf(host === '' || isEverywhere(host) ? '127.0.0.1' : host, port);
+  return addressOf(host === '' || isWildcardHost(host) ? '127.0.0.1' : host, port);
 }

@@ -4,7 +4,7 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
 import { listenAddress, listenOn } from './http-listen.ts';
-import { listenPatiently } from './listen-patiently.ts';
+import { listenWithRetries } from './listen-patiently.ts';
 import { foreignHost } from './local-host.ts';
 import { mlflowEnvironment, withoutMlflow } from './mlflow-environment.ts';
 
@@ -41,7 +41,7 @@ test('a port that is in use is tried for five seconds, and another failure only 
     message: new RegExp(`^cannot serve the page on ${listen}: listen EADDRINUSE`),
   });
   await assert.rejects(
-    listenPatiently(() => Promise.reject(new Error('listen EACCES'))),
+    listenWithRetries(() => Promise.reject(new Error('listen EACCES'))),
     /EACCES/,
   );
   assert.deepEqual(pauses, Array(19).fill(250));

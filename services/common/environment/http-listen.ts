@@ -4,8 +4,8 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ThawError } from '../errors/thaw-error.ts';
 import { hostOf, portOf } from './address.ts';
-import { everyAddress } from './every-address.ts';
-import { listenPatiently } from './listen-patiently.ts';
+import { withIpv4Fallback } from './every-address.ts';
+import { listenWithRetries } from './listen-patiently.ts';
 
 /** The default: a free port that only programs on the same machine reach. */
 const anyPort = '127.0.0.1:0';
@@ -18,7 +18,7 @@ const form = /^(?:\[[\da-f:.]+\]|[^\s:[\]/]*):(\d{1,5})$/i;
 export function listenAddress(name: string, text: string | undefined, example: string): string {
   if (!text) return anyPort;
   const [, port] = form.exec(text) ?? [];
-  if (port !== undefined && Number(port) <= portMax) return everyAddress(text);
+  if (port !== undefined && Number(port) <= portMax) return withIpv4Fallback(text);
   const expected = `host:port, such as ${example}, port 0 to ${portMax}`;
   throw new ThawError('SettingInvalid', `${name}: found "${text}"; expected ${expected}`);
 }
@@ -40,7 +40,7 @@ export async function listenOn(server: Server, listen: string, what: string): Pr
       };
       server.once('error', failed).once('listening', done).listen(portOf(listen), hostOf(listen));
     });
-  await listenPatiently(listening).catch((cause: Error) => {
+  await listenWithRetries(listening).catch((cause: Error) => {
     const found = `cannot serve ${what} on ${listen}: ${cause.message}`;
     throw new ThawError('SettingInvalid', `${found}; expected an address of this machine and a free port`, { cause });
   });

@@ -21,7 +21,7 @@ export interface HubEnvironment {
 export function hubEnvironment(env: NodeJS.ProcessEnv): HubEnvironment {
   const given = (...names: readonly string[]): string | undefined =>
     names.map((name) => env[name]?.trim()).find((value) => value);
-  const folder = (place: string): string => place.replace(/^~(?=\/|$)/, os.homedir());
+  const folder = (location: string): string => location.replace(/^~(?=\/|$)/, os.homedir());
   const home = folder(given('HF_HOME') ?? path.join(given('XDG_CACHE_HOME') ?? '~/.cache', 'huggingface'));
   const isOn = (...names: readonly string[]): boolean => /^(1|on|yes|true)$/i.test(given(...names) ?? '');
   return {

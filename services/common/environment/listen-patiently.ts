@@ -6,7 +6,7 @@ const attemptsMax = 20;
 const pauseMilliseconds = 250;
 
 /** Tries `listen` again as long as the address is in use, for 5 s. Rejects as `listen` does. */
-export async function listenPatiently<T>(listen: () => Promise<T>): Promise<T> {
+export async function listenWithRetries<T>(listen: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await listen();

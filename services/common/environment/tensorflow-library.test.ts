@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { engineDirectory } from '../../setup/locations.mjs';
-import { tensorflowIsThere, tensorflowLibrary, trainersHaveTensorflow } from './tensorflow-library.ts';
+import { isTensorflowAvailable, tensorflowLibrary, trainersHaveTensorflow } from './tensorflow-library.ts';
 
 test('TensorFlow is available if it is installed or downloadable, unless the user disabled it', async (context) => {
   const { env } = process;
@@ -12,7 +12,7 @@ test('TensorFlow is available if it is installed or downloadable, unless the use
   const own = { THAW_CACHE: await temporaryFolder(context), THAW_TENSORFLOW_GPU: '0' };
   const foundWith = (more: NodeJS.ProcessEnv) => {
     process.env = { ...own, ...more };
-    return [tensorflowLibrary(), tensorflowIsThere(), trainersHaveTensorflow()];
+    return [tensorflowLibrary(), isTensorflowAvailable(), trainersHaveTensorflow()];
   };
   assert.deepEqual(foundWith({}), [null, true, true]);
   assert.deepEqual(foundWith({ THAW_WITHOUT_TENSORFLOW: '1' }), [null, false, false]);

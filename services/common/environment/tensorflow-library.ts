@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { withoutEngine } from '../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { fetchedLibrary } from '../../setup/locations.mjs';
 import { installedImage } from './installed-image.ts';
 
@@ -15,11 +15,11 @@ export function tensorflowLibrary(): string | null {
 }
 
 /** Whether TensorFlow is installed or, outside container images, can be downloaded on demand. */
-export function tensorflowIsThere(): boolean {
-  return tensorflowLibrary() !== null || (installedImage() === null && withoutEngine(process.env) === null);
+export function isTensorflowAvailable(): boolean {
+  return tensorflowLibrary() !== null || (installedImage() === null && engineUnavailableReason(process.env) === null);
 }
 
 /** Whether trainers have TensorFlow. The coordinator's image has no engine, but records those of the trainer image. */
 export function trainersHaveTensorflow(): boolean {
-  return installedImage()?.trainerEngines.includes('tensorflow') ?? tensorflowIsThere();
+  return installedImage()?.trainerEngines.includes('tensorflow') ?? isTensorflowAvailable();
 }

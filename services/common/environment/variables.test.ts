@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bytesIn, requiredIn } from './variables.ts';
+import { bytesVariable, requiredVariable } from './variables.ts';
 
 test('a required variable is taken as it is, and an empty one is missing', () => {
-  assert.equal(requiredIn({ A: ' a', B: 'b' }, 'A', 'a letter'), ' a');
+  assert.equal(requiredVariable({ A: ' a', B: 'b' }, 'A', 'a letter'), ' a');
   for (const env of [{ B: 'b' }, { A: '' }]) {
-    assert.throws(() => requiredIn(env, 'A', 'a letter'), {
+    assert.throws(() => requiredVariable(env, 'A', 'a letter'), {
       code: 'SettingInvalid',
       message: 'A is not set; expected a letter',
     });
@@ -15,11 +15,11 @@ test('a required variable is taken as it is, and an empty one is missing', () =>
 test('a byte count is an integer from 0 to the largest safe integer', () => {
   const texts = [undefined, '', '0', '007', '999999999999999', '9007199254740991'];
   assert.deepEqual(
-    texts.map((A) => bytesIn({ A }, 'A')),
+    texts.map((A) => bytesVariable({ A }, 'A')),
     [undefined, undefined, 0, 7, 10 ** 15 - 1, 2 ** 53 - 1],
   );
   for (const A of ['9007199254740992', '-1', '+1', '1.0', '1e9', '0x10', ' 1', '1 ', '12 MB', 'abc']) {
     const message = new RegExp(`^A: found "${A.replace(/[+.]/g, '\\$&')}";.*bytes`);
-    assert.throws(() => bytesIn({ A }, 'A'), { code: 'SettingInvalid', message });
+    assert.throws(() => bytesVariable({ A }, 'A'), { code: 'SettingInvalid', message });
   }
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { errorCatalogue, errorCodeOf, lostTouchCodes } from './catalogue.ts';
+import { disconnectedCodes, errorCatalogue, errorCodeOf } from './catalogue.ts';
 
 for (const [text, code] of [
   ['BrokerLost', 'BrokerLost'],
@@ -21,7 +21,7 @@ it('only transient errors are retryable', () => {
 });
 
 it('a trainer counts as disconnected if its coordinator is lost or replaced, or a blob is gone', () => {
-  assert.deepEqual(lostTouchCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
+  assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 
 it('SettingInvalid points to the setting, and SetupMissing to the installation', () => {

@@ -186,7 +186,7 @@ export const errorCatalogue = {
 export type ErrorCode = keyof typeof errorCatalogue;
 
 /** Codes that mean a trainer was disconnected or acted on a stale directive. These errors are transient. */
-export const lostTouchCodes: readonly ErrorCode[] = ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound'];
+export const disconnectedCodes: readonly ErrorCode[] = ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound'];
 
 /** Parses an error code sent by another process. An unknown code becomes Internal. */
 export function errorCodeOf(text: string): ErrorCode {

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from './catalogue.ts';
 import { ThawError } from './thaw-error.ts';
 
-export interface Blame {
+export interface RetryOptions {
   readonly code: ErrorCode;
   readonly what: string;
   /** Whether an error is permanent. Such an error is rethrown unchanged, without a retry. */
@@ -30,7 +30,7 @@ const allocationFailure = new RegExp(`(^|: )(${allocationPhrases.join('|')})($|:
  * Runs `work` up to three times. The final error has the code of the last ThawError, OutOfMemory for a failed
  * allocation, or else `code`.
  */
-export async function withRetries<T>({ code, what, isFinal }: Blame, work: () => Promise<T>): Promise<T> {
+export async function withRetries<T>({ code, what, isFinal }: RetryOptions, work: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await work();

@@ -9,10 +9,10 @@ export interface SparseCounts {
 }
 
 /** Newly allocated, mutable counts, as protobuf messages require. */
-type OwnCounts = { cells: number[]; counts: number[] };
+type MutableCounts = { cells: number[]; counts: number[] };
 
 /** Adds counts cell by cell. The sum does not depend on the order of `all`. */
-export function addSparse(all: readonly SparseCounts[]): OwnCounts {
+export function addSparse(all: readonly SparseCounts[]): MutableCounts {
   const [first = { cells: [], counts: [] }, second] = all;
   if (!second) return { cells: [...first.cells], counts: [...first.counts] };
   // Divide and conquer, so that each list is traversed O(log n) times instead of O(n) times.
@@ -21,8 +21,8 @@ export function addSparse(all: readonly SparseCounts[]): OwnCounts {
 }
 
 /** Adds two sorted lists of counts in a single merge pass. */
-function merged(a: SparseCounts, b: SparseCounts): OwnCounts {
-  const sum: OwnCounts = { cells: [], counts: [] };
+function merged(a: SparseCounts, b: SparseCounts): MutableCounts {
+  const sum: MutableCounts = { cells: [], counts: [] };
   const end = Number.POSITIVE_INFINITY;
   let [i, j] = [0, 0];
   while (i < a.cells.length || j < b.cells.length) {
@@ -33,12 +33,12 @@ function merged(a: SparseCounts, b: SparseCounts): OwnCounts {
   return sum;
 }
 
-export function sparseOfMap(sums: ReadonlyMap<number, number>): OwnCounts {
+export function sparseOfMap(sums: ReadonlyMap<number, number>): MutableCounts {
   const cells = [...sums.keys()].sort((a, b) => a - b);
   return { cells, counts: cells.map((cell) => sums.get(cell) as number) };
 }
 
-export function sparseOf(dense: ArrayLike<number>): OwnCounts {
+export function sparseOf(dense: ArrayLike<number>): MutableCounts {
   const cells: number[] = [];
   const counts: number[] = [];
   for (let cell = 0; cell < dense.length; cell++) {

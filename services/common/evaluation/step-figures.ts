@@ -5,27 +5,27 @@ import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import { fromFixedPoint, toFixedPoint } from '../wire/frames/announcement.ts';
 
 /** Metric names, in vector order. `correct` counts the samples whose top-1 class matches the label. */
-export const stepFigures = ['correct'] as const;
+export const stepMetrics = ['correct'] as const;
 
 /** The sums of an epoch before its first step. */
 export const noSums: EpochSums__Output = { count: 0, stepsSkipped: 0, learningRate: 0, totals: {} };
 
-export type StepFigures = Readonly<Record<(typeof stepFigures)[number], number>>;
+export type StepMetrics = Readonly<Record<(typeof stepMetrics)[number], number>>;
 
 /** Packs a shard's metrics and batch statistics into one vector. `figures` is null for an empty shard. */
-export function joinFigures(figures: StepFigures | null, statistics: BigInt64Array): BigInt64Array {
-  const joined = new BigInt64Array(stepFigures.length + statistics.length);
-  for (const [i, name] of stepFigures.entries()) joined[i] = toFixedPoint(figures?.[name] ?? 0);
-  joined.set(statistics, stepFigures.length);
+export function packMetrics(metrics: StepMetrics | null, statistics: BigInt64Array): BigInt64Array {
+  const joined = new BigInt64Array(stepMetrics.length + statistics.length);
+  for (const [i, name] of stepMetrics.entries()) joined[i] = toFixedPoint(metrics?.[name] ?? 0);
+  joined.set(statistics, stepMetrics.length);
   return joined;
 }
 
-export function splitFigures(joined: BigInt64Array): {
+export function unpackMetrics(joined: BigInt64Array): {
   readonly figures: Readonly<Record<string, number>>;
   readonly statistics: BigInt64Array;
 } {
   return {
-    figures: Object.fromEntries(stepFigures.map((name, i) => [name, fromFixedPoint(joined[i] ?? 0n)])),
-    statistics: joined.subarray(stepFigures.length),
+    figures: Object.fromEntries(stepMetrics.map((name, i) => [name, fromFixedPoint(joined[i] ?? 0n)])),
+    statistics: joined.subarray(stepMetrics.length),
   };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { addTotals, keptMax, keptProblem, newTally, type Totals } from './totals.ts';
+import { addTotals, newTally, retainedMax, retainedSamplesProblem, type Totals } from './totals.ts';
 
 /** One sample's contribution. There are few names and ranks, so that they collide. */
 const drawn = fc.record({
@@ -33,7 +33,7 @@ it('totals do not depend on the order of samples or parts', () => {
         const own = all.filter((one) => one.name === name);
         assert.equal((added.sums[name] ?? 0) / 2 ** 24, own.reduce((sum, { amount }) => sum + amount, 0)); // biome-ignore format: short
         assert.equal(added.counts[name]?.counts.reduce((sum, count) => sum + count, 0), own.length); // biome-ignore format: short
-        const ranked = own.toSorted((a, b) => b.rank - a.rank || a.sample - b.sample).slice(0, keptMax);
+        const ranked = own.toSorted((a, b) => b.rank - a.rank || a.sample - b.sample).slice(0, retainedMax);
         assert.deepEqual(added.kept[name]?.samples.map(({ sample }) => sample), ranked.map(({ sample }) => sample)); // biome-ignore format: short
       }
     }),
@@ -48,10 +48,10 @@ it('retains the eight top-ranked samples of a part', () => {
     kept.map(({ sample }) => sample),
     [2, 5, 8, 11, 1, 4, 7, 10],
   );
-  assert.equal(keptProblem(kept, 12), null);
-  assert.match(keptProblem(kept, 11) ?? '', /invalid sample: .*"sample":11/);
-  assert.match(keptProblem([{ sample: 0, rank: Number.NaN, about: {} }], 12) ?? '', /invalid sample/);
-  assert.equal(keptProblem([...kept, ...kept], 12), '16 samples; expected at most 8');
+  assert.equal(retainedSamplesProblem(kept, 12), null);
+  assert.match(retainedSamplesProblem(kept, 11) ?? '', /invalid sample: .*"sample":11/);
+  assert.match(retainedSamplesProblem([{ sample: 0, rank: Number.NaN, about: {} }], 12) ?? '', /invalid sample/);
+  assert.equal(retainedSamplesProblem([...kept, ...kept], 12), '16 samples; expected at most 8');
 });
 
 it('rejects sums beyond the safe integer range', () => {

@@ -23,9 +23,9 @@ export interface Tally {
 }
 
 /** Maximum number of samples retained per part. */
-const keptInPartMax = 8;
+const retainedPerPartMax = 8;
 /** Maximum number of samples retained per split. */
-export const keptMax = 24;
+export const retainedMax = 24;
 
 export function newTally(): Tally {
   const sums: Totals['sums'] = {};
@@ -45,7 +45,7 @@ export function newTally(): Tally {
       kept[name] = { samples };
       const at = samples.findIndex((other) => byRank(sample, other) < 0);
       samples.splice(at < 0 ? samples.length : at, 0, sample);
-      if (samples.length > keptInPartMax) samples.pop();
+      if (samples.length > retainedPerPartMax) samples.pop();
     },
     totals: () => ({
       sums,
@@ -76,7 +76,7 @@ export function addTotals(all: readonly Totals[]): Totals {
         samples: lists
           .flatMap(({ samples }) => samples)
           .sort(byRank)
-          .slice(0, keptMax),
+          .slice(0, retainedMax),
       }),
     ),
   };
@@ -95,10 +95,10 @@ function byRank(one: KeptSample, other: KeptSample): number {
 }
 
 /** Validates received top-ranked samples against a split of `size` samples. Returns the problem, or null. */
-export function keptProblem(samples: readonly KeptSample[], size: number): string | null {
-  if (samples.length > keptInPartMax) return `${samples.length} samples; expected at most ${keptInPartMax}`;
-  const odd = samples.find(({ sample, rank }) => sample >= size || Number.isNaN(rank));
-  return odd ? `an invalid sample: ${JSON.stringify(odd)}` : null;
+export function retainedSamplesProblem(samples: readonly KeptSample[], size: number): string | null {
+  if (samples.length > retainedPerPartMax) return `${samples.length} samples; expected at most ${retainedPerPartMax}`;
+  const invalid = samples.find(({ sample, rank }) => sample >= size || Number.isNaN(rank));
+  return invalid ? `an invalid sample: ${JSON.stringify(invalid)}` : null;
 }
 
 /** The empty histogram, for a name that was never counted. */

@@ -6,12 +6,12 @@ import type { FewOutcomes } from '../modalities/modality.ts';
 import { modalityOf } from '../tasks.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
-interface VariedJob extends Pick<ResolvedJob, 'task'> {
+interface AugmentedJob extends Pick<ResolvedJob, 'task'> {
   readonly data: Pick<ResolvedJob['data'], 'augment' | 'views'>;
   readonly train: Pick<ResolvedJob['train'], 'seed'>;
 }
 
-export interface AlikeViews {
+export interface DuplicateViews {
   /** A small integer that identifies the augmentation outcome of a sample's view. */
   outcomeOf(id: string, view: number): number;
   /** The sample's first view with this outcome, which must exist. */
@@ -19,7 +19,7 @@ export interface AlikeViews {
 }
 
 /** Returns null if nearly all views differ. */
-export function alikeViews({ train, ...job }: VariedJob): AlikeViews | null {
+export function duplicateViews({ train, ...job }: AugmentedJob): DuplicateViews | null {
   const outcomes = outcomesOf(job);
   if (!outcomes) return null;
   const outcomeOf = (id: string, view: number): number => outcomes.of(viewStream(train.seed, view, id));
@@ -34,11 +34,11 @@ export function alikeViews({ train, ...job }: VariedJob): AlikeViews | null {
 }
 
 /** Maximum number of distinct views per sample. */
-export function differentViews(job: Omit<VariedJob, 'train'>): number {
+export function distinctViews(job: Omit<AugmentedJob, 'train'>): number {
   const { views } = job.data;
   return Math.min(views, outcomesOf(job)?.count ?? views);
 }
 
-function outcomesOf({ task, data }: Omit<VariedJob, 'train'>): FewOutcomes | null {
+function outcomesOf({ task, data }: Omit<AugmentedJob, 'train'>): FewOutcomes | null {
   return modalityOf(task).fewOutcomes?.(data.augment) ?? null;
 }

@@ -2,11 +2,11 @@
 // so the default for text would give too few steps to learn the response format.
 
 /** Steps after which a model has usually learned the dataset's response format. */
-const learnedSteps = 100;
+const targetSteps = 100;
 const epochsMin = 3;
-export const answerEpochsMax = 10;
+export const chatEpochsMax = 10;
 
 /** Maximum epochs of a stage, subject to early stopping, from the packed sequences in total and per step. */
-export function answerEpochs(rows: number, stepRows: number): number {
-  return Math.min(Math.max(Math.ceil((learnedSteps * stepRows) / rows), epochsMin), answerEpochsMax);
+export function chatEpochs(sequences: number, sequencesPerStep: number): number {
+  return Math.min(Math.max(Math.ceil((targetSteps * sequencesPerStep) / sequences), epochsMin), chatEpochsMax);
 }

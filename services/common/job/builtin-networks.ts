@@ -15,6 +15,6 @@ export type BuiltinName = keyof typeof smallest;
 export const builtinNames: readonly string[] = Object.keys(smallest);
 
 /** Minimum image height and width for a model source; undefined if it is not a built-in model. */
-export function smallestPicture(source: string): number | undefined {
+export function smallestImage(source: string): number | undefined {
   return Object.entries(smallest).find(([name]) => source === `builtin:${name}`)?.[1];
 }

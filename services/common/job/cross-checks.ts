@@ -1,10 +1,10 @@
 // Cross-field validation of a job file that needs neither the model nor the data.
 
-import type { SaidOfSamples } from '../modalities/modality.ts';
+import type { SampleSpec } from '../modalities/modality.ts';
 import { rankedCount } from '../model/stages/ranked.ts';
-import { timetableProblems } from '../repeat/timetable.ts';
-import { isLess } from '../results/metric-text.ts';
-import { warmsUpItself } from '../schedule/learning-rate.ts';
+import { cronProblems } from '../repeat/timetable.ts';
+import { isLowerBetter } from '../results/metric-text.ts';
+import { includesWarmup } from '../schedule/learning-rate.ts';
 import { modalityOf } from '../tasks.ts';
 import { isEncoding } from '../text/decode-text.ts';
 import { nearest } from '../text/nearest.ts';
@@ -21,7 +21,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
     ...trainerProblems(spec),
     ...encodingProblems(spec),
     ...splitProblems(spec),
-    ...modalityOf(spec.task).problems(saidOfSamples(spec)),
+    ...modalityOf(spec.task).problems(sampleSettingsOf(spec)),
     ...viewProblems(spec),
     ...retentionProblems(spec),
     ...scheduleProblems(spec),
@@ -35,7 +35,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
 type Spec = JobFile['spec'];
 
 /** A job's input and augmentation settings, in the form that its modality expects. */
-export function saidOfSamples({ model, data }: Pick<Spec, 'model' | 'data'>): SaidOfSamples {
+export function sampleSettingsOf({ model, data }: Pick<Spec, 'model' | 'data'>): SampleSpec {
   return { source: model.source, input: model.input ?? {}, augment: data.augment };
 }
 
@@ -48,7 +48,7 @@ function outputProblems({ output, train }: Spec): Problem[] {
 
 function repeatProblems({ repeat, data }: Spec): Problem[] {
   if (!repeat) return [];
-  if (data.split.fold === undefined) return timetableProblems(repeat);
+  if (data.split.fold === undefined) return cronProblems(repeat);
   const message = 'repeat cannot be combined with cross-validation folds, which have different test sets; remove one';
   return [{ path: ['spec', 'repeat'], message, atKey: true }];
 }
@@ -83,9 +83,9 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
 }
 
 /** The error for more trainers than shards without a shared feature cache. The last argument locates data.shards. */
-export function moreThanShards(trainers: number, shards: number, place?: string): string {
+export function moreThanShards(trainers: number, shards: number, location?: string): string {
   return (
-    `found ${trainers} trainers for ${shards} shards; expected at most data.shards${place ? ` (${place})` : ''}, because a ` +
+    `found ${trainers} trainers for ${shards} shards; expected at most data.shards${location ? ` (${location})` : ''}, because a ` +
     'trainer processes whole shards; with trainers.cache.shared, extra trainers can help with feature extraction'
   );
 }
@@ -185,13 +185,13 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
       problems.push({ path: [...stagePath, 'onEnter'], message });
     }
     const { warmup, curve } = stage;
-    if (warmup > 0 && warmsUpItself(curve)) {
+    if (warmup > 0 && includesWarmup(curve)) {
       const message = `found ${warmup} with the curve ${curve}, which has its own warmup; expected 0, or another curve`;
       problems.push({ path: [...stagePath, 'warmup'], message });
     }
     problems.push(...rankedProblems(stage, index, stagePath));
     const { metric, mode } = stage.advanceOn ?? {};
-    const right = metric !== undefined && isLess(metric) ? 'min' : 'max';
+    const right = metric !== undefined && isLowerBetter(metric) ? 'min' : 'max';
     if (metric && mode && mode !== right) {
       const message = `found ${mode} for ${metric}; expected ${right}, because a ${right === 'min' ? 'smaller' : 'larger'} ${metric} is better`;
       problems.push({ path: [...stagePath, 'advanceOn', 'mode'], message });

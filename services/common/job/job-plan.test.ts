@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { smallestPicture } from './builtin-networks.ts';
+import { smallestImage } from './builtin-networks.ts';
 import { epochsOf, type StagePlan, stepsInEpoch, totalSteps } from './job-plan.ts';
 
 const aStage = (steps: number): StagePlan => ({ stepsPerEpoch: 10, steps }) as StagePlan;
@@ -20,6 +20,6 @@ test('the last epoch of a stage has the steps that are left', () => {
 
 test('the minimum image size is 75 for Inception and 32 for other built-in models', () => {
   for (const name of ['vgg19', 'resnet50', 'mobilenetV2', 'efficientnetB0'])
-    assert.equal(smallestPicture(`builtin:${name}`), 32, name);
-  assert.deepEqual(['builtin:inceptionV3', 'builtin:vgg16', 'vgg16'].map(smallestPicture), [75, 32, undefined]);
+    assert.equal(smallestImage(`builtin:${name}`), 32, name);
+  assert.deepEqual(['builtin:inceptionV3', 'builtin:vgg16', 'vgg16'].map(smallestImage), [75, 32, undefined]);
 });

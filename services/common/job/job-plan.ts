@@ -2,8 +2,8 @@
 // each stage's length and rules. It contains no tensors or sample data.
 
 import type { ClassSizes } from '../data/class-counts.ts';
-import type { PerSet, SplitName } from '../data/manifest.ts';
-import type { Pace } from '../modalities/modality.ts';
+import type { PerSplit, SplitName } from '../data/manifest.ts';
+import type { ThroughputUnit } from '../modalities/modality.ts';
 import type { OutputScale } from '../objectives/objective.ts';
 import type { TaskName } from '../task-names.ts';
 import type { AdvanceRule } from './resolved-job.ts';
@@ -28,18 +28,18 @@ export interface JobPlan {
   /** Scale of the model's outputs, if any. */
   readonly scale?: OutputScale;
   /** The unit in which throughput is shown; absent means samples. */
-  readonly pace?: Pace;
+  readonly pace?: ThroughputUnit;
   /** Initial number of trainers. It can be changed while the job runs. */
   readonly replicas: number;
   /** Fewest trainers to train with; while there are fewer, training waits. */
   readonly trainersMin: number;
   readonly trainersMax: number;
   readonly stages: readonly StagePlan[];
-  readonly samples: PerSet<number>;
+  readonly samples: PerSplit<number>;
   /** The windows of long videos; absent if the model processes whole samples. */
   readonly windows?: WindowCounts;
   /** Basis of the remaining-time estimate; absent for GPUs and engines of unknown speed, and in older plans. */
-  readonly usualTimes?: UsualTimes;
+  readonly usualTimes?: EstimatedTimes;
   /** Number of samples in each class, for the event log; absent in plans made before they were counted. */
   readonly classSizes?: ClassSizes;
   /** Number of parts in each evaluation, independent of the number of trainers. */
@@ -85,7 +85,7 @@ export interface WindowCounts extends Readonly<Record<SplitName, number>> {
 }
 
 /** Estimated seconds that parts of the job take on one typical trainer. */
-export interface UsualTimes {
+export interface EstimatedTimes {
   readonly stages: readonly {
     /** Feature extraction: one pass over the data through the stage's frozen prefix. */
     readonly passSeconds: number;

@@ -31,13 +31,13 @@ export function parseJobFile(text: string, fileName: string, set: readonly strin
   // Expand the short form again, for sources given on the command line.
   const given = completedJob(withFields(completed.value, fields), fileName).value;
   const where = (path: FieldPath, atKey = false): string => {
-    const typed = fields.findLast(
+    const override = fields.findLast(
       (field) =>
         isWithin(path, field.path) ||
         // An unknown key in the override's path that is not in the file.
         (atKey && isWithin(field.path, path) && valueAt(completed.value, path) === undefined),
     );
-    const at = typed ? typed.text : file.place(completed.place(path), atKey);
+    const at = override ? override.text : file.locate(completed.pathInFile(path), atKey);
     return `${at}: ${printPath(path) || 'the file'}`;
   };
   const job = checkJob(given, ({ path, message, atKey }) => `${where(path, atKey)}: ${message}`);
@@ -49,17 +49,17 @@ export function isWithin(path: FieldPath, outer: FieldPath): boolean {
 }
 
 /** Validates a job. The callback formats a problem with its location. Throws JobInvalid or NotSupported. */
-export function checkJob(value: unknown, say: (problem: Problem) => string): JobFile {
+export function checkJob(value: unknown, formatProblem: (problem: Problem) => string): JobFile {
   const result = jobSchema.safeParse(value);
   const problems = result.success
     ? crossProblems(result.data).map((problem) => asWritten(problem, value))
     : problemsOf(result.error.issues, value);
   if (problems.length > 0) {
-    throw invalid(listed(problems, say), problems);
+    throw invalid(formatProblems(problems, formatProblem), problems);
   }
   const job = result.data as JobFile;
   const [missing, ...others] = notSupported(job);
-  if (missing) throw new ThawError('NotSupported', [missing, ...others].map(say).join('\n'));
+  if (missing) throw new ThawError('NotSupported', [missing, ...others].map(formatProblem).join('\n'));
   return job;
 }
 
@@ -69,8 +69,8 @@ function asWritten(problem: Problem, job: unknown): Problem {
   return valueAt(job, path) === undefined ? problem : { ...problem, path };
 }
 
-function listed<T>(problems: readonly T[], say: (problem: T) => string): string {
-  const shown = problems.slice(0, problemsShownMax).map(say);
+function formatProblems<T>(problems: readonly T[], formatProblem: (problem: T) => string): string {
+  const shown = problems.slice(0, problemsShownMax).map(formatProblem);
   const more = problems.length > shown.length ? [`and ${problems.length - shown.length} more`] : [];
   return [...shown, ...more].join('\n');
 }

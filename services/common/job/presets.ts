@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import { allAdapters } from '../model/stages/select.ts';
 import type { Objective } from '../objectives/objective.ts';
 import type { stageSchema } from './schema/stage.ts';
-import { usualEpochs } from './schema/train.ts';
+import { defaultEpochs } from './schema/train.ts';
 
 export type StageInput = z.input<typeof stageSchema> & { readonly trainable: string[] };
 export type Preset = 'linear-probe' | 'last-blocks' | 'lp-ft' | 'ulmfit' | 'fastai' | 'full' | 'auto';
@@ -37,7 +37,7 @@ const lossPlateau = { metric: 'loss', patience: 3 } as const;
  * Early stopping for stages with unfrozen blocks, whose epochs are slow. Once the classes are learned, the loss keeps
  * falling by amounts too small to change a prediction.
  */
-const worthwhilePlateau = { ...lossPlateau, minDelta: 0.005 } as const;
+const unfrozenPlateau = { ...lossPlateau, minDelta: 0.005 } as const;
 /**
  * Number of unfreezing stages in the `auto` schedule. Lee et al. find that one to three blocks suffice; which ones
  * depends on the data.
@@ -57,8 +57,8 @@ export function presetStages(preset: Preset, options: PresetOptions): StageInput
   const stages = hasAdapters ? stagesWithAdapters(preset, options) : stagesWithHead(preset, options);
   if (hasHead) return stages;
   // Without a head, the first stage would have nothing to train, so it is dropped.
-  const thawing = preset === 'ulmfit' || preset === 'last-blocks' ? stages.slice(1) : stages;
-  return thawing.map((stage) => withoutHead(stage, options));
+  const unfreezing = preset === 'ulmfit' || preset === 'last-blocks' ? stages.slice(1) : stages;
+  return unfreezing.map((stage) => withoutHead(stage, options));
 }
 
 /**
@@ -80,23 +80,23 @@ function stagesWithAdapters(preset: Preset, options: PresetOptions): StageInput[
 }
 
 /** Default maximum epochs per stage for a language model, whose epochs are slow and which overfits quickly. */
-const writtenEpochsMax = 3;
+const languageModelEpochsMax = 3;
 /** Early stopping for language models: stop when an epoch improves perplexity by less than about 1%. */
-const gentlePlateau = { metric: 'loss', patience: 1, minDelta: 0.01 } as const;
+const languageModelPlateau = { metric: 'loss', patience: 1, minDelta: 0.01 } as const;
 
 /**
  * Adapts a stage to a language model, which needs no head stage: its last blocks train first, at a lower learning rate.
  */
 function withoutHead(stage: StageInput, options: PresetOptions): StageInput {
-  const { epochs, learningRate, textEpochs = writtenEpochsMax } = options;
-  const usual = stage.epochs ?? writtenEpochsMax;
+  const { epochs, learningRate, textEpochs = languageModelEpochsMax } = options;
+  const usual = stage.epochs ?? languageModelEpochsMax;
   const trainable = stage.trainable.filter((pattern) => pattern !== head);
   return {
     ...stage,
     ...(trainable.length > 0 ? { trainable } : { name: 'last-two-blocks', trainable: ['last(2)'] }),
     learningRate: (trainable.includes(allAdapters) ? 1 : 0.3) * (stage.learningRate ?? learningRate),
     epochs: epochs === undefined ? Math.min(usual, textEpochs) : usual,
-    ...(stage.advanceOn && { advanceOn: gentlePlateau }),
+    ...(stage.advanceOn && { advanceOn: languageModelPlateau }),
   };
 }
 
@@ -108,13 +108,13 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
     // The first stage equals that of a job without a schedule, so its cached weights are reused.
     case 'last-blocks':
       return [
-        { name: 'head', trainable: [head], epochs: epochs ?? usualEpochs, advanceOn: plateau },
+        { name: 'head', trainable: [head], epochs: epochs ?? defaultEpochs, advanceOn: plateau },
         ...lastBlocks.slice(0, blocks).map(
           (name, index): StageInput => ({
             name,
             trainable: [head, `last(${index + 1})`],
             epochs: epochs ?? 20,
-            advanceOn: learnsClasses ? worthwhilePlateau : plateau,
+            advanceOn: learnsClasses ? unfrozenPlateau : plateau,
             onEnter: 'restoreBest',
             onWorse: 'rollback',
             learningRate: learningRate / 10,
@@ -136,9 +136,9 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
       ];
     // Howard & Ruder, ACL 2018: gradual unfreezing, layer-wise decay by 2.6, slanted triangular learning rates.
     case 'ulmfit':
-      return Array.from({ length: blocks + 1 }, (_, thawed) => ({
-        name: thawed === 0 ? 'head' : `last-${thawed}`,
-        trainable: thawed === 0 ? [head] : [head, `last(${thawed})`],
+      return Array.from({ length: blocks + 1 }, (_, unfrozen) => ({
+        name: unfrozen === 0 ? 'head' : `last-${unfrozen}`,
+        trainable: unfrozen === 0 ? [head] : [head, `last(${unfrozen})`],
         epochs: epochs ?? 1,
         curve: 'slantedTriangular',
         layerDecay: 1 / 2.6,

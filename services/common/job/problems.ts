@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import { nearest } from '../text/nearest.ts';
 import type { FieldPath, Problem } from './problem.ts';
-import { hintFor, keyMeant } from './unknown-key.ts';
+import { hintFor, intendedKey } from './unknown-key.ts';
 
 /** Maximum unknown keys per object that get a suggestion. Searching is slow, and fewer are ever shown. */
 const hintedKeysMax = 100;
@@ -12,13 +12,13 @@ type Issue = z.core.$ZodIssue;
 
 /** Converts zod issues to problems. `value`: the parsed YAML. */
 export function problemsOf(issues: readonly Issue[], value: unknown): Problem[] {
-  const misspelt = new Set(issues.filter(({ code }) => code === 'unrecognized_keys').map(({ path }) => path.join()));
-  const meant = new Set(issues.flatMap(keysMeant));
+  const misspelled = new Set(issues.filter(({ code }) => code === 'unrecognized_keys').map(({ path }) => path.join()));
+  const meant = new Set(issues.flatMap(intendedKeys));
   return issues.flatMap((issue) => {
     // A required key that is only misspelled is reported once, as an unknown key.
     if (meant.has(issue.path.join()) && valueAt(value, issue.path as FieldPath) === undefined) return [];
     // If a key is misspelled, the exactly-one-key error is redundant.
-    if (issue.code === 'custom' && misspelt.has(issue.path.join())) return [];
+    if (issue.code === 'custom' && misspelled.has(issue.path.join())) return [];
     const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
     if (issue.code === 'unrecognized_keys') {
       return issue.keys.map((key, i) => unknownKey([...path, key], i < hintedKeysMax));
@@ -28,10 +28,10 @@ export function problemsOf(issues: readonly Issue[], value: unknown): Problem[] 
 }
 
 /** Paths of the valid keys that the unknown keys were probably meant to be. */
-function keysMeant(issue: Issue): string[] {
+function intendedKeys(issue: Issue): string[] {
   if (issue.code !== 'unrecognized_keys') return [];
   return issue.keys.slice(0, hintedKeysMax).flatMap((key) => {
-    const near = keyMeant(key, issue.path as FieldPath);
+    const near = intendedKey(key, issue.path as FieldPath);
     return near === undefined ? [] : [[...issue.path, near].join()];
   });
 }

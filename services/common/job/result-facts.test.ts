@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Augmentation } from '../modalities/images/augmentation/augmentation.ts';
 import type { ResolvedJob, ResolvedStage } from './resolved-job.ts';
-import { epochFacts, jobFacts, stageFacts } from './result-facts.ts';
+import { epochSettingsDigest, jobSettingsDigest, stageSettingsDigest } from './result-facts.ts';
 
 const augment: readonly Augmentation[] = [
   { kind: 'flip', axis: 'horizontal' },
@@ -108,11 +108,16 @@ const outside = {
 };
 
 const cases = [
-  { what: 'job', value: job, factsOf: (changed: unknown) => jobFacts(changed as ResolvedJob, ''), left: outside.job },
+  {
+    what: 'job',
+    value: job,
+    factsOf: (changed: unknown) => jobSettingsDigest(changed as ResolvedJob, ''),
+    left: outside.job,
+  },
   {
     what: 'stage',
     value: stage,
-    factsOf: (changed: unknown) => stageFacts(changed as ResolvedStage, 'accuracy'),
+    factsOf: (changed: unknown) => stageSettingsDigest(changed as ResolvedStage, 'accuracy'),
     left: outside.stage,
   },
 ] as const;
@@ -141,18 +146,18 @@ it("a job's settings digest covers that splits are explicit, but not their paths
     ...job,
     data: { ...job.data, split: { kind: 'explicit', train, validation: 'file:v', test: 'file:t' } },
   });
-  assert.equal(jobFacts(explicit('file:a'), ''), jobFacts(explicit('file:b'), ''));
-  assert.notEqual(jobFacts(explicit('file:a'), ''), jobFacts(job, ''));
+  assert.equal(jobSettingsDigest(explicit('file:a'), ''), jobSettingsDigest(explicit('file:b'), ''));
+  assert.notEqual(jobSettingsDigest(explicit('file:a'), ''), jobSettingsDigest(job, ''));
 });
 
 it("a stage's settings digest covers the metric that selects its best epoch", () => {
-  assert.notEqual(stageFacts(stage, 'accuracy'), stageFacts(stage, 'loss'));
+  assert.notEqual(stageSettingsDigest(stage, 'accuracy'), stageSettingsDigest(stage, 'loss'));
 });
 
 describe('the epochs of a stage', () => {
   /** Nothing in this stage depends on how many epochs it has. */
   const steady: ResolvedStage = { ...stage, curve: 'constant', emaDecay: null };
-  const before = epochFacts(steady, 'accuracy');
+  const before = epochSettingsDigest(steady, 'accuracy');
 
   for (const [what, change, expected] of [
     ['are the same in a longer stage', { length: { kind: 'epochs', epochs: 9 } }, 'same'],
@@ -165,13 +170,13 @@ describe('the epochs of a stage', () => {
     ['are not told where the stage is measured in steps', { length: { kind: 'steps', steps: 9 } }, 'none'],
   ] as const satisfies readonly [string, Partial<ResolvedStage>, string][]) {
     it(what, () => {
-      const after = epochFacts({ ...steady, ...change }, 'accuracy');
+      const after = epochSettingsDigest({ ...steady, ...change }, 'accuracy');
       assert.equal(after === null ? 'none' : after === before ? 'same' : 'others', expected);
     });
   }
 
   it('differ if another metric selects the best one', () => {
-    assert.notEqual(epochFacts(steady, 'loss'), before);
+    assert.notEqual(epochSettingsDigest(steady, 'loss'), before);
   });
 });
 

@@ -13,7 +13,7 @@ import type { ResolvedJob, ResolvedStage } from './resolved-job.ts';
 export const numericsVersion = 2;
 
 /** Digest of the job without its stages. `rules`: version of the rules by which its samples are read. */
-export function jobFacts(job: ResolvedJob, rules: string): Digest {
+export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   // The name is only for display, `output` only selects and exports trained weights, and the checkpoint interval does
   // not affect training.
   const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, ...once } = job;
@@ -24,9 +24,9 @@ export function jobFacts(job: ResolvedJob, rules: string): Digest {
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;
   // These fields only locate the samples and describe their format; the contents have their own digest. A reused
   // stage's bad samples are checked against the job's own limit.
-  const { source: _data, format: _format, columns: _columns, encoding: _encoding, ...told } = data;
+  const { source: _data, format: _format, columns: _columns, encoding: _encoding, ...dataSettings } = data;
   // Test views apply only after the last stage. Validation uses a single view.
-  const { maxBadSamples: _limit, testViews: _testViews, split, ...dataRules } = told;
+  const { maxBadSamples: _limit, testViews: _testViews, split, ...dataRules } = dataSettings;
   // This is only the default of the stages, which have their own.
   const { microBatch: _microBatch, ...trainRules } = train;
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover
@@ -48,7 +48,7 @@ export function jobFacts(job: ResolvedJob, rules: string): Digest {
  * Digest of a stage's per-epoch settings, which lets a longer stage reuse a shorter one's epochs. Null if the epochs
  * depend on the stage's length. `metric` selects the stage's best epoch.
  */
-export function epochFacts(stage: ResolvedStage, metric: string): Digest | null {
+export function epochSettingsDigest(stage: ResolvedStage, metric: string): Digest | null {
   const { name: _name, length, advanceOn: _end, onWorse: _undone, ...rules } = stage;
   // Other learning-rate schedules depend on the stage's length, and the EMA replaces the weights at its end.
   if (length.kind !== 'epochs' || stage.curve !== 'constant' || stage.emaDecay !== null) return null;
@@ -56,7 +56,7 @@ export function epochFacts(stage: ResolvedStage, metric: string): Digest | null 
 }
 
 /** Digest of a stage. `metric`: the one by which its best epoch is chosen. */
-export function stageFacts(stage: ResolvedStage, metric: string): Digest {
+export function stageSettingsDigest(stage: ResolvedStage, metric: string): Digest {
   // The name is only for display.
   const { name: _name, ...rules } = stage;
   return digestOfJson({ ...rules, metric });

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { FieldPath } from './problem.ts';
 import { valueAt } from './problems.ts';
-import { usualPreset } from './schema/train.ts';
+import { defaultPreset } from './schema/train.ts';
 
 export interface SetField {
   readonly path: FieldPath;
@@ -47,13 +47,13 @@ export function fieldPath(name: string): FieldPath {
 
 /** Applies overrides to a job. The last override of a field wins. Array items must already exist. */
 export function withFields(value: unknown, fields: readonly SetField[]): unknown {
-  return fields.reduce((job, field) => replaced(job, meantField(job, field), 0), value);
+  return fields.reduce((job, field) => replaced(job, expandShorthand(job, field), 0), value);
 }
 
 const withSource: ReadonlySet<string> = new Set(['spec.model', 'spec.data']);
 
 /** Expands shorthand. As in a job file, a string for `model` or `data` sets its source. */
-function meantField(job: unknown, field: SetField): SetField {
+function expandShorthand(job: unknown, field: SetField): SetField {
   const name = field.path.join('.');
   if (name === epochsPath) return epochsOf(job, field);
   return withSource.has(name) && typeof field.value === 'string'
@@ -70,7 +70,7 @@ function epochsOf(job: unknown, field: SetField): SetField {
   const { stages, preset } = (valueAt(job, schedule) ?? {}) as { readonly stages?: unknown; readonly preset?: unknown };
   if (!Array.isArray(stages)) {
     if (preset !== undefined) return { ...field, path: [...schedule, 'epochs'] };
-    return { ...field, path: schedule, value: { preset: usualPreset, epochs: field.value } };
+    return { ...field, path: schedule, value: { preset: defaultPreset, epochs: field.value } };
   }
   if (stages.length === 1) return { ...field, path: [...schedule, 'stages', 0, 'epochs'] };
   const found = `the job has ${stages.length} stages`;

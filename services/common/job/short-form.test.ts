@@ -55,9 +55,9 @@ test('values that cannot be expanded are unchanged, so errors refer to them as w
 
 test('only the fields of spec move to the top level in the short form', () => {
   const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
-  assert.deepEqual(bare.place(['spec', 'task']), ['task']);
-  assert.deepEqual(bare.place(['metadata', 'name']), ['metadata', 'name']);
-  assert.deepEqual(long.place(['spec', 'task']), ['spec', 'task']);
+  assert.deepEqual(bare.pathInFile(['spec', 'task']), ['task']);
+  assert.deepEqual(bare.pathInFile(['metadata', 'name']), ['metadata', 'name']);
+  assert.deepEqual(long.pathInFile(['spec', 'task']), ['spec', 'task']);
 });
 
 test('a file name is converted to a valid Kubernetes name', () => {

@@ -11,14 +11,14 @@ export interface CompletedJob {
   /** The whole job, in the form that a cluster takes. */
   readonly value: unknown;
   /** Maps a field's path in the full form to its path in the file. */
-  place(path: FieldPath): FieldPath;
+  pathInFile(path: FieldPath): FieldPath;
 }
 
-const ofSpec = new Set(Object.keys(jobSchema.shape.spec.shape));
+const specKeys = new Set(Object.keys(jobSchema.shape.spec.shape));
 
 export function completedJob(given: unknown, fileName: string): CompletedJob {
-  if (!isFields(given)) return { value: given, place: (path) => path };
-  const isBare = !('spec' in given) && Object.keys(given).some((key) => ofSpec.has(key));
+  if (!isFields(given)) return { value: given, pathInFile: (path) => path };
+  const isBare = !('spec' in given) && Object.keys(given).some((key) => specKeys.has(key));
   const { apiVersion: version = apiVersion, kind = jobKind, metadata = {}, ...rest } = given;
   const named = isFields(metadata) ? { name: nameOf(fileName), ...metadata } : metadata;
   const { spec, ...others } = isBare ? { spec: rest } : (rest as Fields);
@@ -30,7 +30,7 @@ export function completedJob(given: unknown, fileName: string): CompletedJob {
       ...others,
       ...(spec !== undefined && { spec: withSources(spec) }),
     },
-    place: (path) => (isBare && path[0] === 'spec' ? path.slice(1) : path),
+    pathInFile: (path) => (isBare && path[0] === 'spec' ? path.slice(1) : path),
   };
 }
 
@@ -44,17 +44,17 @@ function withSources(spec: unknown): unknown {
     ...('model' in spec && { model: named(model) }),
     ...('data' in spec && { data: named(data) }),
   };
-  return changedSources(completed, withScheme);
+  return mapSources(completed, withScheme);
 }
 
 /** Applies `change` to every source in the value, at any depth. */
-export function changedSources(value: unknown, change: (source: string) => string): unknown {
+export function mapSources(value: unknown, change: (source: string) => string): unknown {
   if (!isFields(value)) return value;
   const changed = (inner: unknown): unknown => (typeof inner === 'string' ? change(inner) : inner);
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => {
       if (key === 'source' && typeof inner === 'string') return [key, change(inner)];
-      if (key !== 'folders' || !isFields(inner)) return [key, changedSources(inner, change)];
+      if (key !== 'folders' || !isFields(inner)) return [key, mapSources(inner, change)];
       return [key, Object.fromEntries(Object.entries(inner).map(([set, at]) => [set, changed(at)]))];
     }),
   );

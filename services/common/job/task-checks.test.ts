@@ -2,21 +2,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
-import { pictures } from '../modalities/images/pictures.ts';
+import { imageModality } from '../modalities/images/pictures.ts';
 import { parseJobFile } from './parse.ts';
-import { strangeFields, taskProblems } from './task-checks.ts';
+import { inapplicableFields, taskProblems } from './task-checks.ts';
 
 test('fields of another modality are rejected by name', () => {
   const changes = {
     spec: { model: { input: { size: 32 } }, data: { augment: [{ flip: {} }, { rotate: { degrees: 5 } }] } },
   };
   const { spec } = parseJobFile(aTinyJob(changes), 'job.yaml').job;
-  assert.deepEqual(strangeFields(spec, pictures.fields), []);
+  assert.deepEqual(inapplicableFields(spec, imageModality.fields), []);
   const sounds = {
     input: z.strictObject({ size: z.int(), seconds: z.number() }),
     augment: { rotate: z.strictObject({}) },
   };
-  assert.deepEqual(strangeFields(spec, sounds), [
+  assert.deepEqual(inapplicableFields(spec, sounds), [
     { path: ['model', 'input', 'preset'], message: 'found preset; expected size, seconds' },
     { path: ['data', 'augment', 0, 'flip'], message: 'found flip; expected rotate' },
   ]);

@@ -12,7 +12,7 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
   const problems: Problem[] = [];
   const at = (path: Problem['path'], message: string): void =>
     void problems.push({ path: ['spec', ...path], message: `${message}, because the task is ${task}` });
-  for (const { path, message } of strangeFields({ model, data }, modalityOf(task).fields)) at(path, message);
+  for (const { path, message } of inapplicableFields({ model, data }, modalityOf(task).fields)) at(path, message);
   for (const [index, layer] of (model.head ?? []).entries()) {
     const [kind = ''] = Object.keys(layer);
     if (!grid || grid.layers.includes(kind)) continue;
@@ -36,41 +36,41 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
     if (data.columns?.[key] !== undefined && labels !== 'tags')
       at(['data', 'columns', key], `found ${key}; expected none`);
   }
-  for (const { path, message } of strangeViews({ task, data })) at(path, message);
+  for (const { path, message } of inapplicableViews({ task, data })) at(path, message);
   // Spatial and per-token targets (masks, boxes, words, answer spans) cannot be mixed by area.
-  const isMovable = ['classes', 'tags', 'numbers', 'none'].includes(labels);
+  const isMixable = ['classes', 'tags', 'numbers', 'none'].includes(labels);
   for (const kind of ['mixup', 'cutmix'] as const) {
-    if (isMovable && train[kind]?.at === 'pixels' && modalityOf(task).standsInLists)
+    if (isMixable && train[kind]?.at === 'pixels' && modalityOf(task).canBeInline)
       at(['train', kind], `found ${kind} at pixels, which does not apply to text; expected mixup: {at: boundary}`);
   }
   if (labels === 'classes') return problems;
-  if (train.cutmix && !isMovable) at(['train', 'cutmix'], 'found cutmix; expected none');
-  if (train.mixup && !isMovable && labels !== 'masks') at(['train', 'mixup'], 'found mixup; expected none');
+  if (train.cutmix && !isMixable) at(['train', 'cutmix'], 'found cutmix; expected none');
+  if (train.mixup && !isMixable && labels !== 'masks') at(['train', 'mixup'], 'found mixup; expected none');
   if (train.classWeights) at(['train', 'classWeights'], 'found class weights; expected none');
   if (output.calibrate !== 'none') at(['output', 'calibrate'], `found ${output.calibrate}; expected none`);
   return problems;
 }
 
 /** Problems with fields that belong to a modality other than the one that defines `fields`. */
-export function strangeFields(
+export function inapplicableFields(
   { model, data }: Pick<JobFile['spec'], 'model' | 'data'>,
   { input, augment }: JobFields,
 ): Problem[] {
-  const said = [
+  const specified = [
     ...Object.keys(model.input ?? {}).map((key) => ({ key, path: ['model', 'input', key], known: input.shape })),
     ...data.augment.flatMap((choice, index) =>
       Object.keys(choice).map((key) => ({ key, path: ['data', 'augment', index, key], known: augment })),
     ),
   ];
-  return said
+  return specified
     .filter(({ key, known }) => !Object.hasOwn(known, key))
     .map(({ key, path, known }) => ({ path, message: `found ${standardName(key)}; expected ${listed(known)}` }));
 }
 
 /** Problems with test views for a task whose samples have no views or whose predictions cannot be averaged. */
-function strangeViews({ task, data: { testViews } }: Pick<JobFile['spec'], 'task' | 'data'>): Problem[] {
+function inapplicableViews({ task, data: { testViews } }: Pick<JobFile['spec'], 'task' | 'data'>): Problem[] {
   if (!testViews) return [];
-  const { isCropped, hasStretches } = modalityOf(task);
+  const { isCropped, hasTimeRanges: hasStretches } = modalityOf(task);
   const path = ['data', 'testViews'];
   if (!isCropped || !objectiveOf(task).learning.logitsOf) return [{ path, message: 'found testViews; expected none' }];
   if (hasStretches || testViews.clips === 1) return [];

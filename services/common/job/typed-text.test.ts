@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { plainText } from './typed-text.ts';
+import { normalizeWhitespace } from './typed-text.ts';
 
 const cases: readonly (readonly [what: string, typed: string, plain: string])[] = [
   ['indentation and the space of a value', '\u00A0 a:\u00A0b\n', '  a: b\n'],
@@ -18,7 +18,7 @@ const cases: readonly (readonly [what: string, typed: string, plain: string])[] 
 
 for (const [what, typed, plain] of cases) {
   test(what, () => {
-    assert.equal(plainText(typed), plain);
+    assert.equal(normalizeWhitespace(typed), plain);
     assert.equal(typed.length, plain.length);
   });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hintFor, keyMeant } from './unknown-key.ts';
+import { hintFor, intendedKey } from './unknown-key.ts';
 
 test("a misspelled key, another tool's key and a key at the wrong level get hints", () => {
   assert.equal(hintFor('sede', ['spec', 'train']), 'did you mean "seed"?');
@@ -12,8 +12,8 @@ test("a misspelled key, another tool's key and a key at the wrong level get hint
 test('where nothing is near, the known keys are listed', () => {
   assert.equal(hintFor('zzzzzzzz', ['spec', 'train', 'gradientClip']), 'expected norm');
   assert.equal(hintFor('zzzzzzzz', ['spec', 'train', 'seed']), 'expected no key here');
-  assert.equal(keyMeant('lr', ['spec', 'train', 'optimizer', 'adam']), 'learningRate');
-  assert.equal(keyMeant('lr', ['spec', 'train']), undefined);
+  assert.equal(intendedKey('lr', ['spec', 'train', 'optimizer', 'adam']), 'learningRate');
+  assert.equal(intendedKey('lr', ['spec', 'train']), undefined);
 });
 
 test('a key is looked for level by level, and all objects of the first level that has it are named', () => {
@@ -23,6 +23,6 @@ test('a key is looked for level by level, and all objects of the first level tha
 });
 
 test('keys are known in the items of a list, and none below what is no object', () => {
-  assert.equal(keyMeant('lr', ['spec', 'train', 'schedule', 'stages', 1]), 'learningRate');
+  assert.equal(intendedKey('lr', ['spec', 'train', 'schedule', 'stages', 1]), 'learningRate');
   assert.equal(hintFor('lr', ['spec', 'train', 'seed', 'deep', 'deeper']), 'expected no key here');
 });

@@ -8,9 +8,9 @@ import { jobSchema } from './schema/job.ts';
 
 /** The hint that follows the unknown-key error. */
 export function hintFor(key: string, parent: FieldPath): string {
-  const near = keyMeant(key, parent);
+  const near = intendedKey(key, parent);
   if (near !== undefined) return `did you mean "${near}"?`;
-  const name = namesElsewhere.get(key) ?? key;
+  const name = namesInOtherTools.get(key) ?? key;
   const deeper = objectsWith(name, schemaAt(parent));
   if (deeper.length > 0) return `expected ${name === key ? 'it' : `"${name}"`} in ${deeper.join(', ')}`;
   const known = Object.keys(shapeOf(schemaAt(parent)));
@@ -18,7 +18,7 @@ export function hintFor(key: string, parent: FieldPath): string {
 }
 
 /** Keras, PyTorch and Ultralytics option names, mapped to the equivalent job fields. */
-const namesElsewhere: ReadonlyMap<string, string> = new Map([
+const namesInOtherTools: ReadonlyMap<string, string> = new Map([
   ['batch', 'microBatch'],
   ['batchSize', 'microBatch'],
   ['batch_size', 'microBatch'],
@@ -26,9 +26,9 @@ const namesElsewhere: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The valid key of `parent` that the user probably meant. */
-export function keyMeant(key: string, parent: FieldPath): string | undefined {
+export function intendedKey(key: string, parent: FieldPath): string | undefined {
   const known = Object.keys(shapeOf(schemaAt(parent)));
-  const name = namesElsewhere.get(key);
+  const name = namesInOtherTools.get(key);
   return name === undefined ? nearest(key, known)[0] : known.find((one) => one === name);
 }
 

@@ -9,14 +9,14 @@ test('keys are strings as written', () => {
 });
 
 test('a location is that of the value, the key, or the deepest existing parent', () => {
-  const { place } = read('spec:\n  list:\n    - a: 1\n    - a: 2\n');
+  const { locate: place } = read('spec:\n  list:\n    - a: 1\n    - a: 2\n');
   assert.equal(place(['spec', 'list', 1, 'a'], false), 'job.yaml:4:10');
   assert.equal(place(['spec', 'list', 1, 'a'], true), 'job.yaml:4:7');
   assert.equal(place(['spec', 'other', 'deep'], false), 'job.yaml:2:3');
   assert.equal(place(['spec', 'other'], true), 'job.yaml:2:3');
   assert.equal(place(['spec', 'list', 1], false), 'job.yaml:4:7');
   assert.equal(place(['spec', 'list', 2], false), 'job.yaml:3:5');
-  assert.equal(read('# about it\na: 1\n').place(['b'], false), 'job.yaml:2:1');
+  assert.equal(read('# about it\na: 1\n').locate(['b'], false), 'job.yaml:2:1');
 });
 
 test('a trailing --- is allowed, and a second job is not', () => {

@@ -14,14 +14,14 @@ import {
 } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { FieldPath } from './problem.ts';
-import { plainText } from './typed-text.ts';
+import { normalizeWhitespace } from './typed-text.ts';
 import { keyText, nodeProblem } from './yaml-nodes.ts';
 import { yamlProblem } from './yaml-problem.ts';
 
 export interface YamlFile {
   readonly value: unknown;
   /** The location of a field's value, or of its key if `atKey`, as `file:line:column`. */
-  place(path: FieldPath, atKey: boolean): string;
+  locate(path: FieldPath, atKey: boolean): string;
 }
 
 const fileCharactersMax = 1024 * 1024;
@@ -31,24 +31,24 @@ const aliasedNodesMax = 100;
 /** Reads the file's text. `expected`: what the file should hold, for errors. Throws JobInvalid. */
 export function readYamlFile(text: string, fileName: string, expected: string): YamlFile {
   const lines = new LineCounter();
-  const documents = documentsOf(plainText(text), lines, { fileName, expected });
+  const documents = documentsOf(normalizeWhitespace(text), lines, { fileName, expected });
   // A trailing --- starts an empty document.
   const [document, ...others] = documents.filter((one) => !isEmpty(one));
   if (!document || document.contents === null)
     throw invalid(`${fileName}:1:1: found an empty file; expected ${expected}`);
-  const place = (offset: number): string => {
+  const locate = (offset: number): string => {
     const { line, col } = lines.linePos(offset);
     return `${fileName}:${line}:${col}`;
   };
   const wrong = yamlProblem(document);
-  if (wrong) throw invalid(`${place(wrong.offset)}: ${wrong.message}`);
+  if (wrong) throw invalid(`${locate(wrong.offset)}: ${wrong.message}`);
   const [second] = others;
-  if (second) throw invalid(`${place(second.range[0])}: found a second document; expected one job per file`);
+  if (second) throw invalid(`${locate(second.range[0])}: found a second document; expected one job per file`);
   const misplaced = nodeProblem(document);
-  if (misplaced) throw invalid(`${place(misplaced.offset)}: ${misplaced.message}`);
+  if (misplaced) throw invalid(`${locate(misplaced.offset)}: ${misplaced.message}`);
   const root = document.contents;
   const value = plainValue(document, { fileName, expected });
-  return { value, place: (path, atKey) => place(offsetOf(root, path, atKey)) };
+  return { value, locate: (path, atKey) => locate(offsetOf(root, path, atKey)) };
 }
 
 interface Expected {

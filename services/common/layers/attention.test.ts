@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
-import { mixedInParts, scoresMax } from './attention.ts';
+import { chunkedAttention, scoresMax } from './attention.ts';
 
 const [heads, places] = [2, 12];
 
@@ -12,7 +12,7 @@ test('chunked attention equals unchunked attention', async () => {
   await tf.setBackend('cpu');
   const drawn = (seed: number): tf.Tensor => tf.randomNormal([2, heads, places, 4], 0, 1, 'float32', seed);
   const apart = { scaled: drawn(1), keys: drawn(2), values: drawn(3) };
-  const [whole, inParts] = [scoresMax, heads * places * 5].map((most) => mixedInParts(tf, apart, most)) as [
+  const [whole, inParts] = [scoresMax, heads * places * 5].map((most) => chunkedAttention(tf, apart, most)) as [
     tf.Tensor,
     tf.Tensor,
   ];
@@ -30,7 +30,7 @@ test('a chunk has as many queries as the limit allows, and at least one', async 
       found.push(scores.shape[2] as number);
       return tf.softmax(scores);
     };
-    mixedInParts({ ...tf, softmax } as typeof tf, { scaled: x, keys: x, values: x }, most);
+    chunkedAttention({ ...tf, softmax } as typeof tf, { scaled: x, keys: x, values: x }, most);
     return found;
   };
   assert.deepEqual(placesAtOnce(heads * places * places), [places]);

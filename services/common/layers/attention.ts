@@ -3,10 +3,10 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../errors/thaw-error.ts';
-import { capped } from './activation.ts';
+import { softCap } from './activation.ts';
 import { badConfig, type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
 import type { LayerKind, Ops, Shape } from './layer-kind.ts';
-import { patchGridOf, turningBy } from './rope-3d.ts';
+import { patchGridOf, rope3d } from './rope-3d.ts';
 
 /**
  * Scaled dot-product attention (Vaswani et al., 2017). The inputs are queries, keys, values and optionally the token
@@ -19,7 +19,7 @@ import { patchGridOf, turningBy } from './rope-3d.ts';
  * During generation, the fourth input may have the shape [samples, queries, keys]. It then defines the whole mask.
  */
 export const attention: LayerKind = {
-  isOwn: true,
+  isCustom: true,
   outputShape(layer, inputs) {
     const [queries, keys, values] = inputs;
     if (!queries || !keys || !values || inputs.length > 4)
@@ -29,41 +29,55 @@ export const attention: LayerKind = {
         'ModelInvalid',
         `${layer.path}: hidden size ${queries[1]} is not divisible by ${layer.config.heads} heads`,
       );
-    requireWholeClip(layer, inputs);
+    checkGridOptions(layer, inputs);
     windowOf(layer);
-    return [queries[0] as number, (values[1] as number) * sharersOf(layer)];
+    return [queries[0] as number, (values[1] as number) * queryGroupSize(layer)];
   },
   dropsItself: true,
   run(ops, { layer, inputs, mask }) {
-    const [queries, keys, values, text] = inputs as [tf.Tensor3D, tf.Tensor3D, tf.Tensor3D, tf.Tensor?];
+    const [queries, keys, values, tokenIds] = inputs as [tf.Tensor3D, tf.Tensor3D, tf.Tensor3D, tf.Tensor?];
     const heads = countOf(layer, 'heads');
-    const keyHeads = heads / sharersOf(layer);
-    const [samples, places, width] = queries.shape;
-    const apart = (x: tf.Tensor3D, heads = keyHeads): tf.Tensor =>
+    const keyHeads = heads / queryGroupSize(layer);
+    const [samples, positions, width] = queries.shape;
+    const splitHeads = (x: tf.Tensor3D, heads = keyHeads): tf.Tensor =>
       ops.transpose(ops.reshape(x, [samples, x.shape[1], heads, x.shape[2] / heads]), [0, 2, 1, 3]);
     // Query heads that share a key head are folded into the sequence axis for the matmul.
-    const together = (x: tf.Tensor): tf.Tensor =>
-      heads === keyHeads ? x : ops.reshape(x, [samples, keyHeads, sharersOf(layer) * places, x.shape[3] as number]);
-    const separate = (x: tf.Tensor): tf.Tensor =>
-      heads === keyHeads ? x : ops.reshape(x, [samples, heads, places, x.shape[3] as number]);
-    const grid = patchGridOf(layer, places);
-    const turned = grid ? turningBy(ops, grid, width / heads) : (x: tf.Tensor) => x;
-    const scaled = ops.mul(turned(apart(queries, heads)), numberOf(layer, 'scale', 1 / Math.sqrt(width / heads)));
+    const foldGroups = (x: tf.Tensor): tf.Tensor =>
+      heads === keyHeads
+        ? x
+        : ops.reshape(x, [samples, keyHeads, queryGroupSize(layer) * positions, x.shape[3] as number]);
+    const unfoldGroups = (x: tf.Tensor): tf.Tensor =>
+      heads === keyHeads ? x : ops.reshape(x, [samples, heads, positions, x.shape[3] as number]);
+    const grid = patchGridOf(layer, positions);
+    const rotate = grid ? rope3d(ops, grid, width / heads) : (x: tf.Tensor) => x;
+    const scaled = ops.mul(rotate(splitHeads(queries, heads)), numberOf(layer, 'scale', 1 / Math.sqrt(width / heads)));
     const drops = mask !== null && layer.dropout;
     if (grid && !drops) {
-      const mixed = mixedInParts(ops, { scaled, keys: turned(apart(keys)), values: apart(values) });
-      return ops.reshape(ops.transpose(mixed, [0, 2, 1, 3]), [samples, places, values.shape[2]]);
+      const attended = chunkedAttention(ops, { scaled, keys: rotate(splitHeads(keys)), values: splitHeads(values) });
+      return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [samples, positions, values.shape[2]]);
     }
-    let scores = capped(ops, layer, separate(ops.matMul(together(scaled), turned(apart(keys)), false, true)));
+    let scores = softCap(
+      ops,
+      layer,
+      unfoldGroups(ops.matMul(foldGroups(scaled), rotate(splitHeads(keys)), false, true)),
+    );
     // Masks are subtracted, never added: TensorFlow fuses a rank-4 matmul and an addition into one operation that takes
     // 200 times as long.
-    if (layer.config.causal === true && text?.rank !== 3)
-      scores = ops.sub(scores, placesOutOfSight(ops, places, keys.shape[1], windowOf(layer)));
-    if (text) scores = ops.sub(scores, layer.config.apart === true ? otherTexts(ops, text) : absentPlaces(ops, text));
-    const shares = ops.softmax(scores);
-    const kept = drops ? ops.mul(shares, mask(layer, shares.shape)) : shares;
-    const mixed = separate(ops.matMul(together(kept), apart(values)));
-    return ops.reshape(ops.transpose(mixed, [0, 2, 1, 3]), [samples, places, values.shape[2] * sharersOf(layer)]);
+    if (layer.config.causal === true && tokenIds?.rank !== 3)
+      scores = ops.sub(scores, causalMask(ops, positions, keys.shape[1], windowOf(layer)));
+    if (tokenIds)
+      scores = ops.sub(
+        scores,
+        layer.config.apart === true ? packedSequenceMask(ops, tokenIds) : paddingMask(ops, tokenIds),
+      );
+    const probabilities = ops.softmax(scores);
+    const afterDropout = drops ? ops.mul(probabilities, mask(layer, probabilities.shape)) : probabilities;
+    const attended = unfoldGroups(ops.matMul(foldGroups(afterDropout), splitHeads(values)));
+    return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [
+      samples,
+      positions,
+      values.shape[2] * queryGroupSize(layer),
+    ]);
   },
   keras: ({ config, ...layer }) => ({
     heads: countOf({ ...layer, config }, 'heads'),
@@ -84,19 +98,19 @@ export function windowOf(layer: ConfiguredLayer): number {
 }
 
 /** Returns the number of query heads per key/value head. */
-function sharersOf(layer: ConfiguredLayer): number {
+function queryGroupSize(layer: ConfiguredLayer): number {
   const heads = countOf(layer, 'heads');
-  const sharers = heads / countOf(layer, 'key_heads', heads);
-  if (Number.isInteger(sharers)) return sharers;
+  const groupSize = heads / countOf(layer, 'key_heads', heads);
+  if (Number.isInteger(groupSize)) return groupSize;
   throw badConfig(layer, 'key_heads', `a divisor of ${heads}`);
 }
 
 /** Rejects text-only options on a patch grid, which supports only unmasked multi-head attention. */
-function requireWholeClip(layer: ConfiguredLayer, inputs: readonly Shape[]): void {
-  const [[places = 0] = []] = inputs;
-  if (patchGridOf(layer, places) === null) return;
+function checkGridOptions(layer: ConfiguredLayer, inputs: readonly Shape[]): void {
+  const [[positions = 0] = []] = inputs;
+  if (patchGridOf(layer, positions) === null) return;
   if (numberOf(layer, 'cap', 0) !== 0) throw badConfig(layer, 'cap', 'no cap when grid is set');
-  if (sharersOf(layer) === 1 && layer.config.causal !== true && inputs.length === 3) return;
+  if (queryGroupSize(layer) === 1 && layer.config.causal !== true && inputs.length === 3) return;
   throw badConfig(layer, 'grid', 'no grid together with key_heads, causal or a padding mask');
 }
 
@@ -106,60 +120,65 @@ function requireWholeClip(layer: ConfiguredLayer, inputs: readonly Shape[]): voi
  */
 export const scoresMax = 2 ** 25;
 
-interface Apart {
+interface SplitHeads {
   /** Queries divided by sqrt(head dimension). All three tensors are [samples, heads, positions, width]. */
   readonly scaled: tf.Tensor;
   readonly keys: tf.Tensor;
   readonly values: tf.Tensor;
 }
 
-/** Computes attention in chunks of queries, so that at most `most` scores per clip are in memory at once. */
-export function mixedInParts(ops: Ops, { scaled, keys, values }: Apart, most = scoresMax): tf.Tensor {
-  const [samples = 0, heads = 0, places = 0, width = 0] = scaled.shape;
-  const mixedFor = (queries: tf.Tensor): tf.Tensor =>
+/** Computes attention in chunks of queries, so that at most `maxScores` scores per clip are in memory at once. */
+export function chunkedAttention(ops: Ops, { scaled, keys, values }: SplitHeads, maxScores = scoresMax): tf.Tensor {
+  const [samples = 0, heads = 0, positions = 0, width = 0] = scaled.shape;
+  const attend = (queries: tf.Tensor): tf.Tensor =>
     ops.matMul(ops.softmax(ops.matMul(queries, keys, false, true)), values);
-  const atOnce = Math.max(1, Math.floor(most / (heads * places)));
-  if (atOnce >= places) return mixedFor(scaled);
-  const parts = Array.from({ length: Math.ceil(places / atOnce) }, (_, part) => {
-    const rows = Math.min(atOnce, places - part * atOnce);
-    return mixedFor(ops.slice(scaled, [0, 0, part * atOnce, 0], [samples, heads, rows, width]));
+  const chunkSize = Math.max(1, Math.floor(maxScores / (heads * positions)));
+  if (chunkSize >= positions) return attend(scaled);
+  const parts = Array.from({ length: Math.ceil(positions / chunkSize) }, (_, part) => {
+    const rows = Math.min(chunkSize, positions - part * chunkSize);
+    return attend(ops.slice(scaled, [0, 0, part * chunkSize, 0], [samples, heads, rows, width]));
   });
   return ops.concat(parts, 2);
 }
 
 /** Subtracted from the score of a masked position, so that its softmax weight is zero. */
-const unseen = 1e9;
+const maskPenalty = 1e9;
 
 /**
  * Builds the causal and sliding-window mask. The queries are the last positions of the key sequence, because during
  * generation the earlier positions come from the KV cache.
  */
-function placesOutOfSight(ops: Ops, queries: number, keys: number, window: number): tf.Tensor {
+function causalMask(ops: Ops, queries: number, keys: number, window: number): tf.Tensor {
   const values = new Float32Array(queries * keys);
   for (let i = 0; i < queries; i++) {
     const next = keys - queries + i + 1;
-    values.fill(unseen, i * keys, i * keys + Math.max(0, next - window));
-    values.fill(unseen, i * keys + next, (i + 1) * keys);
+    values.fill(maskPenalty, i * keys, i * keys + Math.max(0, next - window));
+    values.fill(maskPenalty, i * keys + next, (i + 1) * keys);
   }
   return ops.tensor(values, [1, 1, queries, keys]);
 }
 
 /** Builds the padding mask: relu(-id) is 0 for a token and at least 1 for padding. */
-function absentPlaces(ops: Ops, text: tf.Tensor): tf.Tensor {
-  const [samples = 0, ...places] = text.shape;
-  const shape = [samples, 1, ...[1, ...places].slice(-2)];
-  return ops.reshape(ops.mul(ops.minimum(ops.relu(ops.neg(text)), 1), unseen), shape);
+function paddingMask(ops: Ops, tokenIds: tf.Tensor): tf.Tensor {
+  const [samples = 0, ...positions] = tokenIds.shape;
+  const shape = [samples, 1, ...[1, ...positions].slice(-2)];
+  return ops.reshape(ops.mul(ops.minimum(ops.relu(ops.neg(tokenIds)), 1), maskPenalty), shape);
 }
 
 /**
  * Builds the block-diagonal mask for packed sequences, which are separated by a padding position. A cumulative sum of
  * the padding gives each sequence an even ID and each padding position an odd ID, so no token attends to padding.
  */
-function otherTexts(ops: Ops, text: tf.Tensor): tf.Tensor {
-  const [samples = 0, places = 0] = text.shape;
-  const ones = Float32Array.from({ length: places * places }, (_, i) => Number(Math.floor(i / places) <= i % places));
-  const isEmpty = ops.minimum(ops.relu(ops.neg(text)), 1) as tf.Tensor2D;
-  const numbers = ops.sub(ops.mul(ops.matMul(isEmpty, ops.tensor2d(ones, [places, places])), 2), isEmpty);
-  const between = ops.sub(ops.reshape(numbers, [samples, 1, places, 1]), ops.reshape(numbers, [samples, 1, 1, places]));
-  return ops.mul(ops.minimum(ops.square(between), 1), unseen);
+function packedSequenceMask(ops: Ops, tokenIds: tf.Tensor): tf.Tensor {
+  const [samples = 0, positions = 0] = tokenIds.shape;
+  const ones = Float32Array.from({ length: positions * positions }, (_, i) =>
+    Number(Math.floor(i / positions) <= i % positions),
+  );
+  const isEmpty = ops.minimum(ops.relu(ops.neg(tokenIds)), 1) as tf.Tensor2D;
+  const numbers = ops.sub(ops.mul(ops.matMul(isEmpty, ops.tensor2d(ones, [positions, positions])), 2), isEmpty);
+  const between = ops.sub(
+    ops.reshape(numbers, [samples, 1, positions, 1]),
+    ops.reshape(numbers, [samples, 1, 1, positions]),
+  );
+  return ops.mul(ops.minimum(ops.square(between), 1), maskPenalty);
 }

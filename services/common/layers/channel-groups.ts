@@ -17,7 +17,7 @@ export function convolveGroups(
   const groups = x.shape[3] / inputs;
   let bundled = Math.max(1, Math.floor(bundleChannelsMax / inputs));
   while (groups % bundled !== 0) bundled--;
-  const spread = bundled === 1 ? kernel : withZerosBetween(ops, kernel, { groups, bundled });
+  const spread = bundled === 1 ? kernel : blockDiagonalKernel(ops, kernel, { groups, bundled });
   if (bundled === groups) return convolve(x, spread);
   const [parts = [], kernels = []] = [x, spread].map((whole) => ops.split<tf.Tensor4D>(whole, groups / bundled, 3));
   const convolved = parts.map((part, bundle) => convolve(part, kernels[bundle] as tf.Tensor4D));
@@ -25,7 +25,7 @@ export function convolveGroups(
 }
 
 /** Builds a bundle's block-diagonal kernel: each filter has zeros for the inputs of the other groups. */
-function withZerosBetween(
+function blockDiagonalKernel(
   ops: Ops,
   kernel: tf.Tensor4D,
   { groups, bundled }: { readonly groups: number; readonly bundled: number },

@@ -7,8 +7,8 @@ import '@tensorflow/tfjs-backend-cpu';
 import type { Layer } from '../model/graph.ts';
 import { assertNear } from '../testing/assert-near.ts';
 import { convolution } from './convolution.ts';
-import { withoutTime } from './frames.ts';
-import type { Call, Product, Settings } from './layer-kind.ts';
+import { collapseTimeAxis } from './frames.ts';
+import type { AffineOperands, Call, Settings } from './layer-kind.ts';
 import { kindOf } from './layers.ts';
 
 before(() => tf.setBackend('cpu'));
@@ -74,9 +74,9 @@ test('a convolution gives the same with and without gradients', () => {
 
 test("a kernel's time axis is collapsed only if it is constant", () => {
   const kernel = (shape: number[], ...values: number[]) => ({ shape, data: Float32Array.from(values) });
-  assert.deepEqual(withoutTime(kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 2)), kernel([1, 1, 1, 2], 1, 2));
+  assert.deepEqual(collapseTimeAxis(kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 2)), kernel([1, 1, 1, 2], 1, 2));
   for (const other of [kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 3), kernel([2, 1, 1, 2], 1, 2, 1, 2)]) {
-    assert.equal(withoutTime(other), other);
+    assert.equal(collapseTimeAxis(other), other);
   }
 });
 
@@ -154,7 +154,7 @@ test('a convolution of clips repeats their first and last frame, or pads them wi
 });
 
 /** Runs a layer's linear operation. Returns the output, and the input channels of each convolution that it used. */
-function multiplied(kind: string, config: Settings, product: Omit<Product, 'layer'>) {
+function multiplied(kind: string, config: Settings, product: Omit<AffineOperands, 'layer'>) {
   const convolved: number[] = [];
   const conv2d = (...given: Parameters<typeof tf.conv2d<tf.Tensor4D>>) => {
     convolved.push((given[0] as tf.Tensor4D).shape[3]);

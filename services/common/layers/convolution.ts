@@ -3,7 +3,7 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { activate, activationAndBias, biasOf } from './activation.ts';
 import { convolveGroups } from './channel-groups.ts';
-import { convolveFrames, type TimeWindow, withoutTime } from './frames.ts';
+import { collapseTimeAxis, convolveFrames, type TimeWindow } from './frames.ts';
 import {
   activationOf,
   axesOf,
@@ -18,16 +18,16 @@ import {
 } from './layer-config.ts';
 import {
   type AffineKind,
+  type AffineOperands,
   dataFormat,
   type LayerKind,
   type Ops,
-  type Product,
   type Settings,
   type Shape,
   spatial,
   spatialInput,
 } from './layer-kind.ts';
-import { edgesOf, sameSliding, slide } from './window.ts';
+import { edgePadding, sameSliding, slidingOutputShape } from './window.ts';
 
 type Sizes = [number, number];
 
@@ -67,9 +67,9 @@ const affine: AffineKind = {
   kernel: 'kernel',
   multiply(ops, product) {
     const { layer, x, kernel } = product;
-    const convolvePictures = picturesBy(ops, product);
-    if (axesOf(layer) === 2) return convolvePictures(x as tf.Tensor4D, kernel as tf.Tensor4D);
-    return convolveFrames(ops, { clips: x, kernel, along: timeOf(layer, x.shape[1] as number) }, convolvePictures);
+    const convolveImages = spatialConvolution(ops, product);
+    if (axesOf(layer) === 2) return convolveImages(x as tf.Tensor4D, kernel as tf.Tensor4D);
+    return convolveFrames(ops, { clips: x, kernel, along: timeWindowOf(layer, x.shape[1] as number) }, convolveImages);
   },
 };
 
@@ -77,7 +77,7 @@ export const convolution: LayerKind = {
   outputShape(layer, inputs) {
     requireGroups(layer, inputs);
     activationOf(layer);
-    return [...slide(layer, inputs, 'kernel_size'), countOf(layer, 'filters')];
+    return [...slidingOutputShape(layer, inputs, 'kernel_size'), countOf(layer, 'filters')];
   },
   weights(layer, inputs) {
     const { channels } = spatialInput(layer, inputs);
@@ -94,11 +94,11 @@ export const convolution: LayerKind = {
 };
 
 /** 3D convolution. A frozen kernel is collapsed to 2D if it is constant over time, as in an inflated image model. */
-export const convolutionOfClips: LayerKind = { ...convolution, affine: { ...affine, smaller: withoutTime } };
+export const convolution3d: LayerKind = { ...convolution, affine: { ...affine, smaller: collapseTimeAxis } };
 
-function picturesBy(
+function spatialConvolution(
   ops: Ops,
-  { layer, isTaped, hasGroups }: Product,
+  { layer, isTaped, hasGroups }: AffineOperands,
 ): (x: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor {
   const groups = groupsOf(layer);
   const how = { strides: stridesOf(layer), dilations: dilationsOf(layer), padding: paddingOf(layer), isTaped };
@@ -108,12 +108,12 @@ function picturesBy(
     const [height, width, , filters] = kernel.shape;
     const channels = x.shape[3];
     if (groups < channels) return hasGroups ? whole(x, kernel) : convolveGroups(ops, { x, kernel }, whole);
-    return byChannel(ops, x, { layer, kernel: ops.reshape(kernel, [height, width, channels, filters / channels]) });
+    return depthwise(ops, x, { layer, kernel: ops.reshape(kernel, [height, width, channels, filters / channels]) });
   };
 }
 
 /** Returns the temporal window parameters for a clip of `length` frames. */
-function timeOf(layer: ConfiguredLayer, length: number): TimeWindow {
+function timeWindowOf(layer: ConfiguredLayer, length: number): TimeWindow {
   const [window = 1] = sizesOf(layer, 'kernel_size');
   const [stride = 1] = sizesOf(layer, 'strides', 1);
   const [dilation = 1] = sizesOf(layer, 'dilation_rate', 1);
@@ -121,7 +121,7 @@ function timeOf(layer: ConfiguredLayer, length: number): TimeWindow {
   const repeatsEdges = repeatsFrames(layer);
   const padding = repeatsEdges ? 'same' : paddingOf(layer);
   const frames = slidingLength(length, extent, { stride, padding });
-  const pad = repeatsEdges ? edgesOf(extent) : padding === 'same' ? sameSliding(length, extent, stride).pad : noPad;
+  const pad = repeatsEdges ? edgePadding(extent) : padding === 'same' ? sameSliding(length, extent, stride).pad : noPad;
   return { window, stride, dilation, pad, repeatsEdges, frames };
 }
 
@@ -133,7 +133,7 @@ export const depthwiseConv2d: LayerKind = {
     requireEqualStrides(layer);
     activationOf(layer);
     const { channels } = spatialInput(layer, inputs);
-    return [...slide(layer, inputs, 'kernel_size'), channels * multiplierOf(layer)];
+    return [...slidingOutputShape(layer, inputs, 'kernel_size'), channels * multiplierOf(layer)];
   },
   weights(layer, inputs) {
     const { channels } = spatialInput(layer, inputs);
@@ -143,7 +143,7 @@ export const depthwiseConv2d: LayerKind = {
   affine: {
     kernel: 'depthwise_kernel',
     perOutput: (ops, scale, kernel) => ops.reshape(scale, kernel.shape.slice(2)),
-    multiply: (ops, { layer, x, kernel }) => byChannel(ops, x as tf.Tensor4D, { layer, kernel }),
+    multiply: (ops, { layer, x, kernel }) => depthwise(ops, x as tf.Tensor4D, { layer, kernel }),
   },
   keras: (layer) => ({ depth_multiplier: multiplierOf(layer), ...settings(layer) }),
 };
@@ -166,7 +166,7 @@ export const separableConv2d: LayerKind = {
   },
   run(ops, call) {
     const { layer, weight } = call;
-    const deep = byChannel(ops, spatial(call), { layer, kernel: weight('depthwise_kernel') });
+    const deep = depthwise(ops, spatial(call), { layer, kernel: weight('depthwise_kernel') });
     const kernel = weight('pointwise_kernel') as tf.Tensor4D;
     const once = { strides: [1, 1], dilations: [1, 1], padding: 'valid', isTaped: true } as const;
     const product = convolve(ops, deep, { kernel, ...once });
@@ -176,7 +176,7 @@ export const separableConv2d: LayerKind = {
   keras: (layer) => ({ depth_multiplier: multiplierOf(layer), ...convolution.keras(layer) }),
 };
 
-function byChannel(
+function depthwise(
   ops: Ops,
   x: tf.Tensor4D,
   { layer, kernel }: { readonly layer: ConfiguredLayer; readonly kernel: tf.Tensor },

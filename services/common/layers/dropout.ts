@@ -1,10 +1,10 @@
 // Dropout. The caller samples the mask, which depends only on the job and the sample.
 
 import { badConfig, type ConfiguredLayer, numberOf } from './layer-config.ts';
-import { first, type LayerKind, likeInput, type Shape } from './layer-kind.ts';
+import { first, type LayerKind, type Shape, sameAsInput } from './layer-kind.ts';
 
 export const dropout: LayerKind = {
-  outputShape: likeInput((layer, input) => {
+  outputShape: sameAsInput((layer, input) => {
     const rate = numberOf(layer, 'rate');
     if (rate < 0 || rate >= 1) throw badConfig(layer, 'rate', 'a number in [0, 1)');
     noiseShapeOf(layer, input);

@@ -6,12 +6,12 @@ import type { Tensor } from '../model/graph.ts';
 import type { Ops } from './layer-kind.ts';
 
 /** Height, width and channels of an image. */
-type Picture = [number, number, number];
+type ImageShape = [number, number, number];
 
 /** Applies a 2D operation to every frame: `compute` receives [clips x frames, height, width, channels]. */
-export function eachFrame(ops: Ops, clips: tf.Tensor, compute: (pictures: tf.Tensor4D) => tf.Tensor): tf.Tensor {
+export function eachFrame(ops: Ops, clips: tf.Tensor, compute: (images: tf.Tensor4D) => tf.Tensor): tf.Tensor {
   const [count = 0, frames = 0, ...frame] = clips.shape;
-  const computed = compute(ops.reshape<tf.Rank.R4>(clips, [count * frames, ...(frame as Picture)]));
+  const computed = compute(ops.reshape<tf.Rank.R4>(clips, [count * frames, ...(frame as ImageShape)]));
   return ops.reshape(computed, [count, frames, ...computed.shape.slice(1)]);
 }
 
@@ -37,7 +37,7 @@ export interface TimeWindow {
 }
 
 /** The 2D convolution for one temporal offset of a 3D kernel. */
-type Convolve = (pictures: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor;
+type Convolve = (images: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor;
 
 /**
  * Computes a 3D convolution as the sum of one 2D convolution per temporal offset. A `kernel` without a time axis
@@ -48,31 +48,29 @@ export function convolveFrames(
   { clips, kernel, along }: { readonly clips: tf.Tensor; readonly kernel: tf.Tensor; readonly along: TimeWindow },
   convolve: Convolve,
 ): tf.Tensor {
-  const seen = framesSeen(ops, clips, along);
+  const seen = framesPerOffset(ops, clips, along);
   const sum = (parts: readonly tf.Tensor[]): tf.Tensor => parts.reduce((total, part) => ops.add(total, part));
   if (kernel.rank === 4) {
-    return eachFrame(ops, sum(seen), (pictures) => convolve(pictures, kernel as tf.Tensor4D));
+    return eachFrame(ops, sum(seen), (images) => convolve(images, kernel as tf.Tensor4D));
   }
-  const shape = kernel.shape.slice(1) as [number, ...Picture];
+  const shape = kernel.shape.slice(1) as [number, ...ImageShape];
   // tfjs cannot differentiate a split into a single part.
-  const places = along.window === 1 ? [kernel] : ops.split(kernel, along.window, 0);
-  const kernels = places.map((one) => ops.reshape<tf.Rank.R4>(one, shape));
+  const slices = along.window === 1 ? [kernel] : ops.split(kernel, along.window, 0);
+  const kernels = slices.map((one) => ops.reshape<tf.Rank.R4>(one, shape));
   return sum(
-    seen.map((frames, place) =>
-      eachFrame(ops, frames, (pictures) => convolve(pictures, kernels[place] as tf.Tensor4D)),
-    ),
+    seen.map((frames, offset) => eachFrame(ops, frames, (images) => convolve(images, kernels[offset] as tf.Tensor4D))),
   );
 }
 
 /** Returns the input frames for each temporal offset, each as [clips, output frames, height, width, channels]. */
-function framesSeen(ops: Ops, clips: tf.Tensor, along: TimeWindow): tf.Tensor[] {
+function framesPerOffset(ops: Ops, clips: tf.Tensor, along: TimeWindow): tf.Tensor[] {
   const { window, stride, dilation, frames } = along;
   const [count = 0, length = 0, ...frame] = clips.shape;
   if (window === 1 && stride === 1) return [clips];
   const numbers = frame.reduce((product, size) => product * size, 1);
   const padded = padFrames(ops, ops.reshape(clips, [count, length, numbers]), along);
-  return Array.from({ length: window }, (_, place) => {
-    const passing = ops.slice3d(padded, [0, place * dilation, 0], [count, frames * stride, numbers]);
+  return Array.from({ length: window }, (_, offset) => {
+    const passing = ops.slice3d(padded, [0, offset * dilation, 0], [count, frames * stride, numbers]);
     if (stride === 1) return ops.reshape(passing, [count, frames, ...frame]);
     const steps = ops.reshape<tf.Rank.R3>(passing, [count, frames, stride * numbers]);
     return ops.reshape(ops.slice3d(steps, [0, 0, 0], [count, frames, numbers]), [count, frames, ...frame]);
@@ -85,12 +83,12 @@ function padFrames(ops: Ops, clips: tf.Tensor3D, along: TimeWindow): tf.Tensor3D
   const [count, length, numbers] = clips.shape;
   const [before, after] = pad;
   // Pad to a whole stride after the last window. The extra frames are sliced off later.
-  const behind = Math.max(after, (window - 1) * dilation + frames * stride - before - length);
-  if (before + behind === 0) return clips;
-  if (!repeatsEdges) return ops.pad3d(clips, [[0, 0], [before, behind], [0, 0]]); // biome-ignore format: one pair an axis
-  const frameAt = (place: number): tf.Tensor3D => ops.slice3d(clips, [0, place, 0], [count, 1, numbers]);
+  const trailing = Math.max(after, (window - 1) * dilation + frames * stride - before - length);
+  if (before + trailing === 0) return clips;
+  if (!repeatsEdges) return ops.pad3d(clips, [[0, 0], [before, trailing], [0, 0]]); // biome-ignore format: one pair an axis
+  const frameAt = (offset: number): tf.Tensor3D => ops.slice3d(clips, [0, offset, 0], [count, 1, numbers]);
   const first = Array<tf.Tensor3D>(before).fill(frameAt(0));
-  const last = Array<tf.Tensor3D>(behind).fill(frameAt(length - 1));
+  const last = Array<tf.Tensor3D>(trailing).fill(frameAt(length - 1));
   return ops.concat3d([...first, clips, ...last], 1);
 }
 
@@ -98,7 +96,7 @@ function padFrames(ops: Ops, clips: tf.Tensor3D, along: TimeWindow): tf.Tensor3D
  * Drops the time axis of a kernel [frames, height, width, inputs, outputs] that is constant over time. Other kernels
  * are returned unchanged.
  */
-export function withoutTime(kernel: Tensor): Tensor {
+export function collapseTimeAxis(kernel: Tensor): Tensor {
   const [frames = 1, ...shape] = kernel.shape;
   if (shape.length !== 4) return kernel;
   const { data } = kernel;

@@ -4,7 +4,7 @@
 
 import { type ConfiguredLayer, countOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
-import { overLastAxis } from './normalization.ts';
+import { standardizeLastAxis } from './normalization.ts';
 
 const epsilon = 1e-5;
 
@@ -16,14 +16,14 @@ export const windowsJoined = (layer: ConfiguredLayer): number => countOf(layer, 
  * height 1 that spans the video. A window with a single feature vector counts as one frame.
  */
 export const joinWindows: LayerKind = {
-  isOwn: true,
+  isCustom: true,
   outputShape(layer, inputs) {
     const { frames, channels } = framesOf(onlyInput(layer, inputs));
     return [1, windowsJoined(layer) * frames, channels];
   },
   joinsSamples: true,
   run(ops, call) {
-    const x = overLastAxis(ops, first(call), epsilon);
+    const x = standardizeLastAxis(ops, first(call), epsilon);
     return ops.reshape(x, [(x.shape[0] as number) / windowsJoined(call.layer), ...call.layer.outputShape]);
   },
   keras: (layer) => ({ windows: windowsJoined(layer) }),

@@ -4,16 +4,16 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { booleanOf } from './layer-config.ts';
 import { type LayerKind, twoInputs } from './layer-kind.ts';
-import { differentInputs } from './merging.ts';
+import { incompatibleInputs } from './merging.ts';
 
-export const matrixProduct: LayerKind = {
+export const batchedMatmul: LayerKind = {
   outputShape(layer, inputs) {
     const [left, right] = twoInputs(layer, inputs);
     const [count = 0, rows = 0, inner = 0] = left;
     const [shared, columns = 0] = booleanOf(layer, 'transposed', false) ? right.slice(1).reverse() : right.slice(1);
     if (left.length === 3 && right.length === 3 && right[0] === count && shared === inner)
       return [count, rows, columns];
-    throw differentInputs(layer, inputs, 'the same number of matrices, with matching inner dimensions');
+    throw incompatibleInputs(layer, inputs, 'the same number of matrices, with matching inner dimensions');
   },
   run(ops, { layer, inputs }) {
     const [left, right] = inputs.map((x) => ops.reshape(x, [-1, ...x.shape.slice(2)])) as [tf.Tensor, tf.Tensor];
@@ -21,6 +21,6 @@ export const matrixProduct: LayerKind = {
     return ops.reshape(product, [-1, ...layer.outputShape]);
   },
   keras: (layer) => ({ transposed: booleanOf(layer, 'transposed', false) }),
-  isOwn: true,
+  isCustom: true,
   countsAxes: true,
 };

@@ -5,29 +5,29 @@ import { badConfig, type ConfiguredLayer, numberOf } from './layer-config.ts';
 import { type LayerKind, noSettings, type Shape } from './layer-kind.ts';
 
 /** Returns the broadcast shape of several inputs of equal rank. */
-export const stretchedShape: LayerKind['outputShape'] = (layer, inputs) => {
+export const broadcastShape: LayerKind['outputShape'] = (layer, inputs) => {
   const [first] = inputs;
-  const stretched = first?.map((_, axis) => Math.max(...inputs.map((shape) => shape[axis] as number)));
+  const broadcast = first?.map((_, axis) => Math.max(...inputs.map((shape) => shape[axis] as number)));
   const fits = (shape: Shape): boolean =>
-    shape.length === first?.length && shape.every((size, axis) => size === 1 || size === stretched?.[axis]);
-  if (stretched && inputs.length > 1 && inputs.every(fits)) return stretched;
-  throw differentInputs(layer, inputs, 'equal or broadcastable shapes');
+    shape.length === first?.length && shape.every((size, axis) => size === 1 || size === broadcast?.[axis]);
+  if (broadcast && inputs.length > 1 && inputs.every(fits)) return broadcast;
+  throw incompatibleInputs(layer, inputs, 'equal or broadcastable shapes');
 };
 
-export function differentInputs(layer: ConfiguredLayer, inputs: readonly Shape[], expected: string): ThawError {
+export function incompatibleInputs(layer: ConfiguredLayer, inputs: readonly Shape[], expected: string): ThawError {
   const found = inputs.map((shape) => `[${shape}]`).join(', ');
   return new ThawError('ModelInvalid', `${layer.path} (${layer.kind}): found inputs ${found}; expected ${expected}`);
 }
 
 export const add: LayerKind = {
-  outputShape: stretchedShape,
+  outputShape: broadcastShape,
   run: (ops, { inputs }) => inputs.reduce((sum, input) => ops.add(sum, input)),
   keras: noSettings,
   takesList: true,
 };
 
 export const multiply: LayerKind = {
-  outputShape: stretchedShape,
+  outputShape: broadcastShape,
   run: (ops, { inputs }) => inputs.reduce((product, input) => ops.mul(product, input)),
   keras: noSettings,
   takesList: true,
@@ -44,11 +44,11 @@ function joinedAxis(layer: ConfiguredLayer, input: Shape): number {
 export const concatenate: LayerKind = {
   outputShape(layer, inputs) {
     const [first] = inputs;
-    if (!first) throw differentInputs(layer, inputs, 'one or more');
+    if (!first) throw incompatibleInputs(layer, inputs, 'one or more');
     const joined = joinedAxis(layer, first) - 1;
     const others = (shape: Shape): string => shape.filter((_, axis) => axis !== joined).join();
     if (inputs.some((shape) => shape.length !== first.length || others(shape) !== others(first))) {
-      throw differentInputs(layer, inputs, `shapes that differ in the ${joined === 0 ? 'first' : 'last'} axis only`);
+      throw incompatibleInputs(layer, inputs, `shapes that differ in the ${joined === 0 ? 'first' : 'last'} axis only`);
     }
     return first.with(
       joined,

@@ -4,7 +4,7 @@ import { repeatsFrames, slidingLength } from './layer-config.ts';
 import type { LayerKind } from './layer-kind.ts';
 import { kindOf, layerKinds } from './layers.ts';
 import { isOnlyInTraining } from './only-in-training.ts';
-import { edgesOf, sameSliding } from './window.ts';
+import { edgePadding, sameSliding } from './window.ts';
 
 type Config = Readonly<Record<string, unknown>>;
 const image = [8, 6, 4];
@@ -158,7 +158,7 @@ test('same padding gives ceil(size / stride) outputs and pads more at the end', 
   assert.deepEqual(sameSliding(3, 3, 1), { pad: [1, 1], inside: [2, 3, 2] });
   assert.deepEqual(sameSliding(5, 3, 2), { pad: [1, 1], inside: [2, 3, 2] });
   assert.deepEqual(sameSliding(4, 1, 2), { pad: [0, 0], inside: [1, 1] });
-  assert.deepEqual([3, 4, 1].map(edgesOf), [
+  assert.deepEqual([3, 4, 1].map(edgePadding), [
     [1, 1],
     [1, 2],
     [0, 0],
@@ -227,7 +227,7 @@ test('layer kinds declare whether they are custom, axis-dependent, random or joi
   const ofTexts = ['Positions', 'TokenTypes', 'Rotary', 'Attention', 'TakeRow', 'TakeToken', 'TiedDense'];
   const ofMaps = ['AttentivePooling', 'JoinWindows', 'WindowAttention', 'Scale', 'ResponseNormalization', 'Roll'];
   for (const [trait, kinds] of [
-    ['isOwn', [...ofAxes, ...ofTexts, ...ofMaps, 'RMSNormalization', 'Pointwise', 'Clip']],
+    ['isCustom', [...ofAxes, ...ofTexts, ...ofMaps, 'RMSNormalization', 'Pointwise', 'Clip']],
     ['countsAxes', ofAxes],
     ['takesList', ['Add', 'Multiply', 'Concatenate']],
     ['random', ['Dropout']],

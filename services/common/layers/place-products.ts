@@ -8,7 +8,7 @@ import type { Ops } from './layer-kind.ts';
  * size 1, by which engines recognize this matmul. TensorFlow computes it faster than the plain matmul of other layers,
  * and with different rounding.
  */
-export function multiplyPlaces(ops: Ops, x: tf.Tensor, matrix: tf.Tensor2D, isTransposed = false): tf.Tensor {
+export function sequenceMatmul(ops: Ops, x: tf.Tensor, matrix: tf.Tensor2D, isTransposed = false): tf.Tensor {
   const width = x.shape.at(-1) as number;
   const [rows, columns] = matrix.shape;
   const all = ops.reshape(x, [1, -1, width]) as tf.Tensor3D;

@@ -5,14 +5,14 @@ import type * as tf from '@tensorflow/tfjs-core';
 import { alongTime, eachFrame } from './frames.ts';
 import { axesOf, booleanOf, type ConfiguredLayer, type Padding, paddingOf, sizesOf } from './layer-config.ts';
 import { dataFormat, first, type LayerKind, type Ops, spatialInput } from './layer-kind.ts';
-import { sameSliding, slide } from './window.ts';
+import { sameSliding, slidingOutputShape } from './window.ts';
 
 interface Pool {
   readonly window: [number, number];
   readonly strides: [number, number];
   readonly padding: Padding;
 }
-type PoolPictures = (ops: Ops, x: tf.Tensor4D, how: Pool) => tf.Tensor;
+type PoolImages = (ops: Ops, x: tf.Tensor4D, how: Pool) => tf.Tensor;
 
 interface Windows {
   readonly window: readonly number[];
@@ -25,9 +25,12 @@ function windowsOf(layer: ConfiguredLayer): Windows {
   return { window, strides: sizesOf(layer, 'strides', window), padding: paddingOf(layer) };
 }
 
-function pooling(pool: PoolPictures): LayerKind {
+function pooling(pool: PoolImages): LayerKind {
   return {
-    outputShape: (layer, inputs) => [...slide(layer, inputs, 'pool_size'), spatialInput(layer, inputs).channels],
+    outputShape: (layer, inputs) => [
+      ...slidingOutputShape(layer, inputs, 'pool_size'),
+      spatialInput(layer, inputs).channels,
+    ],
     run: (ops, call) => poolWindows(ops, { x: first(call), pool }, windowsOf(call.layer)),
     keras(layer) {
       const { window, strides, padding } = windowsOf(layer);
@@ -39,15 +42,15 @@ function pooling(pool: PoolPictures): LayerKind {
 /** Pools an image, or a clip separably: first each frame, then along time. */
 function poolWindows(
   ops: Ops,
-  { x, pool }: { readonly x: tf.Tensor; readonly pool: PoolPictures },
+  { x, pool }: { readonly x: tf.Tensor; readonly pool: PoolImages },
   { window, strides, padding }: Windows,
 ): tf.Tensor {
   const [window2, strides2] = [window, strides].map((sizes) => sizes.slice(-2)) as [Pool['window'], Pool['strides']];
-  const poolPictures = (pictures: tf.Tensor4D) => pool(ops, pictures, { window: window2, strides: strides2, padding });
-  if (window.length === 2) return poolPictures(x as tf.Tensor4D);
+  const poolImages = (images: tf.Tensor4D) => pool(ops, images, { window: window2, strides: strides2, padding });
+  if (window.length === 2) return poolImages(x as tf.Tensor4D);
   const [frames, stride] = [window[0] as number, strides[0] as number];
   const isOne = Math.max(...window2, ...strides2) === 1;
-  const pooled = isOne ? x : eachFrame(ops, x, poolPictures);
+  const pooled = isOne ? x : eachFrame(ops, x, poolImages);
   if (frames === 1 && stride === 1) return pooled;
   return alongTime(ops, pooled, (columns) =>
     pool(ops, columns, { window: [frames, 1], strides: [stride, 1], padding }),

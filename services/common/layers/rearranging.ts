@@ -1,7 +1,7 @@
 // Layers that reorder elements without changing their values: Permute and Roll.
 
 import { badConfig, type ConfiguredLayer } from './layer-config.ts';
-import { first, type LayerKind, likeInput, onlyInput, type Shape } from './layer-kind.ts';
+import { first, type LayerKind, onlyInput, type Shape, sameAsInput } from './layer-kind.ts';
 
 /** Keras' Permute. `dims` lists the input axis for each output axis; the batch is axis 0. */
 export const permute: LayerKind = {
@@ -22,17 +22,17 @@ function orderOf(layer: ConfiguredLayer, { length }: Shape): readonly number[] {
 
 /** Cyclically shifts a sample along its leading axes by `shift`, like torch.roll. */
 export const roll: LayerKind = {
-  isOwn: true,
-  outputShape: likeInput(shiftsOf),
+  isCustom: true,
+  outputShape: sameAsInput(shiftsOf),
   run: (ops, call) =>
     shiftsOf(call.layer, call.layer.outputShape).reduce((x, shift, index) => {
       const axis = index + 1;
       const size = x.shape[axis] as number;
-      const behind = ((shift % size) + size) % size;
-      if (behind === 0) return x;
+      const wrapped = ((shift % size) + size) % size;
+      if (wrapped === 0) return x;
       const origin = x.shape.map(() => 0);
       const part = (from: number, length: number) => ops.slice(x, origin.with(axis, from), x.shape.with(axis, length));
-      return ops.concat([part(size - behind, behind), part(0, size - behind)], axis);
+      return ops.concat([part(size - wrapped, wrapped), part(0, size - wrapped)], axis);
     }, first(call)),
   keras: ({ config }) => ({ shift: config.shift }),
 };

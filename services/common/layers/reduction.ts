@@ -20,6 +20,6 @@ export const reduction: LayerKind = {
     return choiceOf(layer, 'operation', operations) === 'mean' ? ops.mean(x, axes, true) : ops.max(x, axes, true);
   },
   keras: ({ config: { operation, axes } }) => ({ operation, axes }),
-  isOwn: true,
+  isCustom: true,
   countsAxes: true,
 };

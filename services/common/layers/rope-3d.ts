@@ -10,31 +10,31 @@ import type { Ops } from './layer-kind.ts';
 export type PatchGrid = readonly [frames: number, rows: number, columns: number];
 
 /** Reads the `grid` option. Returns null if the layer has none and so uses no 3D RoPE. */
-export function patchGridOf(layer: ConfiguredLayer, places: number): PatchGrid | null {
+export function patchGridOf(layer: ConfiguredLayer, positions: number): PatchGrid | null {
   const grid = layer.config.grid ?? null;
   if (grid === null) return null;
   const isGrid = Array.isArray(grid) && grid.length === 3;
-  if (isGrid && grid.reduce((product, size) => product * size, 1) === places) return grid as unknown as PatchGrid;
-  throw badConfig(layer, 'grid', `frames, rows and columns of ${places} patches`);
+  if (isGrid && grid.reduce((product, size) => product * size, 1) === positions) return grid as unknown as PatchGrid;
+  throw badConfig(layer, 'grid', `frames, rows and columns of ${positions} patches`);
 }
 
 /** Returns a function that applies 3D RoPE to queries or keys of shape [samples, heads, positions, width]. */
-export function turningBy(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tensor) => tf.Tensor {
-  const places = grid[0] * grid[1] * grid[2];
+export function rope3d(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tensor) => tf.Tensor {
+  const positions = grid[0] * grid[1] * grid[2];
   const angles = anglesOf(grid, width);
   const table = (values: Float64Array): tf.Tensor =>
-    ops.tensor(Float32Array.from(values), [1, 1, places, width], 'float32');
+    ops.tensor(Float32Array.from(values), [1, 1, positions, width], 'float32');
   const [cosines, sines] = [table(angles.map(Math.cos)), table(angles.map(Math.sin))];
   const quarter = ops.tensor(quarterTurn(width), [width, width], 'float32');
   return (x) => {
     // A matmul with a signed permutation matrix is exact, and so is its gradient.
-    const turned = ops.reshape(ops.matMul(ops.reshape(x, [-1, width]), quarter), x.shape);
+    const rotated = ops.reshape(ops.matMul(ops.reshape(x, [-1, width]), quarter), x.shape);
     // Subtract, as in attention.ts: TensorFlow would fuse a multiplication and an addition into one slow operation.
-    return ops.sub(ops.mul(x, cosines), ops.mul(turned, sines));
+    return ops.sub(ops.mul(x, cosines), ops.mul(rotated, sines));
   };
 }
 
-const slowest = 10_000;
+const ropeTheta = 10_000;
 
 /**
  * Returns the angle for every position and dimension. Adjacent dimensions form a pair but have different angles: the
@@ -44,11 +44,11 @@ function anglesOf([frames, rows, columns]: PatchGrid, width: number): Float64Arr
   const ofAxis = 2 * Math.floor(Math.floor(width / 3) / 2);
   const half = ofAxis / 2;
   const angles = new Float64Array(frames * rows * columns * width);
-  for (let place = 0; place * width < angles.length; place++) {
-    const at = [Math.floor(place / (rows * columns)), Math.floor(place / columns) % rows, place % columns];
+  for (let patch = 0; patch * width < angles.length; patch++) {
+    const at = [Math.floor(patch / (rows * columns)), Math.floor(patch / columns) % rows, patch % columns];
     for (const [axis, position] of at.entries()) {
       for (let i = 0; i < ofAxis; i++) {
-        angles[place * width + axis * ofAxis + i] = position / slowest ** ((i % half) / half);
+        angles[patch * width + axis * ofAxis + i] = position / ropeTheta ** ((i % half) / half);
       }
     }
   }

@@ -5,13 +5,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
-import { anglesAt, type RotaryFacts } from './rope.ts';
+import { anglesAt, type RopeConfig } from './rope.ts';
 
 /**
  * Llama 3.1's factors, with an original context length over which the highest frequency (one radian per position) makes
  * this many rotations.
  */
-const llama3 = (turns: number): RotaryFacts => ({
+const llama3 = (turns: number): RopeConfig => ({
   base: 10_000,
   scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, places: turns * 2 * Math.PI },
 });
@@ -22,7 +22,7 @@ for (const [what, facts, expected] of [
   ['unchanged at high frequencies', llama3(500), [1, 0.01]],
   ['more slowly at low frequencies', llama3(5), [1, 0.01 / 8]],
   ['by the mean of both halfway between', llama3(2.5), [(1 + 1 / 8) / 2, 0.01 / 8]],
-] as const satisfies readonly [string, RotaryFacts, readonly number[]][]) {
+] as const satisfies readonly [string, RopeConfig, readonly number[]][]) {
   test(`pairs of a head rotate ${what}`, async () => {
     await tf.setBackend('cpu');
     const layer = { path: 'rotary', kind: 'Rotary', config: { ...facts, heads: 2 } };

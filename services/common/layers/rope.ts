@@ -7,7 +7,7 @@ import { type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
 import { first, type LayerKind, type Ops, onlyInput } from './layer-kind.ts';
 
 /** RoPE parameters. */
-export interface RotaryFacts {
+export interface RopeConfig {
   /** RoPE theta: pair i of n rotates by base^(-i/n) per position. */
   readonly base: number;
   /** RoPE scaling for longer contexts: linear, or of low frequencies only as in Llama 3.1. */
@@ -31,25 +31,25 @@ export interface AngleTables {
 }
 
 export const rotary: LayerKind = {
-  isOwn: true,
+  isCustom: true,
   outputShape(layer, inputs) {
     const input = onlyInput(layer, inputs);
-    const [places = 0, width = 0] = input;
-    const most = countOf(layer, 'places');
+    const [positions = 0, width = 0] = input;
+    const maxLength = countOf(layer, 'places');
     if (input.length !== 2 || width % (2 * countOf(layer, 'heads')) !== 0)
       throw new ThawError(
         'ModelInvalid',
         `${layer.path}: found an input of shape [${input}]; expected [positions, width] with an even head dimension`,
       );
-    if (places <= most) return input;
+    if (positions <= maxLength) return input;
     throw new ThawError(
       'ModelInvalid',
-      `${layer.path}: found a sequence length of ${places}; expected at most ${most}`,
+      `${layer.path}: found a sequence length of ${positions}; expected at most ${maxLength}`,
     );
   },
   run(ops, call) {
     const x = first(call) as tf.Tensor3D;
-    return turned(ops, x, {
+    return applyRope(ops, x, {
       heads: countOf(call.layer, 'heads'),
       ...anglesAt(ops, call.layer, { count: x.shape[1], width: x.shape[2] }),
     });
@@ -57,7 +57,7 @@ export const rotary: LayerKind = {
   keras: ({ config }) => config,
 };
 
-export interface PlacesToTurn {
+export interface PositionRange {
   /** The position of the first token. */
   readonly before?: number;
   readonly count: number;
@@ -66,9 +66,9 @@ export interface PlacesToTurn {
 }
 
 /** Returns the cosine and sine tables for a range of positions. */
-export function anglesAt(ops: Ops, layer: ConfiguredLayer, { before = 0, count, width }: PlacesToTurn): AngleTables {
+export function anglesAt(ops: Ops, layer: ConfiguredLayer, { before = 0, count, width }: PositionRange): AngleTables {
   const half = width / countOf(layer, 'heads') / 2;
-  const steps = rotarySteps(rotaryOf(layer), half);
+  const steps = inverseFrequencies(ropeConfigOf(layer), half);
   const angles = Float32Array.from(
     { length: count * half },
     (_, i) => (before + Math.floor(i / half)) * (steps[i % half] as number),
@@ -77,47 +77,49 @@ export function anglesAt(ops: Ops, layer: ConfiguredLayer, { before = 0, count, 
   return { cosines: table(Math.cos), sines: table(Math.sin) };
 }
 
-export function rotaryOf(layer: ConfiguredLayer): RotaryFacts {
-  return { ...(layer.config as unknown as RotaryFacts), base: numberOf(layer, 'base') };
+export function ropeConfigOf(layer: ConfiguredLayer): RopeConfig {
+  return { ...(layer.config as unknown as RopeConfig), base: numberOf(layer, 'base') };
 }
 
 /** Returns the inverse frequencies (each pair's angle per position), rounded to float32 as in PyTorch. */
-export function rotarySteps({ base, scaling }: RotaryFacts, half: number): number[] {
+export function inverseFrequencies({ base, scaling }: RopeConfig, half: number): number[] {
   const steps = Array.from({ length: half }, (_, i) => Math.fround(1 / Math.fround(base ** Math.fround(i / half))));
   if (!scaling) return steps;
   const { factor } = scaling;
   if (scaling.kind === 'linear') return steps.map((step) => Math.fround(step / factor));
-  const { low, high, places } = scaling;
+  const { low, high, places: positions } = scaling;
   return steps.map((step) => {
-    const turns = (places * step) / (2 * Math.PI);
+    const turns = (positions * step) / (2 * Math.PI);
     // High frequencies are unchanged, low frequencies are divided by the factor, and the rest are interpolated.
-    const kept = Math.min(Math.max((turns - low) / (high - low), 0), 1);
-    return Math.fround((1 - kept) * (step / factor) + kept * step);
+    const smooth = Math.min(Math.max((turns - low) / (high - low), 0), 1);
+    return Math.fround((1 - smooth) * (step / factor) + smooth * step);
   });
 }
 
 /** Applies RoPE to all heads of [samples, positions, width]. The gradient is the inverse rotation. */
-export function turned(
+export function applyRope(
   ops: Ops,
   given: tf.Tensor,
   { heads, cosines, sines }: AngleTables & { readonly heads: number },
 ): tf.Tensor {
-  const [samples = 0, places = 0, width = 0] = given.shape;
+  const [samples = 0, positions = 0, width = 0] = given.shape;
   const half = width / heads / 2;
-  const turn = (x: tf.Tensor, [c, s]: readonly tf.Tensor[], isBack: boolean): tf.Tensor => {
-    const apart = ops.reshape(x, [samples, places, heads, 2 * half]);
-    const part = (start: number): tf.Tensor => ops.slice(apart, [0, 0, 0, start], [samples, places, heads, half]);
+  const rotate = (x: tf.Tensor, [c, s]: readonly tf.Tensor[], isInverse: boolean): tf.Tensor => {
+    const perHead = ops.reshape(x, [samples, positions, heads, 2 * half]);
+    const part = (start: number): tf.Tensor => ops.slice(perHead, [0, 0, 0, start], [samples, positions, heads, half]);
     const [a, b] = [part(0), part(half)];
     const by = (one: tf.Tensor, angles: tf.Tensor | undefined): tf.Tensor => ops.mul(one, angles as tf.Tensor);
     const [ac, as, bc, bs] = [by(a, c), by(a, s), by(b, c), by(b, s)];
-    const parts = isBack ? [ops.add(ac, bs), ops.sub(bc, as)] : [ops.sub(ac, bs), ops.add(bc, as)];
-    return ops.reshape(ops.concat(parts, 3), [samples, places, width]);
+    const parts = isInverse ? [ops.add(ac, bs), ops.sub(bc, as)] : [ops.sub(ac, bs), ops.add(bc, as)];
+    return ops.reshape(ops.concat(parts, 3), [samples, positions, width]);
   };
   return ops.customGrad((x, save) => {
-    const angles = [cosines, sines].map((table) => ops.reshape(table, [table.rank > 2 ? samples : 1, places, 1, half]));
+    const angles = [cosines, sines].map((table) =>
+      ops.reshape(table, [table.rank > 2 ? samples : 1, positions, 1, half]),
+    );
     // The backward pass can read only saved tensors: the forward pass disposes of the others.
     (save as tf.GradSaveFunc)(angles);
-    const value = turn(x as tf.Tensor, angles, false);
-    return { value, gradFunc: (dy: tf.Tensor, saved: tf.Tensor[]) => turn(dy, saved, true) };
+    const value = rotate(x as tf.Tensor, angles, false);
+    return { value, gradFunc: (dy: tf.Tensor, saved: tf.Tensor[]) => rotate(dy, saved, true) };
   })(given);
 }

@@ -3,7 +3,7 @@
 import { numberOf } from './layer-config.ts';
 import { first, type LayerKind, noSettings, onlyInput, type Shape, type WeightOfKind } from './layer-kind.ts';
 
-const ofChannels = (name: 'gamma' | 'beta', [input]: readonly Shape[]): WeightOfKind => ({
+const perChannelWeight = (name: 'gamma' | 'beta', [input]: readonly Shape[]): WeightOfKind => ({
   name,
   shape: [input?.at(-1) as number],
   role: name,
@@ -11,9 +11,9 @@ const ofChannels = (name: 'gamma' | 'beta', [input]: readonly Shape[]): WeightOf
 
 /** Layer scale (Touvron et al., 2021): a factor for each channel. */
 export const scale: LayerKind = {
-  isOwn: true,
+  isCustom: true,
   outputShape: onlyInput,
-  weights: (_, inputs) => [ofChannels('gamma', inputs)],
+  weights: (_, inputs) => [perChannelWeight('gamma', inputs)],
   run: (ops, call) => ops.mul(first(call), call.weight('gamma')),
   keras: noSettings,
 };
@@ -23,16 +23,16 @@ export const scale: LayerKind = {
  * spatial L2 norm and n is the mean norm over all channels.
  */
 export const responseNormalization: LayerKind = {
-  isOwn: true,
+  isCustom: true,
   outputShape: onlyInput,
-  weights: (_, inputs) => [ofChannels('gamma', inputs), ofChannels('beta', inputs)],
+  weights: (_, inputs) => [perChannelWeight('gamma', inputs), perChannelWeight('beta', inputs)],
   run(ops, call) {
     const x = first(call);
     const [samples = 0, channels = 0] = [x.shape[0], x.shape.at(-1)];
-    const places = call.layer.outputShape.reduce((product, size) => product * size, 1) / channels;
-    const rows = ops.reshape(x, [samples, places, channels]);
+    const positions = call.layer.outputShape.reduce((product, size) => product * size, 1) / channels;
+    const rows = ops.reshape(x, [samples, positions, channels]);
     // sqrt is not differentiable at 0, and a channel may be all zeros.
-    const length = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), places), 1e-30));
+    const length = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), positions), 1e-30));
     const relative = ops.div(length, ops.add(ops.mean(length, -1, true), numberOf(call.layer, 'epsilon', 1e-6)));
     const factor = ops.add(ops.mul(relative, call.weight('gamma')), 1);
     return ops.reshape(ops.add(ops.mul(rows, factor), call.weight('beta')), x.shape);

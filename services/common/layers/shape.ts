@@ -36,10 +36,10 @@ export const zeroPadding: LayerKind = {
     const x = first(call);
     const sides = sidesOf(call.layer, 'padding');
     const [rows, columns] = sides.slice(-2).map((pair) => [...pair]) as [[number, number], [number, number]];
-    const padPictures = (pictures: tf.Tensor4D) => ops.pad4d(pictures, [[0, 0], rows, columns, [0, 0]]);
-    if (sides.length === 2) return padPictures(x as tf.Tensor4D);
+    const padImages = (images: tf.Tensor4D) => ops.pad4d(images, [[0, 0], rows, columns, [0, 0]]);
+    if (sides.length === 2) return padImages(x as tf.Tensor4D);
     const frames = [...(sides[0] as readonly [number, number])] as [number, number];
-    const padded = Math.max(...rows, ...columns) > 0 ? eachFrame(ops, x, padPictures) : x;
+    const padded = Math.max(...rows, ...columns) > 0 ? eachFrame(ops, x, padImages) : x;
     if (Math.max(...frames) === 0) return padded;
     return alongTime(ops, padded, (clips) => ops.pad4d(clips, [[0, 0], frames, [0, 0], [0, 0]]));
   },

@@ -5,7 +5,7 @@ import type * as tf from '@tensorflow/tfjs-core';
 import { elementsOf } from '../model/weights/parameters.ts';
 import { booleanOf, type ConfiguredLayer, choiceOf, shapeOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, twoInputs, type WeightOfKind } from './layer-kind.ts';
-import { stretchedShape } from './merging.ts';
+import { broadcastShape } from './merging.ts';
 
 const hasTable = ({ config }: ConfiguredLayer): boolean => config.table !== undefined;
 
@@ -30,7 +30,7 @@ export const table: LayerKind = {
     return ops.reshape(rows, [samples, ...outputShape]);
   },
   keras: ({ config }) => ({ table: config.table, learns: config.learns }),
-  isOwn: true,
+  isCustom: true,
   countsAxes: true,
 };
 
@@ -45,7 +45,7 @@ export const arithmetic: LayerKind = {
   outputShape(layer, inputs) {
     choiceOf(layer, 'operation', operations);
     const operands = hasTable(layer) ? [onlyInput(layer, inputs), shapeOf(layer, 'table')] : twoInputs(layer, inputs);
-    return stretchedShape(layer, operands);
+    return broadcastShape(layer, operands);
   },
   weights: (layer) => (hasTable(layer) ? tableOf(layer) : []),
   run(ops, call) {
@@ -58,6 +58,6 @@ export const arithmetic: LayerKind = {
     return ops[operation](ops.add(a, ops.mul(b, 0)), ops.add(b, ops.mul(a, 0)));
   },
   keras: ({ config: { operation, table, learns, reversed } }) => ({ operation, table, learns, reversed }),
-  isOwn: true,
+  isCustom: true,
   countsAxes: true,
 };

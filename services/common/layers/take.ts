@@ -34,6 +34,6 @@ export const take: LayerKind = {
     return ops.reshape(ops.transpose(taken, [1, 0, 2]), shape);
   },
   keras: ({ config: { axis, indices } }) => ({ axis, indices }),
-  isOwn: true,
+  isCustom: true,
   countsAxes: true,
 };

@@ -12,7 +12,7 @@ import type { LayerKind, Ops } from './layer-kind.ts';
  * that the cyclic shift wrapped around; attention between them and the other positions is masked.
  */
 export const windowAttention: LayerKind = {
-  isOwn: true,
+  isCustom: true,
   outputShape(layer, inputs) {
     const { window, windows } = layoutOf(layer);
     const [queries = []] = inputs;
@@ -28,16 +28,16 @@ export const windowAttention: LayerKind = {
   },
   run(ops, { layer, inputs, weight }) {
     const [queries, keys, values] = inputs as [tf.Tensor4D, tf.Tensor4D, tf.Tensor4D];
-    const [samples, windows, places, width] = queries.shape;
+    const [samples, windows, positions, width] = queries.shape;
     const heads = countOf(layer, 'heads');
     const layout = layoutOf(layer);
-    const apart = (x: tf.Tensor): tf.Tensor =>
-      ops.transpose(ops.reshape(x, [-1, places, heads, width / heads]), [0, 2, 1, 3]);
-    const products = ops.matMul(ops.mul(apart(queries), (width / heads) ** -0.5), apart(keys), false, true);
-    const byWindow = ops.reshape(products, [samples, windows, heads, places * places]);
-    const biased = ops.add(byWindow, biasOf(ops, weight('distances'), layout.window));
-    const scores = Math.max(...layout.wrapped) > 0 ? ops.sub(biased, wrappedPlaces(ops, layout)) : biased;
-    const mixed = ops.matMul(ops.softmax(ops.reshape(scores, [-1, heads, places, places])), apart(values));
+    const splitHeads = (x: tf.Tensor): tf.Tensor =>
+      ops.transpose(ops.reshape(x, [-1, positions, heads, width / heads]), [0, 2, 1, 3]);
+    const products = ops.matMul(ops.mul(splitHeads(queries), (width / heads) ** -0.5), splitHeads(keys), false, true);
+    const byWindow = ops.reshape(products, [samples, windows, heads, positions * positions]);
+    const biased = ops.add(byWindow, relativePositionBias(ops, weight('distances'), layout.window));
+    const scores = Math.max(...layout.wrapped) > 0 ? ops.sub(biased, shiftMask(ops, layout)) : biased;
+    const mixed = ops.matMul(ops.softmax(ops.reshape(scores, [-1, heads, positions, positions])), splitHeads(values));
     return ops.reshape(ops.transpose(mixed, [0, 2, 1, 3]), queries.shape);
   },
   keras: (layer) => ({ heads: countOf(layer, 'heads'), ...layoutOf(layer) }),
@@ -51,10 +51,10 @@ function layoutOf(layer: ConfiguredLayer): Layout {
 }
 
 /** Returns the relative position bias for each pair of positions in a window: [heads, positions x positions]. */
-function biasOf(ops: Ops, distances: tf.Tensor, [rows, columns]: Pair): tf.Tensor {
-  const places = rows * columns;
-  const distanceOf = Float32Array.from({ length: places * places }, (_, pair) => {
-    const [from, to] = [Math.floor(pair / places), pair % places];
+function relativePositionBias(ops: Ops, distances: tf.Tensor, [rows, columns]: Pair): tf.Tensor {
+  const positions = rows * columns;
+  const distanceOf = Float32Array.from({ length: positions * positions }, (_, pair) => {
+    const [from, to] = [Math.floor(pair / positions), pair % positions];
     const down = Math.floor(from / columns) - Math.floor(to / columns) + rows - 1;
     return down * (2 * columns - 1) + (from % columns) - (to % columns) + columns - 1;
   });
@@ -62,21 +62,21 @@ function biasOf(ops: Ops, distances: tf.Tensor, [rows, columns]: Pair): tf.Tenso
 }
 
 /** Subtracted from masked scores; the value is from the reference implementation. */
-const unseen = 100;
+const maskPenalty = 100;
 
 /**
  * Masks position pairs that share a window only because of the cyclic shift: [1, windows, 1, positions x positions].
  */
-function wrappedPlaces(ops: Ops, { window, windows, wrapped }: Layout): tf.Tensor {
-  const [count, places] = [windows[0] * windows[1], window[0] * window[1]];
-  const isWrapped = (axis: 0 | 1, which: number, place: number): number =>
-    Number(which === windows[axis] - 1 && place >= window[axis] - wrapped[axis]);
-  const partOf = (which: number, place: number): number =>
-    2 * isWrapped(0, Math.floor(which / windows[1]), Math.floor(place / window[1])) +
-    isWrapped(1, which % windows[1], place % window[1]);
-  const marks = Float32Array.from({ length: count * places * places }, (_, i) => {
-    const which = Math.floor(i / places / places);
-    return partOf(which, Math.floor(i / places) % places) === partOf(which, i % places) ? 0 : unseen;
+function shiftMask(ops: Ops, { window, windows, wrapped }: Layout): tf.Tensor {
+  const [count, positions] = [windows[0] * windows[1], window[0] * window[1]];
+  const isWrapped = (axis: 0 | 1, which: number, position: number): number =>
+    Number(which === windows[axis] - 1 && position >= window[axis] - wrapped[axis]);
+  const partOf = (which: number, position: number): number =>
+    2 * isWrapped(0, Math.floor(which / windows[1]), Math.floor(position / window[1])) +
+    isWrapped(1, which % windows[1], position % window[1]);
+  const marks = Float32Array.from({ length: count * positions * positions }, (_, i) => {
+    const which = Math.floor(i / positions / positions);
+    return partOf(which, Math.floor(i / positions) % positions) === partOf(which, i % positions) ? 0 : maskPenalty;
   });
-  return ops.tensor(marks, [1, count, 1, places * places]);
+  return ops.tensor(marks, [1, count, 1, positions * positions]);
 }

@@ -5,7 +5,11 @@ import { badConfig, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf, sli
 import { type Shape, spatialInput } from './layer-kind.ts';
 
 /** The size of the output along each axis of the window. */
-export function slide(layer: ConfiguredLayer, inputs: readonly Shape[], windowKey: string): readonly number[] {
+export function slidingOutputShape(
+  layer: ConfiguredLayer,
+  inputs: readonly Shape[],
+  windowKey: string,
+): readonly number[] {
   const { sizes } = spatialInput(layer, inputs);
   const window = sizesOf(layer, windowKey, windowKey === 'pool_size' ? 2 : undefined);
   const strides = sizesOf(layer, 'strides', windowKey === 'pool_size' ? window : 1);
@@ -47,7 +51,7 @@ export function sameSliding(size: number, window: number, stride: number): Slidi
 }
 
 /** Returns the replicate padding before and after a clip that centers the first window on the first frame. */
-export function edgesOf(window: number): readonly [number, number] {
+export function edgePadding(window: number): readonly [number, number] {
   const before = Math.floor((window - 1) / 2);
   return [before, window - 1 - before];
 }

@@ -2,7 +2,7 @@
 
 import { createServer } from 'node:http';
 import { collectDefaultMetrics, Registry } from 'prom-client';
-import { dialled } from '../environment/address.ts';
+import { localDialAddress } from '../environment/address.ts';
 import { listenOn } from '../environment/http-listen.ts';
 
 export interface MetricsServer {
@@ -37,20 +37,20 @@ export function createRegistry(labels: Readonly<Record<string, string>> = {}): R
 export async function startMetricsServer(options: MetricsServerOptions): Promise<MetricsServer> {
   const { registry, listen, unhealthy = () => null, unready = unhealthy } = options;
   const server = createServer(async (request, response) => {
-    const answer = (code: number, body: string, type = 'text/plain; charset=utf-8') =>
+    const respond = (code: number, body: string, type = 'text/plain; charset=utf-8') =>
       response.writeHead(code, { 'content-type': type }).end(body);
-    const state = (reason: string | null) => answer(reason === null ? 200 : 503, `${reason ?? 'ok'}\n`);
+    const state = (reason: string | null) => respond(reason === null ? 200 : 503, `${reason ?? 'ok'}\n`);
     // The path of a scrape may be followed by parameters.
     const [path] = (request.url ?? '').split('?', 1);
-    if (path === '/metrics') answer(200, await registry.metrics(), registry.contentType);
+    if (path === '/metrics') respond(200, await registry.metrics(), registry.contentType);
     else if (path === '/healthz') state(unhealthy());
     else if (path === '/ready') state(unready());
-    else answer(404, 'not found; the endpoints are /metrics, /healthz and /ready\n');
+    else respond(404, 'not found; the endpoints are /metrics, /healthz and /ready\n');
   });
   const port = await listenOn(server, listen, 'metrics');
   return {
     port,
-    address: dialled(listen, port),
+    address: localDialAddress(listen, port),
     async close() {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));

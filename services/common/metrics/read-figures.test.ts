@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Registry } from 'prom-client';
-import { readCounters, readGauges, readLabelledCounter, readLabelledGauge } from './read-figures.ts';
+import { callbackCounters, callbackGauges, labeledCallbackCounter, labeledCallbackGauge } from './read-figures.ts';
 
 it('a metric is omitted whenever its value is unknown', async () => {
   const registry = new Registry();
   let loss: number | null = null;
-  readGauges(registry)('loss', 'A loss.', () => loss);
-  readLabelledCounter(registry, { name: 'lost', help: 'Who.', labelNames: ['who'], read: () => [[{ who: 'a' }, 2]] });
+  callbackGauges(registry)('loss', 'A loss.', () => loss);
+  labeledCallbackCounter(registry, {
+    name: 'lost',
+    help: 'Who.',
+    labelNames: ['who'],
+    read: () => [[{ who: 'a' }, 2]],
+  });
   const told = async (): Promise<string[]> =>
     (await registry.metrics()).split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   assert.deepEqual(await told(), ['lost{who="a"} 2']);
@@ -20,8 +25,8 @@ it('a metric is omitted whenever its value is unknown', async () => {
 it('each scrape has the current labels and counts', async () => {
   const registry = new Registry();
   let [who, steps] = ['a', 2];
-  readLabelledGauge(registry, { name: 'busy', help: 'Who.', labelNames: ['who'], read: () => [[{ who }, 1]] });
-  readCounters(registry)('steps', 'Steps.', () => steps);
+  labeledCallbackGauge(registry, { name: 'busy', help: 'Who.', labelNames: ['who'], read: () => [[{ who }, 1]] });
+  callbackCounters(registry)('steps', 'Steps.', () => steps);
   const told = async () => (await registry.metrics()).match(/^\w.*$/gm);
   assert.deepEqual(await told(), ['busy{who="a"} 1', 'steps 2']);
   [who, steps] = ['b', 5];

@@ -3,9 +3,9 @@
 
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-export type ReadFigure = (name: string, help: string, read: () => number | null) => void;
+export type RegisterGauge = (name: string, help: string, read: () => number | null) => void;
 
-export function readGauges(registry: Registry): ReadFigure {
+export function callbackGauges(registry: Registry): RegisterGauge {
   return (name, help, read) =>
     void new Gauge({
       name,
@@ -19,7 +19,7 @@ export function readGauges(registry: Registry): ReadFigure {
     });
 }
 
-export interface LabelledFigure<Label extends string> {
+export interface LabeledMetric<Label extends string> {
   readonly name: string;
   readonly help: string;
   readonly labelNames: readonly Label[];
@@ -29,9 +29,9 @@ export interface LabelledFigure<Label extends string> {
   readonly read: () => Iterable<readonly [labels: Readonly<Record<Label, string>>, value: number]>;
 }
 
-export function readLabelledGauge<Label extends string>(
+export function labeledCallbackGauge<Label extends string>(
   registry: Registry,
-  { read, labelNames, ...named }: LabelledFigure<Label>,
+  { read, labelNames, ...named }: LabeledMetric<Label>,
 ): void {
   new Gauge({
     ...named,
@@ -45,9 +45,9 @@ export function readLabelledGauge<Label extends string>(
 }
 
 /** A counter with labels. `read` must never decrease. */
-export function readLabelledCounter<Label extends string>(
+export function labeledCallbackCounter<Label extends string>(
   registry: Registry,
-  { read, labelNames, ...named }: LabelledFigure<Label>,
+  { read, labelNames, ...named }: LabeledMetric<Label>,
 ): void {
   new Counter({
     ...named,
@@ -61,7 +61,7 @@ export function readLabelledCounter<Label extends string>(
 }
 
 /** Makes counters without labels. `read` must never decrease. */
-export function readCounters(registry: Registry): (name: string, help: string, read: () => number) => void {
+export function callbackCounters(registry: Registry): (name: string, help: string, read: () => number) => void {
   return (name, help, read) =>
-    readLabelledCounter(registry, { name, help, labelNames: [], read: () => [[{}, read()]] });
+    labeledCallbackCounter(registry, { name, help, labelNames: [], read: () => [[{}, read()]] });
 }

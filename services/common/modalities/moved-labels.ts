@@ -1,21 +1,21 @@
 // Transforms annotations into model input coordinates, and predictions back into original coordinates.
 
-import { isInOutline, type Outline, outlineWithin } from '../data/outline.ts';
+import { type InstanceMask, isInMask, maskWithinBox } from '../data/outline.ts';
 import type { Skeleton } from '../data/skeleton.ts';
-import { type Boxes, type LabelledBox, type Mask, type Point, type Pose, unlabelled } from '../objectives/label.ts';
-import { inverse, type Placement, pointOf } from './placement.ts';
+import { type Boxes, ignoreIndex, type Keypoint, type LabeledBox, type Mask, type Pose } from '../objectives/label.ts';
+import { type InputTransform, inverse, transformPoint } from './placement.ts';
 
 /** Minimum fraction of a box's area that must remain visible. A box with less is dropped. */
-const keptMin = 0.25;
+const visibleFractionMin = 0.25;
 
 /**
  * Transforms boxes with their keypoints or instance masks. Each new box is the axis-aligned hull of the transformed
  * corners, clipped to the input.
  */
-export function movedBoxes(boxes: readonly LabelledBox[], placement: Placement, skeleton?: Skeleton): Boxes {
+export function transformBoxes(boxes: readonly LabeledBox[], placement: InputTransform, skeleton?: Skeleton): Boxes {
   const { map, width, height } = placement;
-  const moved = boxes.flatMap(({ edges: [left, top, right, bottom], pose, outline, ...box }): LabelledBox[] => {
-    const corners = [left, right].flatMap((x) => [top, bottom].map((y) => pointOf(map, x, y)));
+  const moved = boxes.flatMap(({ edges: [left, top, right, bottom], pose, outline, ...box }): LabeledBox[] => {
+    const corners = [left, right].flatMap((x) => [top, bottom].map((y) => transformPoint(map, x, y)));
     const [xs, ys] = [corners.map(([x]) => x), corners.map(([, y]) => y)];
     const whole = [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)] as const;
     const within = (value: number, size: number): number => Math.min(size, Math.max(0, value));
@@ -25,9 +25,9 @@ export function movedBoxes(boxes: readonly LabelledBox[], placement: Placement, 
       within(whole[2], width),
       within(whole[3], height),
     ] as const;
-    if (!(areaOf(edges) >= keptMin * areaOf(whole) && areaOf(edges) > 0)) return [];
-    if (pose) return [{ ...box, edges, pose: movedPose(pose, placement, skeleton) }];
-    return [{ ...box, edges, ...(outline && { outline: movedOutline(outline, edges, placement) }) }];
+    if (!(areaOf(edges) >= visibleFractionMin * areaOf(whole) && areaOf(edges) > 0)) return [];
+    if (pose) return [{ ...box, edges, pose: transformPose(pose, placement, skeleton) }];
+    return [{ ...box, edges, ...(outline && { outline: transformInstanceMask(outline, edges, placement) }) }];
   });
   return { kind: 'boxes', width, height, boxes: moved };
 }
@@ -37,30 +37,38 @@ function areaOf([left, top, right, bottom]: readonly [number, number, number, nu
 }
 
 /** Keypoints outside the input become unlabeled. A flip swaps left and right keypoints. */
-export function movedPose({ points, area }: Pose, { map, width, height }: Placement, skeleton?: Skeleton): Pose {
+export function transformPose(
+  { points, area }: Pose,
+  { map, width, height }: InputTransform,
+  skeleton?: Skeleton,
+): Pose {
   const scale = map.xx * map.yy - map.xy * map.yx;
-  const ordered = scale < 0 && skeleton ? skeleton.mirrored.map((other) => points[other] as Point) : points;
+  const ordered = scale < 0 && skeleton ? skeleton.mirrored.map((other) => points[other] as Keypoint) : points;
   return {
     area: area * Math.abs(scale),
-    points: ordered.map(([fromX, fromY, sureness]) => {
-      const [x, y] = pointOf(map, fromX, fromY);
-      return [x, y, x >= 0 && y >= 0 && x <= width && y <= height ? sureness : 0];
+    points: ordered.map(([fromX, fromY, visibility]) => {
+      const [x, y] = transformPoint(map, fromX, fromY);
+      return [x, y, x >= 0 && y >= 0 && x <= width && y <= height ? visibility : 0];
     }),
   };
 }
 
 /** Resamples an instance mask within the transformed box, by nearest neighbor at pixel centers. */
-function movedOutline(outline: Outline, edges: LabelledBox['edges'], { map, height }: Placement): Outline {
+function transformInstanceMask(
+  outline: InstanceMask,
+  edges: LabeledBox['edges'],
+  { map, height }: InputTransform,
+): InstanceMask {
   const { xx, xy, yx, yy, left, top } = inverse(map);
-  return outlineWithin(edges, height, (x, y) =>
-    isInOutline(outline, xx * (x + 0.5) + xy * (y + 0.5) + left, yx * (x + 0.5) + yy * (y + 0.5) + top),
+  return maskWithinBox(edges, height, (x, y) =>
+    isInMask(outline, xx * (x + 0.5) + xy * (y + 0.5) + left, yx * (x + 0.5) + yy * (y + 0.5) + top),
   );
 }
 
 /** Maps a box from model input coordinates back to the original image. */
-export function edgesBack(edges: LabelledBox['edges'], { map }: Placement): LabelledBox['edges'] {
+export function boxToOriginal(edges: LabeledBox['edges'], { map }: InputTransform): LabeledBox['edges'] {
   const back = inverse(map);
-  const [one, other] = [pointOf(back, edges[0], edges[1]), pointOf(back, edges[2], edges[3])];
+  const [one, other] = [transformPoint(back, edges[0], edges[1]), transformPoint(back, edges[2], edges[3])];
   return [
     Math.min(one[0], other[0]),
     Math.min(one[1], other[1]),
@@ -70,12 +78,16 @@ export function edgesBack(edges: LabelledBox['edges'], { map }: Placement): Labe
 }
 
 /** Transforms a mask by nearest neighbor at pixel centers. Pixels outside the original image get `fill`. */
-export function movedMask({ classes, ...from }: Mask, { map, width, height }: Placement, fill = unlabelled): Mask {
+export function transformMask(
+  { classes, ...from }: Mask,
+  { map, width, height }: InputTransform,
+  fill = ignoreIndex,
+): Mask {
   const back = inverse(map);
   const moved = new Uint8Array(width * height).fill(fill);
   for (let y = 0; y < height; y++) {
     for (let x = 0; x < width; x++) {
-      const [sourceX, sourceY] = pointOf(back, x + 0.5, y + 0.5);
+      const [sourceX, sourceY] = transformPoint(back, x + 0.5, y + 0.5);
       const [column, row] = [Math.floor(sourceX), Math.floor(sourceY)];
       if (column < 0 || row < 0 || column >= from.width || row >= from.height) continue;
       moved[y * width + x] = classes[row * from.width + column] as number;

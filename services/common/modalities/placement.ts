@@ -20,18 +20,18 @@ export interface Affine {
 }
 
 /** The identity transform. */
-export const unmovedPlaces: Affine = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
+export const identityAffine: Affine = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
 
-export interface Placement extends SampleSize {
+export interface InputTransform extends SampleSize {
   /** Maps sample coordinates to the model input, which is `width` x `height`. */
   readonly map: Affine;
 }
 
-/** Returns a sample's transform. `vary` is the same augmentation stream that the reader gets, or null for none. */
-export type Placing = (size: SampleSize, vary: RandomStream | null) => Placement;
+/** Returns a sample's transform. `stream` is the same augmentation stream that the reader gets, or null for none. */
+export type CoordinateTransformer = (size: SampleSize, stream: RandomStream | null) => InputTransform;
 
 /** Composes two transforms: first `one`, then `next`. */
-export function chained(one: Affine, next: Affine): Affine {
+export function composeAffine(one: Affine, next: Affine): Affine {
   return {
     xx: next.xx * one.xx + next.xy * one.yx,
     xy: next.xx * one.xy + next.xy * one.yy,
@@ -48,6 +48,6 @@ export function inverse({ xx, xy, yx, yy, left, top }: Affine): Affine {
   return { xx: ix, xy: iy, yx: jx, yy: jy, left: -(ix * left + iy * top), top: -(jx * left + jy * top) };
 }
 
-export function pointOf({ xx, xy, yx, yy, left, top }: Affine, x: number, y: number): readonly [number, number] {
+export function transformPoint({ xx, xy, yx, yy, left, top }: Affine, x: number, y: number): readonly [number, number] {
   return [xx * x + xy * y + left, yx * x + yy * y + top];
 }

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { lengthOf, reading } from './read-content.ts';
+import { lengthOf, withReader } from './read-content.ts';
 
 test('reads the same bytes from memory, a file and a byte range, and none past the end', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { own: 'sample', larger: '<<<sample>>>>' });
   const piece = { file: path.join(folder, 'larger'), offset: 3, bytes: 6 };
   for (const content of [Buffer.from('<<<sample>>>>').subarray(3, 9), path.join(folder, 'own'), piece]) {
-    const parts = await reading(content, (read) => Promise.all([read(1, 3), read(4, 5), read(7, 2)]));
+    const parts = await withReader(content, (read) => Promise.all([read(1, 3), read(4, 5), read(7, 2)]));
     assert.deepEqual([await lengthOf(content), ...parts.map(String)], [6, 'amp', 'le', '']);
   }
 });
@@ -17,6 +17,6 @@ test('reads the same bytes from memory, a file and a byte range, and none past t
 test('a file is closed when the work on it is done', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { own: 'sample' });
-  const kept = await reading(path.join(folder, 'own'), async (read) => read);
+  const kept = await withReader(path.join(folder, 'own'), async (read) => read);
   await assert.rejects(kept(0, 1), { code: 'EBADF' });
 });

@@ -13,7 +13,7 @@ export async function lengthOf(content: Content): Promise<number> {
 }
 
 /** Runs `work` with a reader for the sample, and closes the file afterward. */
-export async function reading<T>(content: Content, work: (read: FileReader) => Promise<T>): Promise<T> {
+export async function withReader<T>(content: Content, work: (read: FileReader) => Promise<T>): Promise<T> {
   if (content instanceof Uint8Array) {
     const bytes = Buffer.from(content.buffer, content.byteOffset, content.length);
     return work(async (position, length) => bytes.subarray(position, position + length));
@@ -23,8 +23,8 @@ export async function reading<T>(content: Content, work: (read: FileReader) => P
   const handle = await open(file);
   try {
     return await work(async (position, length) => {
-      const there = Math.max(0, Math.min(length, bytes - position));
-      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(there), 0, there, offset + position);
+      const available = Math.max(0, Math.min(length, bytes - position));
+      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(available), 0, available, offset + position);
       return buffer.subarray(0, bytesRead);
     });
   } finally {

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import { drawnPart } from './clips/augment-clip.ts';
-import { scaled } from './clips/frame-size.ts';
-import { filmsOf, saidOf, toldTimes, videoSeconds } from './ffmpeg/ffmpeg-words.ts';
-import { rotation, unmoved, warped } from './images/augmentation/warp.ts';
+import { sampleClipCrop } from './clips/augment-clip.ts';
+import { resizeFilters } from './clips/frame-size.ts';
+import { firstErrorOf, loggedTimestamps, videoSeconds, videoStreamsOf } from './ffmpeg/ffmpeg-words.ts';
+import { identityWarp, rotation, warped } from './images/augmentation/warp.ts';
 import { tiffTag } from './images/decoding/tiff-tag.ts';
-import { colourOf } from './images/draw-regions.ts';
-import { pictureFingerprints } from './images/fingerprint.ts';
+import { colorOf } from './images/draw-regions.ts';
+import { imageFingerprints } from './images/fingerprint.ts';
 import { gridInput } from './images/grid-input.ts';
-import { pictureProblems } from './images/input-problems.ts';
-import { pictureThumbnail } from './images/thumbnail.ts';
+import { imageProblems } from './images/input-problems.ts';
+import { imageThumbnail } from './images/thumbnail.ts';
 import { withoutResampling } from './resampling.ts';
-import { setWarnings } from './set-warnings.ts';
-import { texts } from './texts/texts.ts';
+import { spotCheckWarnings } from './set-warnings.ts';
+import { textModality } from './texts/texts.ts';
 
 test("parses video streams, the duration and the first error from ffmpeg's log", () => {
   const said = [
@@ -26,11 +26,11 @@ test("parses video streams, the duration and the first error from ffmpeg's log",
     '[info] Stream mapping:',
     '[info]   Stream #0:0: Video: rawvideo',
   ].join('\n');
-  assert.equal(filmsOf(said).length, 1);
+  assert.equal(videoStreamsOf(said).length, 1);
   assert.equal(videoSeconds(said), 3723.5);
   assert.equal(videoSeconds(said.replace('01:02:03.50', 'N/A')), null);
   const failed = '[info] x\n[mov @ 0x5f] [error] moov atom not found\n[error] second';
-  assert.equal(saidOf(failed), 'moov atom not found');
+  assert.equal(firstErrorOf(failed), 'moov atom not found');
   assert.throws(() => videoSeconds(failed), /moov atom not found/);
   assert.throws(() => videoSeconds('[info] nothing'), /no video stream/);
 });
@@ -38,7 +38,7 @@ test("parses video streams, the duration and the first error from ffmpeg's log",
 test('separates the logged timestamps of several videos in one run', () => {
   const said = ['1.5', '10000000.25', '-0.04', '20000003'].map((time) => `[Eval @ 0x5f] [info] ${time}`).join('\n');
   assert.deepEqual(
-    [0, 1, 2, 3].map((video) => toldTimes(said, video)),
+    [0, 1, 2, 3].map((video) => loggedTimestamps(said, video)),
     [[1.5, -0.04], [0.25], [3], []],
   );
 });
@@ -47,22 +47,22 @@ test('a clip uses the sampled crop area, aspect ratio and temporal offset', () =
   const drawn = [0.25, 0.5, 0.5, 0.1, 0.9];
   const stream = { uniform: () => drawn.shift() ?? 0, uint32: () => 0, below: () => 0 };
   const crop = { kind: 'crop', area: [0.2, 0.6], aspect: [0.5, 2] } as const;
-  const { moment, window } = drawnPart({ augment: [crop, { kind: 'moment' }], stream });
+  const { moment, window } = sampleClipCrop({ augment: [crop, { kind: 'moment' }], stream });
   assert.equal(moment, 0.25);
   // Halfway from 0.2 to 0.6, and halfway from 1:2 to 2:1 on a log scale.
   assert.deepEqual([window?.area, window?.left, window?.top], [0.4, 0.1, 0.9]);
   assert.ok(Math.abs((window?.aspect ?? 0) - 1) < 1e-12);
-  assert.deepEqual(drawnPart({ augment: [], stream }), {});
+  assert.deepEqual(sampleClipCrop({ augment: [], stream }), {});
 });
 
 test('video frames are resized like images', () => {
   const size = { width: 8, height: 6 };
   const flags = 'flags=bicubic+accurate_rnd+bitexact';
-  assert.deepEqual(scaled({ ...size, resize: 'squash' }), [`scale=8:6:${flags}`]);
+  assert.deepEqual(resizeFilters({ ...size, resize: 'squash' }), [`scale=8:6:${flags}`]);
   const padded = `scale='min(8,round(6*dar))':'min(6,round(8/dar))':${flags}`;
-  assert.deepEqual(scaled({ ...size, resize: 'pad' }), [padded, 'pad=8:6:(ow-iw)/2:(oh-ih)/2']);
+  assert.deepEqual(resizeFilters({ ...size, resize: 'pad' }), [padded, 'pad=8:6:(ow-iw)/2:(oh-ih)/2']);
   const cropped = `scale='max(16,round(12*dar))':'max(12,round(16/dar))':${flags}`;
-  assert.deepEqual(scaled({ ...size, resize: 'crop', cropFraction: 0.5 }), [cropped, 'crop=8:6']);
+  assert.deepEqual(resizeFilters({ ...size, resize: 'crop', cropFraction: 0.5 }), [cropped, 'crop=8:6']);
 });
 
 test("a number of a TIFF is read in the file's own byte order", () => {
@@ -108,8 +108,8 @@ test('dense prediction uses the median image shape unless the job sets a size', 
 
 test('conflicting image settings are reported at their field paths', () => {
   const found = (said: object) =>
-    pictureProblems({ source: 'builtin:inceptionV3', input: {}, augment: [], ...said } as Parameters<
-      typeof pictureProblems
+    imageProblems({ source: 'builtin:inceptionV3', input: {}, augment: [], ...said } as Parameters<
+      typeof imageProblems
     >[0]).map(({ path, message }) => `${path.slice(2).join('.')}: ${message}`);
   const crop = { crop: { area: [0.5, 0.2], aspect: [1, 1] } };
   assert.match(
@@ -143,10 +143,10 @@ test('a 90-degree rotation is clockwise and fills with black', () => {
   const pixels = Uint8Array.from([1, 2, 3, 4].flatMap((grey) => [grey, grey, grey]));
   const size = { width: 2, height: 2 } as Parameters<typeof warped>[1];
   const greys = (warp: Parameters<typeof warped>[2]) => [...warped(pixels, size, warp)].filter((_, i) => i % 3 === 0);
-  assert.deepEqual(greys(unmoved), [1, 2, 3, 4]);
-  assert.deepEqual(greys({ ...unmoved, left: 1 }), [2, 0, 4, 0]);
-  assert.deepEqual(greys({ ...unmoved, left: -1 }), [0, 1, 0, 3]);
-  assert.deepEqual(greys({ ...unmoved, top: -0.5 }), [1, 1, 2, 3]);
+  assert.deepEqual(greys(identityWarp), [1, 2, 3, 4]);
+  assert.deepEqual(greys({ ...identityWarp, left: 1 }), [2, 0, 4, 0]);
+  assert.deepEqual(greys({ ...identityWarp, left: -1 }), [0, 1, 0, 3]);
+  assert.deepEqual(greys({ ...identityWarp, top: -0.5 }), [1, 1, 2, 3]);
   assert.deepEqual(greys(rotation(90)), [3, 1, 4, 2]);
 });
 
@@ -160,33 +160,33 @@ async function striped(width: number, height: number, brighter = 0): Promise<Buf
 
 test('a brighter, larger copy is a near-duplicate; mirrored and blank images are not', async () => {
   const [one, copy] = await Promise.all(
-    [striped(72, 64), striped(72, 64, 20)].map(async (of) => pictureFingerprints.of(await of)),
+    [striped(72, 64), striped(72, 64, 20)].map(async (of) => imageFingerprints.of(await of)),
   );
-  const mirrored = await pictureFingerprints.of(
+  const mirrored = await imageFingerprints.of(
     await sharp(await striped(72, 64))
       .flop()
       .toBuffer(),
   );
   assert.ok(one && copy && mirrored);
-  assert.ok((pictureFingerprints.likeness(one, copy) ?? 0) > 0.99);
-  assert.equal(pictureFingerprints.likeness(one, mirrored), null);
+  assert.ok((imageFingerprints.likeness(one, copy) ?? 0) > 0.99);
+  assert.equal(imageFingerprints.likeness(one, mirrored), null);
   const plain = await sharp({ create: { width: 20, height: 20, channels: 3, background: '#808080' } })
     .png()
     .toBuffer();
-  assert.equal(await pictureFingerprints.of(plain), null);
+  assert.equal(await imageFingerprints.of(plain), null);
 });
 
 test('a thumbnail has a longer side of 192 pixels, and is never larger than its image', async () => {
   const [large, small] = await Promise.all([
-    pictureThumbnail(await striped(400, 200)),
-    pictureThumbnail(await striped(30, 40)),
+    imageThumbnail(await striped(400, 200)),
+    imageThumbnail(await striped(30, 40)),
   ]);
   assert.deepEqual([large.width, large.height, small.width, small.height], [192, 96, 30, 40]);
 });
 
 test('neighboring classes have colors of their own', () => {
-  assert.match(colourOf(1), /^#[0-9a-f]{6}$/);
-  assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colourOf(label))).size, 20);
+  assert.match(colorOf(1), /^#[0-9a-f]{6}$/);
+  assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colorOf(label))).size, 20);
 });
 
 test('stored settings are read without the description of the resampling', () => {
@@ -197,7 +197,7 @@ test('stored settings are read without the description of the resampling', () =>
 
 test('warns about unreadable samples, and about samples that are all one color', async () => {
   const warn = (...levels: readonly (readonly number[] | string)[]) =>
-    setWarnings(
+    spotCheckWarnings(
       { set: 'train', noun: 'image' },
       levels.map((_, i) => ({ id: `${i}.png`, read: async () => Buffer.from([i]) })) as never,
       async ([i = 0]) => {
@@ -225,7 +225,7 @@ test('warns about unreadable samples, and about samples that are all one color',
 });
 
 test('the model card describes tokenization of single texts and of pairs', () => {
-  const { resizing } = texts;
+  const { resizing } = textModality;
   assert.match(resizing({ tokens: 16 }), /^Text .*`AutoTokenizer`\..* 16\.$/);
   assert.match(resizing({ tokens: 16, hasPairs: true }), /text pair .*`tokenizer\(text, text_pair\)`/);
   const asked = resizing({ tokens: 16, questions: { mayLack: false } });

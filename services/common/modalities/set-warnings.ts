@@ -6,14 +6,14 @@ import type { UnreadSample } from './modality.ts';
 /** Minimum difference between the darkest and brightest pixel over all samples, in levels of 255. */
 const contrastMin = 4;
 
-interface SetWords {
+interface SplitLabels {
   /** The split's name, such as `train`. */
   readonly set: string;
   /** The word for one sample, such as `image`. */
   readonly noun: string;
 }
 
-interface Looked {
+interface InspectedSample {
   readonly id: string;
   /** Darkest and brightest level of a sample; null if it cannot be read. */
   readonly levels: readonly [number, number] | null;
@@ -23,16 +23,16 @@ interface Looked {
 /** Decodes a downscaled sample to pixel values. Throws if the sample is unreadable. */
 type LevelsOf = (bytes: Uint8Array, sample: UnreadSample) => Promise<Uint8Array>;
 
-export async function setWarnings(
-  words: SetWords,
+export async function spotCheckWarnings(
+  words: SplitLabels,
   samples: readonly UnreadSample[],
   levelsOf: LevelsOf,
 ): Promise<string[]> {
-  const looked = await Promise.all(samples.map((sample) => look(sample, levelsOf)));
-  return [...unreadable(words, looked), ...oneColour(words, looked)];
+  const inspected = await Promise.all(samples.map((sample) => inspect(sample, levelsOf)));
+  return [...unreadable(words, inspected), ...solidColor(words, inspected)];
 }
 
-async function look(sample: UnreadSample, levelsOf: LevelsOf): Promise<Looked> {
+async function inspect(sample: UnreadSample, levelsOf: LevelsOf): Promise<InspectedSample> {
   const { id } = sample;
   try {
     const levels = await levelsOf(await sample.read(), sample);
@@ -50,22 +50,22 @@ function rangeOf(levels: Uint8Array): [number, number] {
   );
 }
 
-function unreadable({ set, noun }: SetWords, looked: readonly Looked[]): string[] {
-  const bad = looked.filter(({ levels }) => levels === null);
+function unreadable({ set, noun }: SplitLabels, inspected: readonly InspectedSample[]): string[] {
+  const bad = inspected.filter(({ levels }) => levels === null);
   const [first] = bad;
   if (!first) return [];
-  const found = `${bad.length} of ${plural(looked.length, `${set} ${noun}`)} checked cannot be read`;
+  const found = `${bad.length} of ${plural(inspected.length, `${set} ${noun}`)} checked cannot be read`;
   return [`${found} and would be skipped: ${first.id}: ${first.reason}`];
 }
 
-function oneColour({ set, noun }: SetWords, looked: readonly Looked[]): string[] {
-  const levels = looked.flatMap((one) => (one.levels ? [one.levels] : []));
+function solidColor({ set, noun }: SplitLabels, inspected: readonly InspectedSample[]): string[] {
+  const levels = inspected.flatMap((one) => (one.levels ? [one.levels] : []));
   if (levels.length < 2) return [];
   const [least, most] = [Math.min(...levels.map(([low]) => low)), Math.max(...levels.map(([, high]) => high))];
   if (most - least >= contrastMin) return [];
-  const colour = most < 2 * contrastMin ? 'black' : least > 255 - 2 * contrastMin ? 'white' : 'the same gray';
+  const color = most < 2 * contrastMin ? 'black' : least > 255 - 2 * contrastMin ? 'white' : 'the same gray';
   return [
-    `all ${levels.length} ${set} ${noun}s checked are ${colour}, so a model cannot learn from them: ` +
+    `all ${levels.length} ${set} ${noun}s checked are ${color}, so a model cannot learn from them: ` +
       'check the files and how they were saved',
   ];
 }

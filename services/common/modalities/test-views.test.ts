@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { frameNumber, smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { clips } from './clips/clips.ts';
-import { pictures } from './images/pictures.ts';
+import { clipModality } from './clips/clips.ts';
+import { imageModality } from './images/pictures.ts';
 import { pixelPresets } from './images/settings.ts';
 import { framingsOf, meanAnswer, testViewsSchema, testViewsText, viewCount } from './test-views.ts';
 
 const side = 16;
-const ofPictures = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
-const ofClips = { ...ofPictures, frames: 2, framesPerSecond: 5 };
+const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
+const ofClips = { ...ofImages, frames: 2, framesPerSecond: 5 };
 
 test('views are evenly spaced, and the center view is the ordinary sample', () => {
   assert.deepEqual(framingsOf(), [undefined]);
@@ -48,7 +48,7 @@ test('temporal-only views have no crop', () => {
 
 test('clips span the video or its time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
-  const reader = await clips.open({ settings: ofClips, augment: [] });
+  const reader = await clipModality.open({ settings: ofClips, augment: [] });
   const firstFrames = (stretch?: { readonly start: number; readonly end: number }) =>
     Promise.all(
       framingsOf({ clips: 3, crops: 1 }).map(async (framing) =>
@@ -82,7 +82,7 @@ for (const [shape, turn] of [
     const video = { name: 'a.mp4', size: '96x32', filter: `${stripes},${turn}` };
     const bytes = await smallVideo(await temporaryFolder(context), video);
     for (const cropFraction of [1, 0.8]) {
-      const reader = await clips.open({ settings: { ...ofClips, cropFraction }, augment: [] });
+      const reader = await clipModality.open({ settings: { ...ofClips, cropFraction }, augment: [] });
       const rows = await Promise.all(threeCrops.map((framing) => reader.read({ bytes, framing }, null)));
       assert.deepEqual(rows.map(coloursOf), thirds);
     }
@@ -92,10 +92,10 @@ for (const [shape, turn] of [
 test('image crops follow the longer side after EXIF rotation', async () => {
   const pixels = Uint8Array.from({ length: 96 * 32 * 3 }, (_, i) => (Math.floor(i / 96) % 3 === i % 3 ? 255 : 0));
   const wide = () => sharp(pixels, { raw: { width: 96, height: 32, channels: 3 } });
-  for (const picture of [wide(), wide().rotate(90), wide().withMetadata({ orientation: 6 })]) {
-    const bytes = await picture.jpeg().toBuffer();
+  for (const image of [wide(), wide().rotate(90), wide().withMetadata({ orientation: 6 })]) {
+    const bytes = await image.jpeg().toBuffer();
     for (const cropFraction of [1, 0.8]) {
-      const reader = await pictures.open({ settings: { ...ofPictures, cropFraction }, augment: [] });
+      const reader = await imageModality.open({ settings: { ...ofImages, cropFraction }, augment: [] });
       const rows = await Promise.all(threeCrops.map((framing) => reader.read({ bytes, framing }, null)));
       assert.deepEqual(rows.map(coloursOf), thirds);
     }

@@ -47,8 +47,8 @@ export function viewCount(views?: TestViews): number {
 
 /** Returns each view's framing in summation order; undefined is the center view. */
 export function framingsOf({ clips, crops }: TestViews = { clips: 1, crops: 1 }): (Framing | undefined)[] {
-  return placesOf(clips).flatMap((moment) =>
-    placesOf(crops).map((crop) =>
+  return evenOffsets(clips).flatMap((moment) =>
+    evenOffsets(crops).map((crop) =>
       moment === undefined && crop === undefined
         ? undefined
         : { ...(moment !== undefined && { moment }), ...(crop !== undefined && { crop }) },
@@ -57,15 +57,17 @@ export function framingsOf({ clips, crops }: TestViews = { clips: 1, crops: 1 })
 }
 
 /** Returns `count` evenly spaced offsets from 0 to 1; undefined is the center. */
-function placesOf(count: number): (number | undefined)[] {
+function evenOffsets(count: number): (number | undefined)[] {
   return Array.from({ length: count }, (_, i) => (2 * i === count - 1 ? undefined : i / (count - 1)));
 }
 
 /** Averages the predictions of all views, summing in order in float64. A single prediction is returned unchanged. */
-export function meanAnswer(answers: readonly Float32Array[]): Float32Array {
-  const [first = new Float32Array()] = answers;
-  if (answers.length === 1) return first;
-  return first.map((_, i) => answers.reduce((sum, answer) => sum + (answer[i] as number), 0) / answers.length);
+export function meanAnswer(predictions: readonly Float32Array[]): Float32Array {
+  const [first = new Float32Array()] = predictions;
+  if (predictions.length === 1) return first;
+  return first.map(
+    (_, i) => predictions.reduce((sum, prediction) => sum + (prediction[i] as number), 0) / predictions.length,
+  );
 }
 
 /** Formats the views: "15 views (5 clips x 3 crops)" or "3 crops". */

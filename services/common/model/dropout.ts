@@ -25,7 +25,7 @@ export function chosenRates(
 ): DropoutRates {
   const { branches: _branches, ...values } = own;
   const { rate } = choice;
-  return rate === undefined ? own : Object.fromEntries(Object.keys(values).map((place) => [place, rate]));
+  return rate === undefined ? own : Object.fromEntries(Object.keys(values).map((site) => [site, rate]));
 }
 
 /** Sets the `dropout` attribute of the affected layers, which are found by Thaw's naming scheme for transformers. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { dinov2 } from '@thaw/models/transformers/families/dinov2.ts';
-import { pictureGraph } from '@thaw/models/transformers/picture-graph.ts';
+import { imageGraph } from '@thaw/models/transformers/picture-graph.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph } from './graph.ts';
-import { gridEnd } from './grid-end.ts';
+import { findFeatureMap } from './grid-end.ts';
 
 function shapeAt({ graph, cut }: { readonly graph: Graph; readonly cut: string }): readonly number[] {
   return graph.layers.find(({ path }) => path === `backbone/${cut}`)?.outputShape ?? [];
@@ -19,7 +19,7 @@ test('a convolutional model is cut at its last feature map within the stride', (
   ] as const) {
     const graph = architectureOf(name)?.build({ height, width }) as Graph;
     const until = (graph.layers.at(-1)?.path ?? '').replace('backbone/', '');
-    const end = gridEnd(graph, { stride: 16, until });
+    const end = findFeatureMap(graph, { stride: 16, until });
     assert.ok(end && !end.isOfTokens);
     assert.equal(shapeAt(end).join(), grid, `${name}: ${end.cut}`);
   }
@@ -27,13 +27,13 @@ test('a convolutional model is cut at its last feature map within the stride', (
 
 test('layers after the cut of an earlier head are ignored', () => {
   const graph = architectureOf('resnet50')?.build({ height: 224, width: 224 }) as Graph;
-  const end = gridEnd(graph, { stride: 16, until: 'conv3_block4_out' });
+  const end = findFeatureMap(graph, { stride: 16, until: 'conv3_block4_out' });
   assert.equal(end?.cut, 'conv3_block4_out');
 });
 
 test("a transformer's patch tokens are reshaped to their grid", () => {
   const facts = { family: dinov2, blocks: 1, heads: 2, width: 8, inner: 16, patch: 14, epsilon: 1e-6, labels: [] };
-  const end = gridEnd(pictureGraph(facts as never, { height: 42, width: 70 }), { stride: 16, until: 'features' });
+  const end = findFeatureMap(imageGraph(facts as never, { height: 42, width: 70 }), { stride: 16, until: 'features' });
   assert.ok(end?.isOfTokens);
   assert.equal(shapeAt(end).join(), '3,5,8');
   const cropping = end.graph.layers.find(({ kind }) => kind === 'Cropping2D')?.config.cropping;
@@ -48,7 +48,10 @@ test("a transformer's patch tokens are reshaped to their grid", () => {
 });
 
 test('a text model has no spatial feature map', () => {
-  assert.equal(gridEnd({ version: 1, layers: [], input: '', output: '' } as never, { stride: 16, until: '' }), null);
+  assert.equal(
+    findFeatureMap({ version: 1, layers: [], input: '', output: '' } as never, { stride: 16, until: '' }),
+    null,
+  );
 });
 
 test('a feature map qualifies if both sides have a cell per whole stride', () => {
@@ -60,7 +63,7 @@ test('a feature map qualifies if both sides have a cell per whole stride', () =>
     ['Reshape', { target_shape: [4, 6] }, 'fine'],
   ] as const) {
     const graph = layerChain([20, 36, 3], ['fine', 'MaxPooling2D', { pool_size: [8, 8] }], ['last', kind, config]);
-    assert.deepEqual(gridEnd(graph, { stride: 8, until: 'last' }), { graph, cut, isOfTokens: false }, kind);
+    assert.deepEqual(findFeatureMap(graph, { stride: 8, until: 'last' }), { graph, cut, isOfTokens: false }, kind);
   }
 });
 
@@ -79,7 +82,7 @@ test('patches are taken from the last normalization that still has all of them',
     ['few', 'Reshape', { target_shape: [2, 5] }],
     ['of_few', 'LayerNormalization'],
   );
-  const end = gridEnd(graph, { stride: 16, until: 'of_few' });
+  const end = findFeatureMap(graph, { stride: 16, until: 'of_few' });
   assert.ok(end);
   assert.deepEqual([end.graph.layers[graph.layers.length]?.inputs, shapeAt(end)], [['backbone/last'], [2, 3, 5]]);
 });
@@ -93,6 +96,6 @@ test('a text model is cut at its last normalization, and has no feature map with
     ['last', 'LayerNormalization'],
     ['one', 'TakeToken'],
   );
-  assert.deepEqual(gridEnd(graph, { stride: 1, until: 'one' }), { graph, cut: 'last', isOfTokens: true });
-  assert.equal(gridEnd(layerChain([6], tokens), { stride: 1, until: 'tokens' }), null);
+  assert.deepEqual(findFeatureMap(graph, { stride: 1, until: 'one' }), { graph, cut: 'last', isOfTokens: true });
+  assert.equal(findFeatureMap(layerChain([6], tokens), { stride: 1, until: 'tokens' }), null);
 });

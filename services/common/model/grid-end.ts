@@ -5,7 +5,7 @@ import { inputShapeOf } from './grid.ts';
 import { addLayer } from './infer.ts';
 import { cutPointsOf } from './stages/blocks.ts';
 
-export interface GridEnd {
+export interface FeatureMapCut {
   readonly graph: Graph;
   /** Name of the layer that a head can be put on, whose output is [height, width, channels]. */
   readonly cut: string;
@@ -13,7 +13,7 @@ export interface GridEnd {
   readonly isOfTokens: boolean;
 }
 
-export interface GridOptions {
+export interface FeatureMapOptions {
   /** Maximum output stride, in input pixels per grid cell. */
   readonly stride: number;
   /** Name of the last layer before the model's original head. Later layers are ignored. */
@@ -21,8 +21,8 @@ export interface GridOptions {
 }
 
 /** Returns the feature map, or null if the model has none. */
-export function gridEnd(graph: Graph, { stride, until }: GridOptions): GridEnd | null {
-  const tokens = tokenGrid(graph) ?? textEnd(graph);
+export function findFeatureMap(graph: Graph, { stride, until }: FeatureMapOptions): FeatureMapCut | null {
+  const tokens = tokenGrid(graph) ?? lastHiddenStates(graph);
   if (tokens) return tokens;
   const [height = 0, width = 0] = inputShapeOf(graph);
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
@@ -42,26 +42,26 @@ export function gridEnd(graph: Graph, { stride, until }: GridOptions): GridEnd |
 }
 
 /** For a vision transformer: drops the leading class tokens and reshapes the patch tokens into a 2D feature map. */
-function tokenGrid(graph: Graph): GridEnd | null {
+function tokenGrid(graph: Graph): FeatureMapCut | null {
   const patches = graph.layers.find(({ path }) => nameOf(path) === 'patches');
   const [rows = 0, columns = 0, width = 0] = patches?.outputShape ?? [];
   const last = graph.layers.findLast(
-    ({ kind, outputShape: [places = 0, ...vector] }) =>
-      kind === 'LayerNormalization' && places >= rows * columns && vector.join() === String(width),
+    ({ kind, outputShape: [positions = 0, ...vector] }) =>
+      kind === 'LayerNormalization' && positions >= rows * columns && vector.join() === String(width),
   );
   if (!last) return null;
-  const places = last.outputShape[0] as number;
+  const positions = last.outputShape[0] as number;
   const layers = new Map<string, Layer>(graph.layers.map((layer) => [layer.path, layer]));
   const add = (name: string, kind: string, from: string, config: object): string =>
     addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
-  const column = add('grid_column', 'Reshape', last.path, { target_shape: [places, 1, width] });
-  const only = add('grid_patches', 'Cropping2D', column, { cropping: [[places - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
+  const column = add('grid_column', 'Reshape', last.path, { target_shape: [positions, 1, width] });
+  const only = add('grid_patches', 'Cropping2D', column, { cropping: [[positions - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
   const grid = add('patch_grid', 'Reshape', only, { target_shape: [rows, columns, width] });
   return { graph: { ...graph, layers: [...layers.values()] }, cut: nameOf(grid), isOfTokens: true };
 }
 
 /** For a text model: returns the last per-token hidden states, before pooling or the LM head. */
-function textEnd(graph: Graph): GridEnd | null {
+function lastHiddenStates(graph: Graph): FeatureMapCut | null {
   const last = graph.layers.findLast(({ kind }) => kind === 'LayerNormalization');
   if (inputShapeOf(graph).length !== 1 || !last) return null;
   return { graph, cut: nameOf(last.path), isOfTokens: true };

@@ -7,25 +7,25 @@ import { boundaryGrids, inputGrids } from './grid.ts';
 import { inflate } from './inflate.ts';
 
 const layers = [kerasInput([6, 5, 3]), convolution('conv', ['input'], 2)];
-const pictures = readLayersModel(functional(layers), { prefix: 'backbone' }).graph;
+const images = readLayersModel(functional(layers), { prefix: 'backbone' }).graph;
 
 test('an image has one grid', () => {
-  assert.deepEqual(inputGrids(pictures), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
+  assert.deepEqual(inputGrids(images), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
 test('a clip has one grid per frame, in sequence', () => {
-  const { graph } = inflate(pictures, new Map(), 2);
-  const picture = { height: 6, width: 5 };
+  const { graph } = inflate(images, new Map(), 2);
+  const image = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [
-    { ...picture, offset: 0, channels: 3 },
-    { ...picture, offset: 90, channels: 3 },
+    { ...image, offset: 0, channels: 3 },
+    { ...image, offset: 90, channels: 3 },
   ]);
   const [frames] = [graph.layers.at(-1)?.outputShape[0]];
   assert.equal(frames, 2);
   assert.deepEqual(boundaryGrids(graph, [graph.input, graph.output]), [
     ...inputGrids(graph),
-    { ...picture, offset: 180, channels: 2 },
-    { ...picture, offset: 240, channels: 2 },
+    { ...image, offset: 180, channels: 2 },
+    { ...image, offset: 240, channels: 2 },
   ]);
 });
 

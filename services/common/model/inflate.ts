@@ -12,7 +12,7 @@ import { kindOf } from '../layers/layers.ts';
 import { type Graph, graphVersion, type Layer, type Tensor, type Weights } from './graph.ts';
 import { addLayer, type NewLayer } from './infer.ts';
 
-export interface InflatedNetwork {
+export interface InflatedModel {
   readonly graph: Graph;
   readonly weights: Weights;
 }
@@ -21,33 +21,33 @@ export interface InflatedNetwork {
  * Inflates a model and any of its weights that are provided. Throws NotSupported for a layer that depends on the 2D
  * shape.
  */
-export function inflate(graph: Graph, weights: Weights, frames: number): InflatedNetwork {
+export function inflate(graph: Graph, weights: Weights, frames: number): InflatedModel {
   const layers = new Map<string, Layer>();
   const inflated = new Map<string, Tensor>();
   const halvings = new Map<string, number>();
-  const pictures = new Map(graph.layers.map((layer) => [layer.path, layer]));
+  const images = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const attends = graph.layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
   for (const layer of graph.layers) {
     const before = Math.max(0, ...layer.inputs.map((input) => halvings.get(input) ?? 0));
     const after = before + halvingsIn(layer);
     halvings.set(layer.path, after);
     const inputs = layer.inputs.map((input) => ({
-      picture: pictures.get(input)?.outputShape ?? [],
+      picture: images.get(input)?.outputShape ?? [],
       clip: layers.get(input)?.outputShape ?? [],
     }));
-    for (const { kernel, ...made } of overTime(layer, {
+    for (const { kernel, ...newLayer } of inflateLayer(layer, {
       frames,
       timeStride: timeStride(before, after),
       inputs,
       attends,
     })) {
-      if (layers.has(made.path)) throw refused(layer, `an existing layer named ${made.path}`, 'another name');
-      const added = addLayer(layers, made);
+      if (layers.has(newLayer.path)) throw refused(layer, `an existing layer named ${newLayer.path}`, 'another name');
+      const added = addLayer(layers, newLayer);
       for (const { name, shape } of added.weights) {
         const own = name.slice(added.path.length + 1);
         const source = own === 'kernel' && kernel !== undefined ? kernel : own;
         const found = weights.get(`${layer.path}/${source}`);
-        if (found) inflated.set(name, repeated(found, shape));
+        if (found) inflated.set(name, inflateKernel(found, shape));
       }
     }
   }
@@ -84,28 +84,31 @@ interface Context {
 type InflatedLayer = NewLayer & { readonly kernel?: string };
 
 /** Returns the one or two 3D layers that replace a 2D layer. The last one keeps the original path. */
-function overTime(layer: Layer, context: Context): InflatedLayer[] {
+function inflateLayer(layer: Layer, context: Context): InflatedLayer[] {
   const { path, kind, config, inputs } = layer;
-  const own = (changes: object, ofClips = kind): InflatedLayer => {
-    return { path, kind: ofClips, config: { ...config, ...changes }, inputs };
+  const own = (changes: object, kind3d = kind): InflatedLayer => {
+    return { path, kind: kind3d, config: { ...config, ...changes }, inputs };
   };
   switch (kind) {
     case 'InputLayer':
       return [own({ batch_input_shape: [null, context.frames, ...layer.outputShape] })];
     case 'Conv2D':
-      return [own(windowOverTime(layer, context.timeStride), 'Conv3D')];
+      return [own(inflateConvolution(layer, context.timeStride), 'Conv3D')];
     case 'DepthwiseConv2D':
-      return [{ ...byChannel(layer, context), path }];
+      return [{ ...inflateDepthwise(layer, context), path }];
     case 'SeparableConv2D': {
-      const apart = { ...byChannel(layer, context), path: `${path}_depthwise` };
+      const depthwise = { ...inflateDepthwise(layer, context), path: `${path}_depthwise` };
       const { filters, use_bias, activation } = config;
       const pointwise = { filters, use_bias, activation, kernel_size: [1, 1, 1] };
-      const linear = { ...apart, config: { ...apart.config, use_bias: false, activation: 'linear' } };
-      return [linear, { path, kind: 'Conv3D', config: pointwise, inputs: [apart.path], kernel: 'pointwise_kernel' }];
+      const linear = { ...depthwise, config: { ...depthwise.config, use_bias: false, activation: 'linear' } };
+      return [
+        linear,
+        { path, kind: 'Conv3D', config: pointwise, inputs: [depthwise.path], kernel: 'pointwise_kernel' },
+      ];
     }
     case 'MaxPooling2D':
     case 'AveragePooling2D':
-      return poolings(layer, context.timeStride);
+      return inflatePooling(layer, context.timeStride);
     case 'GlobalAveragePooling2D':
     case 'GlobalMaxPooling2D':
       return [own({}, kind.replace('2D', '3D'))];
@@ -117,10 +120,10 @@ function overTime(layer: Layer, context: Context): InflatedLayer[] {
     case 'Softmax':
       return [own({ axis: -1 })];
     case 'Dropout':
-      return [own(noiseOverTime(config.noise_shape))];
+      return [own(inflateNoiseShape(config.noise_shape))];
     case 'Flatten':
     case 'Reshape':
-      return [own(shapeOverTime(layer, context))];
+      return [own(inflateReshape(layer, context))];
     default:
       if (kindOf(layer).countsAxes)
         throw refused(layer, 'a layer that depends on the axes of an image', 'convolutions');
@@ -129,7 +132,7 @@ function overTime(layer: Layer, context: Context): InflatedLayer[] {
 }
 
 /** Returns the 3D config for a 2D convolution. */
-function windowOverTime(layer: Layer, timeStride: number): object {
+function inflateConvolution(layer: Layer, timeStride: number): object {
   const kernel = sizesOf(layer, 'kernel_size');
   const frames = Math.min(...kernel);
   return {
@@ -140,40 +143,40 @@ function windowOverTime(layer: Layer, timeStride: number): object {
   };
 }
 
-function byChannel(layer: Layer, { timeStride, inputs }: Context): Omit<InflatedLayer, 'path'> {
+function inflateDepthwise(layer: Layer, { timeStride, inputs }: Context): Omit<InflatedLayer, 'path'> {
   const channels = inputs[0]?.picture.at(-1) as number;
   const { padding, use_bias, activation } = layer.config;
   const filters = channels * countOf(layer, 'depth_multiplier', 1);
-  const config = { filters, groups: channels, padding, use_bias, activation, ...windowOverTime(layer, timeStride) };
+  const config = { filters, groups: channels, padding, use_bias, activation, ...inflateConvolution(layer, timeStride) };
   return { kind: 'Conv3D', config, inputs: layer.inputs, kernel: 'depthwise_kernel' };
 }
 
 /**
  * Returns the 3D layers for a 2D pooling. Temporal pooling comes first, so that the last layer keeps the original path.
  */
-function poolings({ path, kind, config, inputs }: Layer, timeStride: number): InflatedLayer[] {
-  const ofClips = kind.replace('2D', '3D');
+function inflatePooling({ path, kind, config, inputs }: Layer, timeStride: number): InflatedLayer[] {
+  const kind3d = kind.replace('2D', '3D');
   const window = sizesOf({ path, kind, config }, 'pool_size', 2);
   const strides = sizesOf({ path, kind, config }, 'strides', window);
   const settings = { ...config, pool_size: [1, ...window], strides: [1, ...strides] };
-  if (timeStride === 1) return [{ path, kind: ofClips, config: settings, inputs }];
+  if (timeStride === 1) return [{ path, kind: kind3d, config: settings, inputs }];
   const steps = [timeStride, 1, 1];
-  const along = { path: `${path}_time`, kind: ofClips, config: { pool_size: steps, strides: steps, padding: 'same' } };
+  const along = { path: `${path}_time`, kind: kind3d, config: { pool_size: steps, strides: steps, padding: 'same' } };
   return [
     { ...along, inputs },
-    { path, kind: ofClips, config: settings, inputs: [along.path] },
+    { path, kind: kind3d, config: settings, inputs: [along.path] },
   ];
 }
 
 /** Inflates a dropout's noise shape by treating the time axis like the height axis. */
-function noiseOverTime(noise: unknown): object {
+function inflateNoiseShape(noise: unknown): object {
   if (!Array.isArray(noise) || noise.length !== 4) return {};
   const [batch, rows] = noise as unknown[];
   return { noise_shape: [batch, rows, ...noise.slice(1)] };
 }
 
 /** Inflates a reshape. Only tensors without temporal extent can be reshaped: `[channels]` and `[1, 1, channels]`. */
-function shapeOverTime(layer: Layer, { inputs, attends }: Context): object {
+function inflateReshape(layer: Layer, { inputs, attends }: Context): object {
   const size = (shape: readonly number[] = []): number => shape.reduce((product, length) => product * length, 1);
   const [input] = inputs;
   if (size(input?.picture) !== size(input?.clip)) {
@@ -186,7 +189,7 @@ function shapeOverTime(layer: Layer, { inputs, attends }: Context): object {
 }
 
 /** Repeats a kernel along time and divides it by the number of repeats. */
-function repeated({ data }: Tensor, shape: readonly number[]): Tensor {
+function inflateKernel({ data }: Tensor, shape: readonly number[]): Tensor {
   const times = shape.reduce((product, size) => product * size, 1) / data.length;
   if (times === 1) return { shape, data };
   const whole = new Float32Array(data.length * times);

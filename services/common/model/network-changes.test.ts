@@ -5,10 +5,10 @@ import { chosenRates, withDropout } from './dropout.ts';
 import type { Graph, Layer } from './graph.ts';
 import { replaceHead } from './head.ts';
 import { kerasName } from './keras-name.ts';
-import { networkOutput } from './network-output.ts';
-import { oldTaskClasses, oldTaskGraph, oldTaskLoss, oldTaskSuffix } from './old-task.ts';
-import { textPlaces, withTokens } from './text-places.ts';
-import { withOneText, withTextsApart } from './texts-apart.ts';
+import { modelOutput } from './network-output.ts';
+import { previousTaskClasses, previousTaskGraph, previousTaskLoss, previousTaskSuffix } from './old-task.ts';
+import { contextLengthOf, withSequenceLength } from './text-places.ts';
+import { withoutPackedAttention, withPackedAttention } from './texts-apart.ts';
 
 function aLayer(path: string, given: Partial<Layer> = {}): Layer {
   return { path, kind: 'Dense', config: {}, inputs: [], weights: [], outputShape: [4], ...given };
@@ -47,7 +47,7 @@ test('dropout applies after the position embeddings, in attention, and after bot
 
 test('the last axis gives the outputs, and the earlier axes give the grid', () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
-    networkOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
+    modelOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
   assert.deepEqual(outputOf([2, 3, 7]).grid, { height: 2, width: 3 });
   assert.deepEqual(outputOf([5, 7]).grid, { height: 1, width: 5 });
@@ -65,36 +65,36 @@ test('the last axis gives the outputs, and the earlier axes give the grid', () =
 
 test('the context length is the minimum over all position embeddings', () => {
   const positions = (config: Layer['config']) => aLayer('p', { kind: 'Positions', config });
-  assert.equal(textPlaces(aGraph(positions({ input_dim: 514, offset: 2 }))), 512);
+  assert.equal(contextLengthOf(aGraph(positions({ input_dim: 514, offset: 2 }))), 512);
   const rotary = aLayer('r', { kind: 'Rotary', config: { places: 100 } });
-  assert.equal(textPlaces(aGraph(positions({ input_dim: 512 }), rotary)), 100);
-  assert.equal(textPlaces(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
+  assert.equal(contextLengthOf(aGraph(positions({ input_dim: 512 }), rotary)), 100);
+  assert.equal(contextLengthOf(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
 });
 
 test('packed attention gets the token IDs as a fourth input, which export removes', () => {
   const attention = aLayer('look', { kind: 'Attention', config: { heads: 2 }, inputs: ['q', 'k', 'v'] });
   const graph = aGraph(aLayer('tokens'), attention, aLayer('end', { inputs: ['look'] }));
-  const apart = withTextsApart(graph);
+  const apart = withPackedAttention(graph);
   assert.deepEqual(apart.layers[1]?.inputs, ['q', 'k', 'v', 'tokens']);
   assert.equal(apart.layers[2], graph.layers[2]);
-  assert.deepEqual(withOneText(apart), graph);
+  assert.deepEqual(withoutPackedAttention(apart), graph);
   const masked = aGraph(aLayer('tokens'), { ...attention, inputs: ['q', 'k', 'v', 'mask'] });
-  assert.deepEqual(withTextsApart(masked).layers[1], { ...apart.layers[1], config: { heads: 2, apart: true } });
-  assert.deepEqual(withOneText(masked), masked);
+  assert.deepEqual(withPackedAttention(masked).layers[1], { ...apart.layers[1], config: { heads: 2, apart: true } });
+  assert.deepEqual(withoutPackedAttention(masked), masked);
 });
 
 test("the previous task's loss is that of the activation in which its classifier ends", () => {
-  const ending = (given: Partial<Layer>) => oldTaskLoss(aGraph(aLayer('end', given))).kind;
+  const ending = (given: Partial<Layer>) => previousTaskLoss(aGraph(aLayer('end', given))).kind;
   assert.equal(ending({ config: { activation: 'softmax' } }), 'crossEntropy');
   assert.equal(ending({ kind: 'Softmax' }), 'crossEntropy');
-  assert.deepEqual(oldTaskLoss(aGraph(aLayer('end', { kind: 'Softmax' }))), {
+  assert.deepEqual(previousTaskLoss(aGraph(aLayer('end', { kind: 'Softmax' }))), {
     kind: 'crossEntropy',
     labelSmoothing: 0,
   });
   assert.equal(ending({ config: { activation: 'sigmoid' } }), 'binaryCrossEntropy');
   assert.throws(() => ending({ config: {} }), { code: 'NotSupported', message: /found linear .*softmax/ });
   assert.deepEqual(
-    [[10], [2, 10]].map((outputShape) => oldTaskClasses(aGraph(aLayer('a', { outputShape })))),
+    [[10], [2, 10]].map((outputShape) => previousTaskClasses(aGraph(aLayer('a', { outputShape })))),
     [10, 0],
   );
 });
@@ -106,8 +106,8 @@ test("the previous task's suffix is the changing weights plus its classifier", (
   ];
   const old = aGraph(...shared, aLayer('old', { weights: weightsOf('old/kernel') }));
   const job = aGraph(...shared, aLayer('new'));
-  assert.deepEqual(oldTaskSuffix(old, job, ['b/bias']), ['b/bias', 'old/kernel']);
-  assert.deepEqual(oldTaskSuffix(aGraph(...shared), job, []), ['b/bias']);
+  assert.deepEqual(previousTaskSuffix(old, job, ['b/bias']), ['b/bias', 'old/kernel']);
+  assert.deepEqual(previousTaskSuffix(aGraph(...shared), job, []), ['b/bias']);
 });
 
 test('Keras layer names contain no slashes', () => {
@@ -117,7 +117,7 @@ test('Keras layer names contain no slashes', () => {
 test('the previous task needs a classifier of two classes or more that fits the size of the job', () => {
   const source = (middle: string, units: number) =>
     layerChain([4, 4, 3], ['middle', middle], ['end', 'Dense', { units, activation: 'sigmoid' }]);
-  assert.deepEqual(oldTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);
+  assert.deepEqual(previousTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);
   for (const [graph, message] of [
     [source('GlobalMaxPooling2D', 1), /backbone\/end: found an output of \[1\]; expected two classes or more$/],
     [source('Flatten', 2), /classifier .* 8 x 8 x 3/],
@@ -126,21 +126,27 @@ test('the previous task needs a classifier of two classes or more that fits the 
       /found relu .*softmax/,
     ],
   ] as const) {
-    assert.throws(() => oldTaskGraph(graph, [8, 8, 3]), { code: 'NotSupported', message });
+    assert.throws(() => previousTaskGraph(graph, [8, 8, 3]), { code: 'NotSupported', message });
   }
 });
 
 test('the sequence length can change only within the context length and with the same weights', () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const placed = layerChain([4], tokens, ['places', 'Positions', { input_dim: 6 }]);
-  assert.deepEqual([withTokens(placed, 6)?.layers.at(-1)?.outputShape, withTokens(placed, 7)], [[6, 2], null]);
-  assert.deepEqual(withTokens(layerChain([4], tokens), 6), layerChain([6], tokens));
-  assert.equal(withTokens(layerChain([4], tokens, ['flat', 'Flatten'], ['end', 'Dense', { units: 2 }]), 5), null);
+  assert.deepEqual(
+    [withSequenceLength(placed, 6)?.layers.at(-1)?.outputShape, withSequenceLength(placed, 7)],
+    [[6, 2], null],
+  );
+  assert.deepEqual(withSequenceLength(layerChain([4], tokens), 6), layerChain([6], tokens));
+  assert.equal(
+    withSequenceLength(layerChain([4], tokens, ['flat', 'Flatten'], ['end', 'Dense', { units: 2 }]), 5),
+    null,
+  );
 });
 
 test('a model stores the keypoints of its head', () => {
   const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.1], links: [] };
   const head = [{ kind: 'convolution', filters: 10, size: 1, activation: 'linear', skeleton }] as const;
   const graph = replaceHead(layerChain([2, 2, 3]), { cut: 'input', head, inputShape: [2, 2, 3] });
-  assert.deepEqual(networkOutput(graph).skeleton, skeleton);
+  assert.deepEqual(modelOutput(graph).skeleton, skeleton);
 });

@@ -11,10 +11,10 @@ import { replaceHead } from './head.ts';
  * Returns the previous task's model at the job's input shape. Throws NotSupported if the source is not a classifier or
  * has a fixed input size.
  */
-export function oldTaskGraph(source: Graph, inputShape: readonly number[]): Graph {
+export function previousTaskGraph(source: Graph, inputShape: readonly number[]): Graph {
   const graph = resized(source, inputShape);
-  oldTaskLoss(graph);
-  if (oldTaskClasses(graph) < 2)
+  previousTaskLoss(graph);
+  if (previousTaskClasses(graph) < 2)
     throw refused(graph, `found an output of ${outputShape(graph)}; expected two classes or more`);
   return graph;
 }
@@ -32,7 +32,7 @@ function resized(source: Graph, inputShape: readonly number[]): Graph {
 }
 
 /** Returns the loss that matches the final activation of the previous task's classifier. */
-export function oldTaskLoss(graph: Graph): Loss {
+export function previousTaskLoss(graph: Graph): Loss {
   const output = graph.layers.find(({ path }) => path === graph.output);
   const activation = output?.kind === 'Softmax' ? 'softmax' : output && activationOf(output);
   if (activation === 'softmax') return { kind: 'crossEntropy', labelSmoothing: 0 };
@@ -43,7 +43,7 @@ export function oldTaskLoss(graph: Graph): Loss {
   );
 }
 
-export function oldTaskClasses(graph: Graph): number {
+export function previousTaskClasses(graph: Graph): number {
   const shape = graph.layers.find(({ path }) => path === graph.output)?.outputShape ?? [];
   return shape.length === 1 ? (shape[0] as number) : 0;
 }
@@ -52,7 +52,7 @@ export function oldTaskClasses(graph: Graph): number {
  * Returns the weights after the previous-task model's frozen prefix: those that the stage changes, plus the classifier.
  * This lets its prefix be cached too. The list is never empty, so a suffix always exists.
  */
-export function oldTaskSuffix(graph: Graph, job: Graph, changing: readonly string[]): string[] {
+export function previousTaskSuffix(graph: Graph, job: Graph, changing: readonly string[]): string[] {
   const shared = new Set(job.layers.map(({ path }) => path));
   const wanted = new Set(changing);
   const weights = graph.layers.flatMap((layer) => layer.weights.map(({ name }) => ({ name, path: layer.path })));

@@ -8,14 +8,17 @@ import type { Graph, Layer, Partition } from './graph.ts';
 import { windowsOfSample } from './windows.ts';
 
 /** Returns the config of the spatial pooling that averages a layer's output to the grid. Time is not pooled. */
-export function storingConfig({ grid, precision }: StoredFeatures, { outputShape }: Layer): Record<string, unknown> {
+export function featurePoolingConfig(
+  { grid, precision }: StoredFeatures,
+  { outputShape }: Layer,
+): Record<string, unknown> {
   const [, height, width, channels] = outputShape;
   if (height === undefined || width === undefined || channels === undefined) {
     const found = `found features of the shape [${outputShape}]`;
     const expected = 'expected clip features, [frames, height, width, channels]; otherwise remove this field';
     throw new ThawError('JobInvalid', `spec.model.features: ${found}; ${expected}`);
   }
-  const cell = [1, ...[height, width].map((places) => Math.ceil(places / (grid ?? places)))];
+  const cell = [1, ...[height, width].map((size) => Math.ceil(size / (grid ?? size)))];
   return { pool_size: cell, strides: cell, padding: 'same', stored_as: precision };
 }
 

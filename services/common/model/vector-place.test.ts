@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { layerChain } from '../testing/layer-chain.ts';
 import {
   classifierInput,
+  embeddingDimension,
+  l2Normalize,
   lastTokenStates,
-  normalised,
   pooled,
-  upToVector,
-  vectorWidth,
+  upToEmbedding,
   wholePrefix,
 } from './vector-place.ts';
 
@@ -36,8 +36,8 @@ it('pools positions per dimension', () => {
 });
 
 it('L2-normalizes a vector, and leaves a zero vector unchanged', () => {
-  assert.deepEqual(normalised(Float32Array.of(3, -4)), Float32Array.of(0.6, -0.8));
-  assert.deepEqual(normalised(new Float32Array(2)), new Float32Array(2));
+  assert.deepEqual(l2Normalize(Float32Array.of(3, -4)), Float32Array.of(0.6, -0.8));
+  assert.deepEqual(l2Normalize(new Float32Array(2)), new Float32Array(2));
 });
 
 it("uses the classifier's input before dropout, and prunes later layers", () => {
@@ -49,10 +49,10 @@ it("uses the classifier's input before dropout, and prunes later layers", () => 
     ['softmax', 'Softmax'],
   );
   const layer = classifierInput(graph);
-  assert.deepEqual([layer, vectorWidth(graph, { layer })], ['backbone/hidden', 4]);
+  assert.deepEqual([layer, embeddingDimension(graph, { layer })], ['backbone/hidden', 4]);
   const partition = { prefix: ['backbone/input', layer], suffix: [], boundary: [layer], boundaryFloats: 20 };
-  assert.deepEqual(wholePrefix(upToVector(graph, layer)), partition);
-  assert.deepEqual(upToVector(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
+  assert.deepEqual(wholePrefix(upToEmbedding(graph, layer)), partition);
+  assert.deepEqual(upToEmbedding(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
 });
 
 it('uses the hidden states before the LM head or token selection', () => {

@@ -8,7 +8,7 @@ import { floatsOf } from './stages/partition.ts';
 /** How the positions of an output, such as the tokens of a text, are pooled into one embedding. */
 export type Pooling = 'mean' | 'max' | 'first' | 'last';
 
-export interface VectorPlace {
+export interface EmbeddingSpec {
   /** Path of the layer whose output is pooled. Its last axis is the embedding dimension. */
   readonly layer: string;
   readonly pooling: Pooling;
@@ -37,7 +37,7 @@ export function lastTokenStates({ layers }: Graph): string {
 }
 
 /** Prunes the model to the layers that the embedding depends on. */
-export function upToVector(graph: Graph, layer: string): Graph {
+export function upToEmbedding(graph: Graph, layer: string): Graph {
   return { version: graph.version, layers: ancestorsOf(graph, layer), input: graph.input, output: layer };
 }
 
@@ -48,19 +48,19 @@ export function wholePrefix(graph: Graph): Partition {
 }
 
 /** Returns the embedding dimension. */
-export function vectorWidth(graph: Graph, { layer }: Pick<VectorPlace, 'layer'>): number {
+export function embeddingDimension(graph: Graph, { layer }: Pick<EmbeddingSpec, 'layer'>): number {
   return layerAt(graph, layer).outputShape.at(-1) ?? 1;
 }
 
-/** Pools `places`, [positions, width], which contain no padding. A single position is returned unchanged. */
-export function pooled(places: Float32Array, width: number, pooling: Pooling): Float32Array {
-  const count = places.length / width;
-  if (pooling === 'first' || count === 1) return places.slice(0, width);
-  if (pooling === 'last') return places.slice(-width);
-  const found = Float64Array.from(places.subarray(0, width));
-  for (let start = width; start < places.length; start += width) {
+/** Pools `states`, [positions, width], which contain no padding. A single position is returned unchanged. */
+export function pooled(states: Float32Array, width: number, pooling: Pooling): Float32Array {
+  const count = states.length / width;
+  if (pooling === 'first' || count === 1) return states.slice(0, width);
+  if (pooling === 'last') return states.slice(-width);
+  const found = Float64Array.from(states.subarray(0, width));
+  for (let start = width; start < states.length; start += width) {
     for (let i = 0; i < width; i++) {
-      const [before, value] = [found[i] as number, places[start + i] as number];
+      const [before, value] = [found[i] as number, states[start + i] as number];
       found[i] = pooling === 'max' ? Math.max(before, value) : before + value;
     }
   }
@@ -68,7 +68,7 @@ export function pooled(places: Float32Array, width: number, pooling: Pooling): F
 }
 
 /** L2-normalizes a vector. A zero vector is returned unchanged. */
-export function normalised(vector: Float32Array): Float32Array {
+export function l2Normalize(vector: Float32Array): Float32Array {
   const length = Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0));
   return length === 0 ? vector : vector.map((value) => value / length);
 }

@@ -18,10 +18,10 @@ test('a vector for each window is one frame', () => {
 
 test("a head's convolution is 1D over time for windows, and 2D for images", () => {
   const head = [{ kind: 'convolution', filters: 2, size: 5, activation: 'relu' }] as const;
-  const [ofWindows, ofPictures] = [withTimeLine(layerChain([2, 4, 6, 3]), 4), layerChain([4, 6, 3])];
+  const [ofWindows, ofImages] = [withTimeLine(layerChain([2, 4, 6, 3]), 4), layerChain([4, 6, 3])];
   for (const [graph, cut, kernel, output] of [
     [ofWindows, timeLine, [1, 5, 3, 2], [1, 8, 2]],
-    [ofPictures, 'input', [5, 5, 3, 2], [4, 6, 2]],
+    [ofImages, 'input', [5, 5, 3, 2], [4, 6, 2]],
   ] as const) {
     const last = replaceHead(graph, { cut, head, inputShape: inputShapeOf(graph) }).layers.at(-1);
     assert.deepEqual([last?.weights[0]?.shape, last?.outputShape, last?.config.activation], [kernel, output, 'relu']);

@@ -21,8 +21,8 @@ export function withTimeLine(trunk: Graph, windows: number): Graph {
     addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
   const [, height = 1, width = 1, channels] = layers.get(trunk.output)?.outputShape ?? [];
   const whole = [1, height, width];
-  const isOfPlaces = channels !== undefined;
-  const means = isOfPlaces
+  const isSpatial = channels !== undefined;
+  const means = isSpatial
     ? add('moments', 'AveragePooling3D', { pool_size: whole, strides: whole }, trunk.output)
     : trunk.output;
   const output = add(timeLine, 'JoinWindows', { windows }, means);

@@ -11,7 +11,7 @@ const untrusted = new Set([
 ]);
 
 /** The advice that newer Node versions append. It mentions a flag that Thaw does not have. */
-const ownRemedy = /; if the root CA is installed locally.*/s;
+const nodeAdvice = /; if the root CA is installed locally.*/s;
 
 /** Adds a remedy to the error's cause. `unread` describes the certificate files that could not be used. */
 export function withRemedy(thrown: unknown, unread: readonly string[]): unknown {
@@ -19,7 +19,7 @@ export function withRemedy(thrown: unknown, unread: readonly string[]): unknown 
   if (!(cause instanceof Error)) return thrown;
   const remedy = remedyOf(cause, unread);
   if (remedy === null) return thrown;
-  return new Error(message, { cause: new Error(`${cause.message.replace(ownRemedy, '')}; ${remedy}`, { cause }) });
+  return new Error(message, { cause: new Error(`${cause.message.replace(nodeAdvice, '')}; ${remedy}`, { cause }) });
 }
 
 function remedyOf(cause: NodeJS.ErrnoException, unread: readonly string[]): string | null {

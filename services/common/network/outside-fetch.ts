@@ -11,32 +11,32 @@ import { type NetworkEnvironment, networkEnvironment } from './network-environme
 import { trustedCertificates } from './trusted-certificates.ts';
 
 /** A route to a server, which undici calls a dispatcher. */
-type Way = Pick<RequestInit, 'dispatcher'>;
+type Route = Pick<RequestInit, 'dispatcher'>;
 
-interface Ways {
-  to(url: URL): Way;
+interface Routes {
+  to(url: URL): Route;
   /** Descriptions of the certificate files that could not be used. */
   readonly unread: readonly string[];
 }
 
 let environment = networkEnvironment({});
-let opening: Promise<Ways> | null = null;
+let opening: Promise<Routes> | null = null;
 
 /** Sets the network environment when a program or thread starts. Without this call, no proxy is used. */
-export function heedNetwork(found: NetworkEnvironment): void {
+export function configureNetwork(found: NetworkEnvironment): void {
   environment = found;
   opening = null;
 }
 
 /** Like `fetch`. Throws SettingInvalid for an invalid proxy URL or header value. */
-export async function fetchOutside(url: URL, init: RequestInit): Promise<Response> {
+export async function fetchExternal(url: URL, init: RequestInit): Promise<Response> {
   requireSendable(init.headers);
-  opening ??= openWays(environment);
-  const ways = await opening;
+  opening ??= openRoutes(environment);
+  const routes = await opening;
   try {
-    return await fetch(url, { ...init, ...ways.to(url) });
+    return await fetch(url, { ...init, ...routes.to(url) });
   } catch (thrown) {
-    throw withRemedy(thrown, ways.unread);
+    throw withRemedy(thrown, routes.unread);
   }
 }
 
@@ -49,20 +49,20 @@ function requireSendable(headers: RequestInit['headers']): void {
   }
 }
 
-async function openWays(env: NetworkEnvironment): Promise<Ways> {
-  const httpProxy = proxyAddress('HTTP_PROXY', env.httpProxy);
-  const httpsProxy = proxyAddress('HTTPS_PROXY', env.httpsProxy);
+async function openRoutes(env: NetworkEnvironment): Promise<Routes> {
+  const httpProxy = proxyUrl('HTTP_PROXY', env.httpProxy);
+  const httpsProxy = proxyUrl('HTTPS_PROXY', env.httpsProxy);
   const { authorities, unread } = await trustedCertificates(env);
   const isProxied = httpProxy !== '' || httpsProxy !== '';
   if (!isProxied && authorities === null) return { to: () => ({}), unread };
   const { Agent, EnvHttpProxyAgent } = await import('undici');
   // Create the context once, because parsing all CA certificates takes 0.1 s.
   const trust = authorities && { secureContext: createSecureContext({ ca: [...authorities] }) };
-  const direct = wayBy(new Agent(trust ? { connect: trust } : {}));
+  const direct = routeVia(new Agent(trust ? { connect: trust } : {}));
   if (!isProxied) return { to: () => direct, unread };
   const isDirect = directHosts(env.noProxy);
   const { noProxy } = env;
-  const proxied = wayBy(
+  const proxied = routeVia(
     // Do not tunnel http: requests, because many proxies reject CONNECT for them.
     new EnvHttpProxyAgent({
       ...{ httpProxy, httpsProxy, noProxy, proxyTunnel: false },
@@ -73,12 +73,12 @@ async function openWays(env: NetworkEnvironment): Promise<Ways> {
 }
 
 /** Gives undici's agent the type that Node's `fetch` wants: Node's types are those of an older undici. */
-function wayBy(agent: unknown): Way {
-  return { dispatcher: agent as NonNullable<Way['dispatcher']> };
+function routeVia(agent: unknown): Route {
+  return { dispatcher: agent as NonNullable<Route['dispatcher']> };
 }
 
 /** Validates a proxy URL. A bare host:port means an HTTP proxy. */
-function proxyAddress(variable: 'HTTP_PROXY' | 'HTTPS_PROXY', value: string): string {
+function proxyUrl(variable: 'HTTP_PROXY' | 'HTTPS_PROXY', value: string): string {
   if (value === '') return '';
   const address = value.includes('://') ? value : `http://${value}`;
   const fault = proxyFault(address);

@@ -6,17 +6,17 @@ import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { keyedStream } from '../random/stream.ts';
 import { assertNear } from '../testing/assert-near.ts';
-import { moments } from './action-detection/moments.ts';
-import { reply } from './chat/reply.ts';
-import { oneClass } from './classification/one-class.ts';
-import { outlines } from './instance-segmentation/outlines.ts';
-import { points } from './keypoints/points.ts';
-import { nextToken } from './language-modeling/next-token.ts';
-import { manyLabels } from './multi-label/many-labels.ts';
+import { actionDetection } from './action-detection/moments.ts';
+import { chat } from './chat/reply.ts';
+import { classification } from './classification/one-class.ts';
+import { instanceSegmentation } from './instance-segmentation/outlines.ts';
+import { keypoints } from './keypoints/points.ts';
+import { languageModeling } from './language-modeling/next-token.ts';
+import { multiLabel } from './multi-label/many-labels.ts';
 import type { Batch, Learning, Objective } from './objective.ts';
-import { oneAnswer } from './question-answering/one-answer.ts';
-import { oneNumber } from './regression/one-number.ts';
-import { classPerToken } from './token-classification/class-per-token.ts';
+import { questionAnswering } from './question-answering/one-answer.ts';
+import { regression } from './regression/one-number.ts';
+import { tokenClassification } from './token-classification/class-per-token.ts';
 
 before(() => tf.setBackend('cpu'));
 
@@ -83,7 +83,7 @@ interface Case {
 
 const cases: Readonly<Record<string, Case>> = {
   'action detection uses focal loss and temporal IoU': {
-    objective: moments,
+    objective: actionDetection,
     shape: [1, 3, 4],
     defined: (outputs, targets) =>
       overGroups(inGroups(outputs, 4), inGroups(targets, 6), (own, wanted) => {
@@ -93,7 +93,7 @@ const cases: Readonly<Record<string, Case>> = {
       }),
   },
   'keypoints add L1 regression, L1 offset and focal heatmap losses': {
-    objective: points,
+    objective: keypoints,
     shape: [1, 2, 15],
     defined: (outputs, targets) =>
       besideBoxes(outputs, targets, (more, ofMore) =>
@@ -108,7 +108,7 @@ const cases: Readonly<Record<string, Case>> = {
       ),
   },
   'instance masks add foreground and box losses per cell': {
-    objective: outlines,
+    objective: instanceSegmentation,
     shape: [2, 1, 85],
     defined: (outputs, targets) =>
       besideBoxes(outputs, targets, (more, ofMore) =>
@@ -118,12 +118,12 @@ const cases: Readonly<Record<string, Case>> = {
       ),
   },
   'token classification uses weighted per-token cross-entropy': {
-    objective: classPerToken,
+    objective: tokenClassification,
     shape: [4, 3],
     defined: (outputs, targets) => overGroups(inGroups(outputs, 3), inGroups(targets, 3), crossEntropy),
   },
   'question answering averages the start and end cross-entropies': {
-    objective: oneAnswer,
+    objective: questionAnswering,
     shape: [5, 2],
     defined(outputs, targets) {
       const ends = [0, 1].map((end) => outputs.filter((_, i) => i % 2 === end));
@@ -131,13 +131,13 @@ const cases: Readonly<Record<string, Case>> = {
     },
   },
   'multi-label classification uses mean binary cross-entropy': {
-    objective: manyLabels,
+    objective: multiLabel,
     shape: [3],
     kind: 'binaryCrossEntropy',
     defined: (outputs, targets) => sum(paired(outputs.map(sigmoid), targets, entropy)) / 3,
   },
   'a smoothed class gives a part of its target to all classes evenly': {
-    objective: oneClass,
+    objective: classification,
     shape: [3],
     settings: { labelSmoothing: 0.3 },
     defined: (outputs, targets) =>
@@ -147,7 +147,7 @@ const cases: Readonly<Record<string, Case>> = {
       ),
   },
   'a smoothed label turns a part of its target into one half': {
-    objective: manyLabels,
+    objective: multiLabel,
     shape: [3],
     kind: 'binaryCrossEntropy',
     settings: { labelSmoothing: 0.3 },
@@ -155,7 +155,7 @@ const cases: Readonly<Record<string, Case>> = {
       sum(paired(outputs, targets, (logit, is) => entropy(sigmoid(logit), 0.7 * is + 0.15))) / 3,
   },
   'the focal loss weighs the smoothed target of each class by how improbable it is': {
-    objective: oneClass,
+    objective: classification,
     shape: [3],
     kind: 'focal',
     settings: { labelSmoothing: 0.3, alpha: 0.5 },
@@ -168,7 +168,7 @@ const cases: Readonly<Record<string, Case>> = {
     },
   },
   'regression uses the error of the prediction': {
-    objective: oneNumber,
+    objective: regression,
     shape: [1],
     kind: 'mse',
     defined: ([found = 0], [wanted = 0]) => (found - wanted) ** 2,
@@ -206,13 +206,13 @@ const anyLoss = { kind: 'nextToken' };
 
 /** Checks the losses of training, and the losses and metrics of an evaluation. */
 function assertJudged(
-  { losses, byPlace }: Pick<Learning, 'losses' | 'byPlace'>,
+  { losses, perToken: byPlace }: Pick<Learning, 'losses' | 'perToken'>,
   batch: Batch,
   expected: { readonly losses: number[]; readonly figures: number[] },
 ): void {
   assertNear(losses(tf, batch, anyLoss).dataSync(), expected.losses);
   assert.ok(byPlace);
-  const judged = byPlace.judge(tf, tf.reshape(batch.outputs, [-1, 3]), byPlace.tokens(tf, batch));
+  const judged = byPlace.score(tf, tf.reshape(batch.outputs, [-1, 3]), byPlace.tokens(tf, batch));
   const means = judged.flatMap((values) => [...byPlace.mean(tf, values, batch).dataSync()]);
   assertNear(means, [...expected.losses, ...expected.figures]);
 }
@@ -222,7 +222,7 @@ test('every position but the last predicts the next token', () => {
   tf.tidy(() => {
     const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts) };
     const losses = [(2 * ofRight + ofWrong) / 3, (ofRight + 2 * ofWrong) / 3];
-    assertJudged(nextToken.learning, batch, { losses, figures: [2 / 3, 1 / 3] });
+    assertJudged(languageModeling.learning, batch, { losses, figures: [2 / 3, 1 / 3] });
   });
 });
 
@@ -231,6 +231,6 @@ test('the chat loss covers the selected positions and excludes padding', () => {
   tf.tidy(() => {
     const asked = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };
     const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts), asked };
-    assertJudged(reply.learning, batch, { losses: [(ofRight + ofWrong) / 2, ofRight], figures: [1 / 2, 1] });
+    assertJudged(chat.learning, batch, { losses: [(ofRight + ofWrong) / 2, ofRight], figures: [1 / 2, 1] });
   });
 });

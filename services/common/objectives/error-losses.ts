@@ -3,14 +3,14 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
 import type { Loss } from '../job/resolved-job.ts';
-import { nothing, positive } from '../job/schema/fields.ts';
+import { emptyObject, positive } from '../job/schema/fields.ts';
 import type { Ops } from '../layers/layer-kind.ts';
 
 export const errorLosses = {
-  mse: nothing(
+  mse: emptyObject(
     'Mean squared error (MSE, L2 loss). In classification, it compares softmax outputs with the one-hot label.',
   ),
-  mae: nothing('Mean absolute error (MAE, L1 loss), on the same values as `mse`.'),
+  mae: emptyObject('Mean absolute error (MAE, L1 loss), on the same values as `mse`.'),
   huber: z
     .strictObject({ delta: positive('The error at which the loss changes from quadratic to linear.').default(1) })
     .describe('Huber loss, on the same values as `mse`.'),

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Regions } from '../data/regions.ts';
-import { aboutRegions, regionsAbout } from './kept-regions.ts';
+import type { Annotations } from '../data/regions.ts';
+import { decodeRetainedAnnotations, encodeRetainedAnnotations } from './kept-regions.ts';
 
-const found = (count: number): Regions => ({
+const found = (count: number): Annotations => ({
   kind: 'boxes',
   width: 448,
   height: 336,
@@ -12,34 +12,37 @@ const found = (count: number): Regions => ({
 
 test('annotations are encoded as exactly representable numbers', () => {
   for (const count of [0, 1, 2, 3, 50]) {
-    const about = aboutRegions(found(count));
+    const about = encodeRetainedAnnotations(found(count));
     assert.ok(Object.values(about).every(Number.isSafeInteger));
-    assert.deepEqual(regionsAbout(JSON.parse(JSON.stringify(about))), found(count));
+    assert.deepEqual(decodeRetainedAnnotations(JSON.parse(JSON.stringify(about))), found(count));
   }
 });
 
 test('oversized and missing annotations decode to null', () => {
-  assert.deepEqual(aboutRegions(found(500)), {});
-  assert.equal(regionsAbout({}), null);
-  assert.equal(regionsAbout({ bytes: 1e12 }), null);
+  assert.deepEqual(encodeRetainedAnnotations(found(500)), {});
+  assert.equal(decodeRetainedAnnotations({}), null);
+  assert.equal(decodeRetainedAnnotations({ bytes: 1e12 }), null);
 });
 
 test('objects with oversized masks keep their boxes', () => {
   const box = { label: 1, edges: [0, 0, 100, 100], isIgnored: false } as const;
   const outline = { height: 100, borders: Array.from({ length: 4000 }, (_, i) => i) };
   const regions = { kind: 'boxes', width: 100, height: 100, boxes: [box] } as const;
-  assert.deepEqual(regionsAbout(aboutRegions({ ...regions, boxes: [{ ...box, outline }] })), regions);
+  assert.deepEqual(
+    decodeRetainedAnnotations(encodeRetainedAnnotations({ ...regions, boxes: [{ ...box, outline }] })),
+    regions,
+  );
 });
 
 test('a 3000-byte mask takes 500 numbers plus its length, and a longer one is dropped', () => {
   // The header takes nine bytes, a one-pixel run two, and the long run three.
-  const striped = (runs: number): Regions => {
+  const striped = (runs: number): Annotations => {
     const classes = Uint8Array.from({ length: runs + 200 }, (_, place) => (place < runs ? place % 2 : 2));
     const size = { width: classes.length, height: 1 };
     return { kind: 'mask', ...size, mask: { kind: 'mask', ...size, classes } };
   };
-  const about = aboutRegions(striped(1494));
+  const about = encodeRetainedAnnotations(striped(1494));
   assert.deepEqual([about.bytes, Object.keys(about).length], [3000, 501]);
-  assert.deepEqual(regionsAbout(about), striped(1494));
-  assert.deepEqual(aboutRegions(striped(1495)), {});
+  assert.deepEqual(decodeRetainedAnnotations(about), striped(1494));
+  assert.deepEqual(encodeRetainedAnnotations(striped(1495)), {});
 });

@@ -2,9 +2,9 @@
 // numbers, so each number carries six bytes.
 
 import { formOf } from '../data/packed-objects.ts';
-import { packRegions, type Regions, unpackRegions } from '../data/regions.ts';
+import { type Annotations, packAnnotations, unpackAnnotations } from '../data/regions.ts';
 
-type About = Readonly<Record<string, number>>;
+type SampleDetails = Readonly<Record<string, number>>;
 
 const bytesOfNumber = 6;
 const bytesName = 'bytes';
@@ -12,14 +12,14 @@ const bytesName = 'bytes';
  * Maximum bytes per sample, which bounds the message size for a large test set. Objects that exceed it are reduced to
  * their boxes; other annotations are dropped.
  */
-const keptBytesMax = 3000;
+const retainedBytesMax = 3000;
 
-export function aboutRegions(regions: Regions): About {
-  const packed = packRegions(regions);
-  if (packed.length > keptBytesMax) {
+export function encodeRetainedAnnotations(regions: Annotations): SampleDetails {
+  const packed = packAnnotations(regions);
+  if (packed.length > retainedBytesMax) {
     if (regions.kind !== 'boxes' || formOf(regions.boxes) === 'boxes') return {};
     const boxes = regions.boxes.map(({ label, edges, isIgnored }) => ({ label, edges, isIgnored }));
-    return aboutRegions({ ...regions, boxes });
+    return encodeRetainedAnnotations({ ...regions, boxes });
   }
   const bytes = Buffer.alloc(Math.ceil(packed.length / bytesOfNumber) * bytesOfNumber);
   bytes.set(packed);
@@ -30,12 +30,12 @@ export function aboutRegions(regions: Regions): About {
 }
 
 /** Decodes a retained sample's annotations. Returns null if it has none. */
-export function regionsAbout(about: About): Regions | null {
+export function decodeRetainedAnnotations(about: SampleDetails): Annotations | null {
   const length = about[bytesName];
-  if (length === undefined || !(length <= keptBytesMax)) return null;
+  if (length === undefined || !(length <= retainedBytesMax)) return null;
   const bytes = Buffer.alloc(Math.ceil(length / bytesOfNumber) * bytesOfNumber);
   for (let i = 0; i * bytesOfNumber < length; i++) {
     bytes.writeUIntLE(about[String(i)] ?? 0, i * bytesOfNumber, bytesOfNumber);
   }
-  return unpackRegions(bytes.subarray(0, length));
+  return unpackAnnotations(bytes.subarray(0, length));
 }

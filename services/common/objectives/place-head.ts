@@ -3,7 +3,7 @@
 import type { HeadChoice } from '../job/schema/head-layer.ts';
 
 /** Layers that keep height and width. */
-export const placeLayers = ['convolution', 'dropout', 'batchNormalization', 'activation'];
+export const spatialHeadLayers = ['convolution', 'dropout', 'batchNormalization', 'activation'];
 
 const convolution = (size: number): HeadChoice => ({ convolution: { filters: 128, size, activation: 'relu' } });
 

@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { keyedStream } from '../random/stream.ts';
-import { type Boxes, type Mask, unlabelled } from './label.ts';
-import { boxes } from './object-detection/boxes.ts';
+import { type Boxes, ignoreIndex, type Mask } from './label.ts';
+import { objectDetection } from './object-detection/boxes.ts';
 import { unscaled } from './objective.ts';
-import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
+import { semanticSegmentation } from './semantic-segmentation/class-per-place.ts';
 
 const grid = { height: 3, width: 4 };
 
@@ -17,7 +17,7 @@ function lossOf(
   outputs: readonly number[],
   { target, channels }: { target: Float32Array; channels: number },
 ) {
-  const { losses } = learning as typeof boxes.learning;
+  const { losses } = learning as typeof objectDetection.learning;
   const batch = {
     outputs: tf.tensor(outputs as number[], [1, grid.height, grid.width, channels]),
     targets: tf.tensor(target, [1, target.length]),
@@ -29,12 +29,12 @@ test('the mask loss is the cross-entropy of labeled pixels, averaged over all pi
   await tf.setBackend('cpu');
   const classes = 3;
   const network = { outputs: classes, grid, scale: unscaled };
-  const { learning } = classPerPlace;
+  const { learning } = semanticSegmentation;
   const size = learning.targetSize?.(network) as number;
   // The left half is class 2, and the right half is unlabeled.
   const mask: Mask = {
     ...{ kind: 'mask', width: 16, height: 12 },
-    classes: Uint8Array.from({ length: 16 * 12 }, (_, at) => (at % 16 < 8 ? 2 : unlabelled)),
+    classes: Uint8Array.from({ length: 16 * 12 }, (_, at) => (at % 16 < 8 ? 2 : ignoreIndex)),
   };
   const target = new Float32Array(size);
   learning.addTarget?.(target, mask, { share: 1, scale: unscaled, grid });
@@ -49,7 +49,7 @@ test('the box loss is focal loss plus GIoU, normalized by the positive cells', a
   await tf.setBackend('cpu');
   const classes = 2;
   const channels = classes + 4;
-  const { learning } = boxes;
+  const { learning } = objectDetection;
   const target = new Float32Array(learning.targetSize?.({ outputs: channels, grid, scale: unscaled }) as number);
   const label: Boxes = {
     ...{ kind: 'boxes', width: 40, height: 30 },

@@ -2,7 +2,7 @@
 // that they can start with the most informative samples.
 
 import type { SampleSize } from '../modalities/placement.ts';
-import type { FoundEntity } from './token-classification/found-entities.ts';
+import type { PredictedEntity } from './token-classification/found-entities.ts';
 
 export interface Suggestion {
   /** From 0 (certain) to 1 (a guess). Values are not comparable between tasks. */
@@ -14,7 +14,7 @@ export interface Suggestion {
 export type SuggestedLabel =
   | { readonly kind: 'classes'; readonly name: string; readonly score: number }
   | (SampleSize & { readonly kind: 'boxes'; readonly boxes: readonly SuggestedBox[] })
-  | { readonly kind: 'entities'; readonly entities: readonly FoundEntity[] }
+  | { readonly kind: 'entities'; readonly entities: readonly PredictedEntity[] }
   /** A mask, packed because the masks of many images are held at once. */
   | { readonly kind: 'masks'; readonly packed: Uint8Array };
 
@@ -26,7 +26,7 @@ export interface SuggestedBox {
 }
 
 /** Returns 1 minus the margin between the top two probabilities (margin sampling; Scheffer et al., 2001). */
-export function doubtOfClasses(probabilities: Float32Array): number {
+export function marginUncertainty(probabilities: Float32Array): number {
   let [first, second] = [0, 0];
   for (const one of probabilities) {
     if (one > first) [first, second] = [one, first];
@@ -36,8 +36,8 @@ export function doubtOfClasses(probabilities: Float32Array): number {
 }
 
 /** Returns the maximum uncertainty: one uncertain item requires review, however certain the others are. */
-export function largestDoubt(doubts: Iterable<number>): number {
+export function maxUncertainty(uncertainties: Iterable<number>): number {
   let largest = 0;
-  for (const doubt of doubts) largest = Math.max(largest, doubt);
+  for (const uncertainty of uncertainties) largest = Math.max(largest, uncertainty);
   return largest;
 }

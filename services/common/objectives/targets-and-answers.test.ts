@@ -1,65 +1,65 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outlineWithin } from '../data/outline.ts';
-import { unmovedPlaces } from '../modalities/placement.ts';
+import { maskWithinBox } from '../data/outline.ts';
+import { identityAffine } from '../modalities/placement.ts';
 import { objectiveOf } from '../tasks.ts';
 import { assertNear } from '../testing/assert-near.ts';
-import { moments } from './action-detection/moments.ts';
-import { oneClass } from './classification/one-class.ts';
-import { outlines } from './instance-segmentation/outlines.ts';
-import { points } from './keypoints/points.ts';
-import { tagSet, unlabelled } from './label.ts';
-import { manyLabels } from './multi-label/many-labels.ts';
-import { type Asked, type Seen, unscaled as scale } from './objective.ts';
-import { oneAnswer } from './question-answering/one-answer.ts';
-import { oneNumber } from './regression/one-number.ts';
-import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
-import { classPerToken } from './token-classification/class-per-token.ts';
+import { actionDetection } from './action-detection/moments.ts';
+import { classification } from './classification/one-class.ts';
+import { instanceSegmentation } from './instance-segmentation/outlines.ts';
+import { keypoints } from './keypoints/points.ts';
+import { ignoreIndex, tagSet } from './label.ts';
+import { multiLabel } from './multi-label/many-labels.ts';
+import { type EvaluationRequest, type PredictionContext, unscaled as scale } from './objective.ts';
+import { questionAnswering } from './question-answering/one-answer.ts';
+import { regression } from './regression/one-number.ts';
+import { semanticSegmentation } from './semantic-segmentation/class-per-place.ts';
+import { tokenClassification } from './token-classification/class-per-token.ts';
 
 /** Returns a target of the given size, after adding a label with weight 0.5. */
 function targetOf(
-  task: Pick<typeof oneClass, 'learning'> | unknown,
+  task: Pick<typeof classification, 'learning'> | unknown,
   length: number,
   label: unknown,
   more: object = {},
 ): number[] {
-  const { learning } = task as typeof oneClass;
+  const { learning } = task as typeof classification;
   const row = new Float32Array(length);
   learning.addTarget?.(row, label as number, { outputs: 2, share: 0.5, scale, ...more } as never);
   return [...row];
 }
 
 test('a regression target is standardized, and predictions are in the original unit', () => {
-  const output = (...values: readonly number[]) => oneNumber.output({ names: [], values } as never, { kind: 'mse' });
+  const output = (...values: readonly number[]) => regression.output({ names: [], values } as never, { kind: 'mse' });
   assert.deepEqual(output(1, 3, 1, 3)[1], { kind: 'rescaling', scale: 1, offset: 2 });
   assert.throws(() => output(2, 2), { code: 'DataInvalid', message: /found the label 2 for every training sample/ });
-  assert.deepEqual(targetOf(oneNumber, 1, 7, { scale: { scale: 2, offset: 1 } }), [1.5]);
-  const { answer } = oneNumber.answers;
+  assert.deepEqual(targetOf(regression, 1, 7, { scale: { scale: 2, offset: 1 } }), [1.5]);
+  const { format: answer } = regression.predictions;
   assert.deepEqual(answer('a', Float32Array.of(2.5), [], undefined).fields, { value: 2.5 });
   assert.throws(() => answer('a', Float32Array.of(Number.NaN), [], undefined), { code: 'NonFinite' });
 });
 
 test("a target has the label's weight at its class, or at each of its positions", () => {
-  assert.deepEqual(targetOf(oneClass, 3, 2), [0, 0, 0.5]);
+  assert.deepEqual(targetOf(classification, 3, 2), [0, 0, 0.5]);
   assert.deepEqual(
     [
-      oneClass.learning.isRight?.(Float32Array.of(1, 3, 2), 1),
-      oneClass.learning.isRight?.(Float32Array.of(1, 3, 2), 2),
+      classification.learning.isCorrect?.(Float32Array.of(1, 3, 2), 1),
+      classification.learning.isCorrect?.(Float32Array.of(1, 3, 2), 2),
     ],
     [true, false],
   );
   // Four tokens, of which the answer begins at the second and ends at the last.
-  assert.deepEqual(targetOf(oneAnswer, 8, { first: 1, last: 3 }), [0, 0.5, 0, 0, 0, 0, 0, 0.5]);
-  const words = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(unlabelled, 1, 0) };
-  assert.deepEqual(targetOf(classPerToken, 6, words), [0, 0, 0, 0.25, 0.25, 0]);
+  assert.deepEqual(targetOf(questionAnswering, 8, { first: 1, last: 3 }), [0, 0.5, 0, 0, 0, 0, 0, 0.5]);
+  const words = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(ignoreIndex, 1, 0) };
+  assert.deepEqual(targetOf(tokenClassification, 6, words), [0, 0, 0, 0.25, 0.25, 0]);
 });
 
 test('multi-label targets are independent, and predictions apply the thresholds', () => {
-  assert.deepEqual(targetOf(manyLabels, 3, tagSet([2, 0])), [0.5, 0, 0.5]);
-  const { answer } = manyLabels.answers;
+  assert.deepEqual(targetOf(multiLabel, 3, tagSet([2, 0])), [0.5, 0, 0.5]);
+  const { format: answer } = multiLabel.predictions;
   const names = ['run', 'jump', 'fly'];
   const told = (thresholds: readonly number[]) =>
-    answer('a', Float32Array.of(0.25, 0.75, 0.5), names, { thresholds } as unknown as Seen);
+    answer('a', Float32Array.of(0.25, 0.75, 0.5), names, { thresholds } as unknown as PredictionContext);
   assert.deepEqual(told([0.25, 0.8, 0.4]).fields.labels, ['fly', 'run']);
   assert.deepEqual(told([0.3, 0.8, 0.6]).shown, []);
   assert.throws(() => answer('a', Float32Array.of(Number.NaN, 0, 0), names), {
@@ -69,12 +69,12 @@ test('multi-label targets are independent, and predictions apply the thresholds'
 });
 
 test("a mask target has four times the output grid's resolution per side", () => {
-  const asked = { outputs: 2, grid: { height: 1, width: 1 }, scale } as Asked;
-  assert.equal(classPerPlace.learning.targetSize?.(asked as never), 32);
+  const asked = { outputs: 2, grid: { height: 1, width: 1 }, scale } as EvaluationRequest;
+  assert.equal(semanticSegmentation.learning.targetSize?.(asked as never), 32);
   const classes = new Uint8Array(32);
   classes[0] = 1;
-  classes[31] = unlabelled;
-  const target = targetOf(classPerPlace, 32, { kind: 'mask', width: 8, height: 4, classes }, asked);
+  classes[31] = ignoreIndex;
+  const target = targetOf(semanticSegmentation, 32, { kind: 'mask', width: 8, height: 4, classes }, asked);
   // Each cell covers two pixels, which add a quarter each.
   assert.deepEqual(
     [target.slice(0, 4), target.slice(-4)],
@@ -87,7 +87,7 @@ test("a mask target has four times the output grid's resolution per side", () =>
 
 test("an image's class fractions are means over its cells, largest first", () => {
   const outputs = Float32Array.of(0.75, 0.25, 0.25, 0.75, 0.25, 0.75, 0.25, 0.75);
-  const { fields, shown } = classPerPlace.answers.answer('a', outputs, ['sky', 'sea'], undefined);
+  const { fields, shown } = semanticSegmentation.predictions.format('a', outputs, ['sky', 'sea'], undefined);
   assert.deepEqual(fields, { shares: { sea: 0.625, sky: 0.375 } });
   assert.deepEqual(shown, [
     ['sea', '0.625'],
@@ -118,23 +118,27 @@ test("each task's output layer has the expected size for three classes, and its 
     const { output, learning } = objectiveOf(task);
     const [last] = output({ names: ['a', 'b', 'c'], values: [], skeleton }, { kind: '' });
     assert.ok(last?.kind === 'convolution' || last?.kind === 'dense');
-    const found = [last.kind === 'dense' ? last.units : last.filters, last.activation, learning.ending({ kind: '' })];
+    const found = [
+      last.kind === 'dense' ? last.units : last.filters,
+      last.activation,
+      learning.outputActivation({ kind: '' }),
+    ];
     assert.deepEqual(found, [numbers, activation, activation], task);
   }
 });
 
 test("a keypoint model's last layer stores the skeleton, and requires one", () => {
-  const ending = (more: object) => points.output({ names: ['a'], values: [], ...more }, { kind: '' })[0];
+  const ending = (more: object) => keypoints.output({ names: ['a'], values: [], ...more }, { kind: '' })[0];
   assert.deepEqual(ending({ skeleton }), { ...ending({ skeleton }), skeleton });
   assert.throws(() => ending({}), { code: 'ModelInvalid', message: /no keypoints/ });
-  assert.throws(() => points.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
+  assert.throws(() => keypoints.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
 });
 
 test("an object's cells regress its keypoints, weighted by size, and nearby cells learn offsets", () => {
   // The object covers 2 x 2 cells, with its nose at the center of the first. The tail is unlabeled.
   const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
   const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };
-  const target = targetOf(points, 16 * (7 + 2 * 8), label, { grid: { height: 4, width: 4 }, skeleton });
+  const target = targetOf(keypoints, 16 * (7 + 2 * 8), label, { grid: { height: 4, width: 4 }, skeleton });
   const at = (place: number, point: number) => target.slice(16 * 7 + 8 * (2 * place + point)).slice(0, 8);
   // Three cells are heatmap positives for the nose, and four learn the offset.
   assertNear(at(1, 0), [-1 / 4, 0, 1 / 4, 1, 1 / 3, -1, 0, 1 / 4]);
@@ -145,9 +149,9 @@ test("an object's cells regress its keypoints, weighted by size, and nearby cell
 
 test('a mask cell learns its foreground fraction, and the box weighted by that fraction', () => {
   const edges = [0, 0, 3, 2] as const;
-  const object = { label: 0, isIgnored: false, edges, outline: outlineWithin(edges, 8, () => true) };
+  const object = { label: 0, isIgnored: false, edges, outline: maskWithinBox(edges, 8, () => true) };
   const label = { width: 8, height: 8, boxes: [object] };
-  const cells = targetOf(outlines, 7 + 16 * 7, label, { grid: { height: 1, width: 1 } }).slice(7);
+  const cells = targetOf(instanceSegmentation, 7 + 16 * 7, label, { grid: { height: 1, width: 1 } }).slice(7);
   assertNear(cells.slice(0, 7), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 4, 1 / 8, 2 / 3]);
   assertNear(cells.slice(7, 14), [1 / 2, 1 / 16, 3 / 8, 1 / 8, 0.05, 1 / 8, 1 / 3]);
   assertNear(cells.slice(14, 21), [0, 1 / 16, 1, 1, 1, 1, 0]);
@@ -156,9 +160,9 @@ test('a mask cell learns its foreground fraction, and the box weighted by that f
 test('segments are sorted by start, in seconds, and clipped to the video', () => {
   const own = [Math.log(0.5 / 4), Math.log(0.5 / 4)];
   const outputs = Float32Array.from([4, -30, -30, 9].flatMap((logit) => [logit, ...own]));
-  const placement = { width: 40, height: 1, map: unmovedPlaces };
+  const placement = { width: 40, height: 1, map: identityAffine };
   const seen = { outputs: 3, scale, grid: { height: 1, width: 4 }, size: { width: 35, height: 1 }, placement };
-  assert.deepEqual(moments.answers.answer('a', outputs, ['run'], seen).shown, [
+  assert.deepEqual(actionDetection.predictions.format('a', outputs, ['run'], seen).shown, [
     ['0:00.0 to 0:10.0 run', '0.50'],
     ['0:30.0 to 0:35.0 run', '0.99'],
   ]);
@@ -172,7 +176,7 @@ test("a NaN output is reported with its sample's name", () => {
     'tokenClassification',
     'questionAnswering',
   ] as const) {
-    const asking = () => objectiveOf(task).answers.answer('a.png', Float32Array.of(1, Number.NaN), ['x', 'y']);
+    const asking = () => objectiveOf(task).predictions.format('a.png', Float32Array.of(1, Number.NaN), ['x', 'y']);
     assert.throws(asking, { code: 'NonFinite', message: /^a\.png: .*(NaN|not finite)/ }, task);
   }
 });

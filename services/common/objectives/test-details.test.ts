@@ -2,24 +2,24 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EvaluationSums } from '../evaluation/evaluation-sums.ts';
 import { newTally, type Tally } from '../evaluation/totals.ts';
-import { reply } from './chat/reply.ts';
-import { confidenceCell } from './classification/confidence-cells.ts';
-import { classEnding } from './classification/losses.ts';
+import { chat } from './chat/reply.ts';
+import { confidenceBin } from './classification/confidence-cells.ts';
+import { classActivation } from './classification/losses.ts';
 import { classDetails } from './classification/test-details.ts';
-import { regionsAbout } from './kept-regions.ts';
-import { tagSet, unlabelled } from './label.ts';
-import { manyLabels } from './multi-label/many-labels.ts';
-import { foundByScore } from './object-detection/average-precision.ts';
-import { boxes } from './object-detection/boxes.ts';
-import { judged, overlaps } from './object-detection/match-boxes.ts';
-import { type Asked, unscaled as scale } from './objective.ts';
-import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
-import { enlarged } from './semantic-segmentation/enlarge.ts';
-import { maskCounting, maskDetails, maskMetrics } from './semantic-segmentation/overlap.ts';
+import { decodeRetainedAnnotations } from './kept-regions.ts';
+import { ignoreIndex, tagSet } from './label.ts';
+import { multiLabel } from './multi-label/many-labels.ts';
+import { detectionsAtThreshold } from './object-detection/average-precision.ts';
+import { objectDetection } from './object-detection/boxes.ts';
+import { iouThresholds, matchBoxes } from './object-detection/match-boxes.ts';
+import { type EvaluationRequest, unscaled as scale } from './objective.ts';
+import { semanticSegmentation } from './semantic-segmentation/class-per-place.ts';
+import { upsampledArgmax } from './semantic-segmentation/enlarge.ts';
+import { maskAccumulator, maskDetails, maskMetrics } from './semantic-segmentation/overlap.ts';
 import { evaluated } from './testing/evaluated.ts';
-import { classPerToken } from './token-classification/class-per-token.ts';
-import { entityCounting, entityDetails, entityMetrics } from './token-classification/entity-figures.ts';
-import { foundEntities } from './token-classification/found-entities.ts';
+import { tokenClassification } from './token-classification/class-per-token.ts';
+import { entityAccumulator, entityDetails, entityMetrics } from './token-classification/entity-figures.ts';
+import { decodeEntities } from './token-classification/found-entities.ts';
 
 const ids = { at: (row: number) => ['a.png', 'b.png'][row] as string };
 
@@ -40,7 +40,7 @@ test('detections match unmatched objects above the IoU threshold, in descending 
     { box: [22, 2, 4, 4], score: 0.5 },
     { box: [40, 0, 5, 5], score: 0.9 },
   ] as const;
-  const results = judged(found, truths);
+  const results = matchBoxes(found, truths);
   const counted = results.map(({ score, right, ignored }) => [score, right.toString(2), ignored.toString(2)]);
   // The box with score 0.7 has IoU 0.6, so it matches at 0.5, 0.55 and 0.6. The next box matches at the higher
   // thresholds.
@@ -51,13 +51,13 @@ test('detections match unmatched objects above the IoU threshold, in descending 
     [0.6, high, '0'],
     [0.5, '0', '1111111111'],
   ]);
-  assert.deepEqual([overlaps.length, overlaps[0], overlaps.at(-1)], [10, 0.5, 0.95]);
+  assert.deepEqual([iouThresholds.length, iouThresholds[0], iouThresholds.at(-1)], [10, 0.5, 0.95]);
 });
 
 test("a label's metrics use its threshold, and correct samples are not listed as errors", () => {
-  const { evaluation } = manyLabels;
+  const { evaluation } = multiLabel;
   const network = { outputs: 2, scale, thresholds: [0.5, 0.25] };
-  const counting = evaluation.counting({ ...network, temperatures: [], isTest: true, samples: 2 });
+  const counting = evaluation.accumulator({ ...network, temperatures: [], isTest: true, samples: 2 });
   const sums = sumsOf(2, (part) => {
     counting.add(part, { sample: 0, label: tagSet([0]), loss: 0.1, outputs: Float32Array.of(0.75, 0.125) });
     counting.add(part, { sample: 1, label: tagSet([]), loss: 0.9, outputs: Float32Array.of(0.5, 0.125) });
@@ -79,11 +79,11 @@ test('boxes are counted from the confidence threshold, excluding those in a crow
     'boxes 1 0 0': { cells: [high], counts: [1] },
     'boxes 1 0 1': { cells: [high], counts: [7] },
   };
-  assert.deepEqual([...foundByScore(counts, 0.4)], [[1, { all: 3, right: 2 }]]);
+  assert.deepEqual([...detectionsAtThreshold(counts, 0.4)], [[1, { all: 3, right: 2 }]]);
 });
 
 test('a detector that finds nothing has missed every object, and its image is kept', () => {
-  const asked = { outputs: 6, grid: { height: 1, width: 1 }, isTest: true } as Asked;
+  const asked = { outputs: 6, grid: { height: 1, width: 1 }, isTest: true } as EvaluationRequest;
   const label = {
     kind: 'boxes',
     width: 10,
@@ -91,8 +91,10 @@ test('a detector that finds nothing has missed every object, and its image is ke
     boxes: [{ label: 1, edges: [0, 0, 5, 5], isIgnored: false }],
   } as const;
   const outputs = new Float32Array(6).fill(-30);
-  const sums = sumsOf(1, (part) => boxes.evaluation.counting(asked).add(part, { sample: 1, label, outputs, loss: 0 }));
-  const { worstMistakes, tables = [] } = boxes.evaluation.details(sums, {
+  const sums = sumsOf(1, (part) =>
+    objectDetection.evaluation.accumulator(asked).add(part, { sample: 1, label, outputs, loss: 0 }),
+  );
+  const { worstMistakes, tables = [] } = objectDetection.evaluation.details(sums, {
     names: ['cat', 'dog'],
     ids,
     outputs: 6,
@@ -104,7 +106,7 @@ test('a detector that finds nothing has missed every object, and its image is ke
     ['cat', 0, '–', '–', '–', '–'],
     ['dog', 1, 0, 0, '–', 0],
   ]);
-  const { map, map50 } = boxes.evaluation.metrics(sums, { outputs: 6, scale });
+  const { map, map50 } = objectDetection.evaluation.metrics(sums, { outputs: 6, scale });
   assert.deepEqual([map, map50], [0, 0]);
 });
 
@@ -112,18 +114,18 @@ test('a pixel between two cells gets the class with the higher interpolated prob
   // A 1 x 2 grid: the first cell is confident of class 0, and the second less confident of class 1.
   const probabilities = Float32Array.of(1, 0, 0.4, 0.6);
   const grid = { height: 1, width: 2, classes: 2 };
-  assert.deepEqual([...enlarged(probabilities, grid, { height: 1, width: 8 })], [0, 0, 0, 0, 0, 1, 1, 1]);
-  assert.deepEqual([...enlarged(probabilities, grid, { height: 2, width: 2 })], [0, 1, 0, 1]);
+  assert.deepEqual([...upsampledArgmax(probabilities, grid, { height: 1, width: 8 })], [0, 0, 0, 0, 0, 1, 1, 1]);
+  assert.deepEqual([...upsampledArgmax(probabilities, grid, { height: 2, width: 2 })], [0, 1, 0, 1]);
 });
 
 test('masks are evaluated on labeled pixels only', () => {
-  const asked = { outputs: 3, grid: { height: 1, width: 4 }, isTest: true } as Asked;
-  const classes = Uint8Array.of(0, 1, 1, unlabelled);
+  const asked = { outputs: 3, grid: { height: 1, width: 4 }, isTest: true } as EvaluationRequest;
+  const classes = Uint8Array.of(0, 1, 1, ignoreIndex);
   const outputs = Float32Array.of(1, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 1);
   const label = { kind: 'mask', width: 4, height: 1, classes } as const;
   const sums = sumsOf(1, (part) => {
     part.add('loss', 0.5);
-    maskCounting(asked).add(part, { sample: 0, label, outputs, loss: 0.5 });
+    maskAccumulator(asked).add(part, { sample: 0, label, outputs, loss: 0.5 });
   });
   // Class 0: one of the two that were found; class 1: one of two that there are.
   assert.deepEqual(maskMetrics(sums, { outputs: 3, scale }), {
@@ -143,12 +145,12 @@ test('masks are evaluated on labeled pixels only', () => {
 
 test('an entity is correct only if its whole span matches', () => {
   const names = ['O', 'B-person', 'I-person', 'B-place', 'I-place'];
-  const truth = Uint8Array.of(unlabelled, 1, 2, 0, 3);
+  const truth = Uint8Array.of(ignoreIndex, 1, 2, 0, 3);
   const answer = [0, 1, 0, 0, 3];
   const outputs = Float32Array.from(answer.flatMap((tag) => names.map((_, i) => Number(i === tag))));
-  const asked = { outputs: 5, isTest: true } as Asked;
+  const asked = { outputs: 5, isTest: true } as EvaluationRequest;
   const label = { kind: 'mask', width: 5, height: 1, classes: truth } as const;
-  const sums = sumsOf(1, (part) => entityCounting(asked).add(part, { sample: 0, label, outputs, loss: 0 }));
+  const sums = sumsOf(1, (part) => entityAccumulator(asked).add(part, { sample: 0, label, outputs, loss: 0 }));
   const { entityF1, tokenAccuracy } = entityMetrics(sums, { outputs: 5, scale });
   assert.deepEqual([entityF1, tokenAccuracy], [0.5, 0.75]);
   const { worstMistakes, tables = [] } = entityDetails(sums, { names, ids, outputs: 5, scale });
@@ -168,7 +170,7 @@ test('predicted entities are spans of the text, with the mean confidence of thei
   ];
   const outputs = Float32Array.of(1, 0, 0, 0, 0.75, 0.25, 0, 0.5, 0.5, 1, 0, 0, 0, 0, 1);
   outputs.set([0, 0.25, 0.75], 6);
-  assert.deepEqual(foundEntities(outputs, names, words), [
+  assert.deepEqual(decodeEntities(outputs, names, words), [
     { class: 'person', text: 'Ada Byron,', start: 4, end: 14, score: 2.5 / 3 },
   ]);
 });
@@ -192,26 +194,26 @@ test('the report of a classifier has the samples of each class, and the worst mi
 });
 
 test('predictions are grouped by tenths of their probability, and a certain one is in the last', () => {
-  assert.deepEqual([0, 0.0999, 0.1, 0.95, 1].map(confidenceCell), [0, 0, 1, 9, 9]);
+  assert.deepEqual([0, 0.0999, 0.1, 0.95, 1].map(confidenceBin), [0, 0, 1, 9, 9]);
   const losses = ['crossEntropy', 'binaryCrossEntropy', 'mse'] as const;
   assert.deepEqual(
-    losses.map((kind) => classEnding({ kind, labelSmoothing: 0 })),
+    losses.map((kind) => classActivation({ kind, labelSmoothing: 0 })),
     ['softmax', 'sigmoid', 'softmax'],
   );
 });
 
 test('chat logits are computed only for reply tokens, each at the preceding position', () => {
   const mask = { kind: 'mask', width: 6, height: 1, classes: Uint8Array.of(0, 0, 1, 1, 0, 1) } as const;
-  assert.deepEqual(reply.learning.askedPlaces?.(mask), [1, 2, 4]);
-  assert.equal(reply.learning.weightOf?.(mask), 3);
+  assert.deepEqual(chat.learning.lossPositions?.(mask), [1, 2, 4]);
+  assert.equal(chat.learning.weightOf?.(mask), 3);
   const few = { ...mask, classes: Uint8Array.of(0, 1) };
-  const counting = reply.evaluation.counting({ outputs: 1, isTest: false } as Asked);
+  const counting = chat.evaluation.accumulator({ outputs: 1, isTest: false } as EvaluationRequest);
   const sums = sumsOf(2, (part) => {
     counting.add(part, { sample: 0, label: mask, outputs: Float32Array.of(1), loss: 1 });
     counting.add(part, { sample: 1, label: few, outputs: Float32Array.of(0), loss: 5 });
   });
   // Four tokens in all, three of which have the loss 1 and were right.
-  const { loss, nextTokens } = reply.evaluation.metrics(sums, { outputs: 1, scale }) as {
+  const { loss, nextTokens } = chat.evaluation.metrics(sums, { outputs: 1, scale }) as {
     loss: number;
     nextTokens?: number;
   };
@@ -227,21 +229,21 @@ test('an entity that is found too often lowers precision and not recall, and a t
     { label: aRow(1, 0), outputs: [...begin, ...outside], loss: 1 },
     { label: aRow(1, 0), outputs: [...begin, ...begin], loss: 2 },
   ];
-  const { metrics, details } = evaluated(classPerToken, { outputs: 3, scale }, answers);
+  const { metrics, details } = evaluated(tokenClassification, { outputs: 3, scale }, answers);
   assert.deepEqual(metrics, { loss: 1.5, entityF1: 0.8, tokenAccuracy: 0.75, count: 2 });
   const { worstMistakes, tables } = details(['O', 'B-person', 'I-person']);
   assert.match(worstMistakes.map(({ id, prediction }) => `${id}: ${prediction}`).join('\n'), /^b: 1 entity missed.*$/);
   assert.deepEqual(tables?.[0]?.rows, [['person', 2, 0.667, 1, 0.8]]);
-  assert.deepEqual(evaluated(classPerToken, { outputs: 3, scale, isTest: false }, answers).sums.kept, {});
+  assert.deepEqual(evaluated(tokenClassification, { outputs: 3, scale, isTest: false }, answers).sums.kept, {});
 });
 
 test('an incorrect mask is retained at four times the grid resolution, and a correct one is not', () => {
   const answers = [aRow(0, 1), aRow(1, 1)].map((label) => ({ label, outputs: [1, 0, 0, 1] }));
-  const { sums } = evaluated(classPerPlace, { outputs: 2, grid: { height: 1, width: 2 }, scale }, answers);
+  const { sums } = evaluated(semanticSegmentation, { outputs: 2, grid: { height: 1, width: 2 }, scale }, answers);
   const line = [0, 0, 0, 0, 1, 1, 1, 1];
   const mask = { ...aRow(...line, ...line, ...line, ...line), width: 8, height: 4 };
   assert.deepEqual(
-    sums.kept.mistakes?.samples.map(({ sample, about }) => [sample, regionsAbout(about)]),
+    sums.kept.mistakes?.samples.map(({ sample, about }) => [sample, decodeRetainedAnnotations(about)]),
     [[1, { kind: 'mask', width: 2, height: 1, mask }]],
   );
 });

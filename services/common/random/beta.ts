@@ -13,8 +13,8 @@ export function symmetricBeta(stream: RandomStream, alpha: number): number {
  */
 function johnk(stream: RandomStream, alpha: number): number {
   for (;;) {
-    const x = Math.log(inside(stream)) / alpha;
-    const y = Math.log(inside(stream)) / alpha;
+    const x = Math.log(openUniform(stream)) / alpha;
+    const y = Math.log(openUniform(stream)) / alpha;
     const largest = Math.max(x, y);
     const sum = largest + Math.log(Math.exp(x - largest) + Math.exp(y - largest));
     if (sum <= 0) return Math.exp(x - sum);
@@ -25,7 +25,7 @@ function johnk(stream: RandomStream, alpha: number): number {
 function cheng(stream: RandomStream, alpha: number): number {
   const rate = Math.sqrt(1 / alpha);
   for (;;) {
-    const [first, second] = [inside(stream), inside(stream)];
+    const [first, second] = [openUniform(stream), openUniform(stream)];
     const v = rate * Math.log(first / (1 - first));
     const w = alpha * Math.exp(v);
     const accepted = 2 * alpha * Math.log((2 * alpha) / (alpha + w)) + (alpha + 1 / rate) * v - Math.log(4);
@@ -34,6 +34,6 @@ function cheng(stream: RandomStream, alpha: number): number {
 }
 
 /** A uniform sample from the open interval (0, 1). */
-function inside(stream: RandomStream): number {
+function openUniform(stream: RandomStream): number {
   return (stream.uint32() + 0.5) / 2 ** 32;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
 import type { Metrics } from '../results/figures.ts';
-import { judgeRun, servingText } from './serving.ts';
+import { decideServing, servingText } from './serving.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -18,7 +18,7 @@ for (const [what, own, served, isServed, words] of [
   ['has no metric', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
 ] as const) {
   it(`${isServed ? 'serves' : 'does not serve'} a model that ${what}`, () => {
-    const judged = judgeRun(plan, own, served);
+    const judged = decideServing(plan, own, served);
     assert.equal(judged.isServed, isServed);
     assert.ok(judged.reason.includes(words), judged.reason);
   });
@@ -26,25 +26,26 @@ for (const [what, own, served, isServed, words] of [
 
 it('goes by the metric of the job', () => {
   const [own, served] = [figures(0.9, 1, { macroF1: 0.5 }), figures(0.8, 1, { macroF1: 0.7 })];
-  assert.equal(judgeRun({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
+  assert.equal(decideServing({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
 });
 
 it('serves a worse model, and one that was not compared, only where the job says always', () => {
   for (const served of [figures(1, 0), undefined]) {
-    const judged = (serve: 'ifBetter' | 'always') => judgeRun({ ...plan, serve }, figures(0.5, 1), served).isServed;
+    const judged = (serve: 'ifBetter' | 'always') =>
+      decideServing({ ...plan, serve }, figures(0.5, 1), served).isServed;
     assert.deepEqual([judged('ifBetter'), judged('always')], [false, true]);
   }
 });
 
 it('serves the first model of a job, however poor it is', () => {
-  const judged = judgeRun({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
+  const judged = decideServing({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
   assert.deepEqual([judged.isServed, judged.before], [true, undefined]);
   assert.match(judged.reason, /first/);
 });
 
 it('reports the comparison, and whether serve: always forced the decision', () => {
   const said = (serve: 'ifBetter' | 'always', served?: Metrics) =>
-    servingText(judgeRun({ ...plan, serve }, figures(0.5, 1), served));
+    servingText(decideServing({ ...plan, serve }, figures(0.5, 1), served));
   golden('always, better', said('always', figures(0.25, 1)));
   golden('always, worse', said('always', figures(0.75, 1)));
   golden('ifBetter, worse', said('ifBetter', figures(0.75, 1)));
@@ -54,7 +55,7 @@ it('reports the comparison, and whether serve: always forced the decision', () =
 
 it('compares by loss if there is no other metric, and records the baseline', () => {
   const test = { loss: 2, count: 9 };
-  const { reason, ...decision } = judgeRun(plan, test, test);
+  const { reason, ...decision } = decideServing(plan, test, test);
   assert.deepEqual(decision, { isServed: false, before: { run: 'a-1', test } });
   assert.match(reason, /a-1 .*: loss 2\.0000 \S+ 2\.0000$/);
 });

@@ -2,12 +2,12 @@
 
 import type { RepeatPlan } from '../job/job-plan.ts';
 import type { Metrics } from '../results/figures.ts';
-import { isLess, mainFigure, metricText, metricTitle } from '../results/metric-text.ts';
+import { isLowerBetter, mainMetric, metricText, metricTitle } from '../results/metric-text.ts';
 import type { Serving } from '../results/report.ts';
 import { compareStandings } from '../sweep/compare-trials.ts';
 
 /** `test` and `servedTest`: the metrics of this run's model and of the served one, on the same samples. */
-export function judgeRun({ serve, metric, served }: RepeatPlan, test: Metrics, servedTest?: Metrics): Serving {
+export function decideServing({ serve, metric, served }: RepeatPlan, test: Metrics, servedTest?: Metrics): Serving {
   if (!served) return { isServed: true, reason: 'it is the first model of this job' };
   const { run, unlike = 'it was not tested' } = served;
   const isForced = serve === 'always';
@@ -15,16 +15,16 @@ export function judgeRun({ serve, metric, served }: RepeatPlan, test: Metrics, s
     const next = isForced ? 'repeat.serve is always' : 'set repeat.serve: always to replace it with the next run';
     return { isServed: isForced, reason: `${run} cannot be compared, because ${unlike}; ${next}`, before: { run } };
   }
-  const main = mainFigure(test, metric)?.name ?? 'loss';
+  const main = mainMetric(test, metric)?.name ?? 'loss';
   const standing = (of: Metrics) => ({ epochs: 0, value: of[main] ?? Number.NaN, loss: of.loss });
-  const isBetter = compareStandings(standing(test), standing(servedTest), isLess(main)) < 0;
+  const isBetter = compareStandings(standing(test), standing(servedTest), isLowerBetter(main)) < 0;
   // The loss breaks ties.
   const shown = test[main] === servedTest[main] && main !== 'loss' ? [main, 'loss'] : [main];
-  const figures = shown.map((name) => {
+  const comparisons = shown.map((name) => {
     const [own, other] = [test, servedTest].map((of) => metricText(name, of[name] ?? Number.NaN));
     return `${metricTitle(name)} ${own} vs. ${other}`;
   });
-  const compared = `${isBetter ? 'better' : 'no better'} than ${run} on the same test set: ${figures.join(', ')}`;
+  const compared = `${isBetter ? 'better' : 'no better'} than ${run} on the same test set: ${comparisons.join(', ')}`;
   return {
     isServed: isBetter || isForced,
     reason: isBetter || !isForced ? compared : `${compared}; repeat.serve is always`,

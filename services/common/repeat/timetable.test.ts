@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nextTime, timetableProblems } from './timetable.ts';
+import { cronProblems, nextTime } from './timetable.ts';
 
 test('the next time is after the given one, by the clocks of the time zone', () => {
   const nightly = { schedule: '0 2 * * *', timeZone: 'Europe/Berlin' };
@@ -10,7 +10,7 @@ test('the next time is after the given one, by the clocks of the time zone', () 
 
 test('a schedule is a cron expression or macro, not a single date', () => {
   const wrongFields = (schedule: string, timeZone = 'UTC') =>
-    timetableProblems({ schedule, timeZone }).map(({ path }) => path.join('.'));
+    cronProblems({ schedule, timeZone }).map(({ path }) => path.join('.'));
   assert.deepEqual(wrongFields('@weekly'), []);
   assert.deepEqual(wrongFields('@weekly', 'Mars/Olympus'), ['spec.repeat.timeZone']);
   for (const schedule of ['2030-01-31T02:00:00', '0 0 2 * * *', 'nightly']) {

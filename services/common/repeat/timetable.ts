@@ -3,19 +3,19 @@
 import { Cron } from 'croner';
 import type { Problem } from '../job/problem.ts';
 
-export interface Timetable {
+export interface CronSchedule {
   /** A five-field cron expression, or a macro such as @daily. */
   readonly schedule: string;
   readonly timeZone: string;
 }
 
 /** The first time of the schedule after the given one, both in milliseconds since 1970; null where there is none. */
-export function nextTime({ schedule, timeZone }: Timetable, after: number): number | null {
+export function nextTime({ schedule, timeZone }: CronSchedule, after: number): number | null {
   return new Cron(schedule, { timezone: timeZone, mode: '5-part' }).nextRun(new Date(after))?.getTime() ?? null;
 }
 
-export function timetableProblems({ schedule, timeZone }: Timetable): Problem[] {
-  const at = (key: keyof Timetable, message: string): Problem[] => [{ path: ['spec', 'repeat', key], message }];
+export function cronProblems({ schedule, timeZone }: CronSchedule): Problem[] {
+  const at = (key: keyof CronSchedule, message: string): Problem[] => [{ path: ['spec', 'repeat', key], message }];
   if (!hasTimes({ schedule: '@daily', timeZone })) {
     return at('timeZone', `found "${timeZone}"; expected the name of a time zone, such as Europe/Berlin or UTC`);
   }
@@ -26,9 +26,9 @@ export function timetableProblems({ schedule, timeZone }: Timetable): Problem[] 
   return at('schedule', `found "${schedule}"; ${expected}`);
 }
 
-function hasTimes(timetable: Timetable): boolean {
+function hasTimes(cron: CronSchedule): boolean {
   try {
-    return nextTime(timetable, 0) !== null;
+    return nextTime(cron, 0) !== null;
   } catch {
     return false;
   }

@@ -2,11 +2,11 @@
 
 import { classSizesText } from '../data/class-counts.ts';
 import { assertNever } from '../errors/thaw-error.ts';
-import { bytesText, figureText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
+import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
 import type { ClassifierMetrics, Metrics, Retention, RolledBack } from './figures.ts';
 import type { JobEvent } from './job-event.ts';
-import { lossWords, otherWords } from './metric-text.ts';
-import { epochInStage, type SeenRun, stageOf } from './seen-run.ts';
+import { lossSummary, metricsSummary } from './metric-text.ts';
+import { epochInStage, type ObservedRun, stageOf } from './seen-run.ts';
 
 export interface EventText {
   readonly text: string;
@@ -28,7 +28,7 @@ export function isMinor({ kind }: JobEvent): boolean {
 }
 
 /** Formats an event. `run` must already include this event. */
-export function eventText(event: JobEvent, run: SeenRun): EventText {
+export function eventText(event: JobEvent, run: ObservedRun): EventText {
   switch (event.kind) {
     case 'jobStarted': {
       const { name, trainers, shards, stages, classes, warnings = [] } = event;
@@ -52,11 +52,11 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
     case 'generationStarted':
       return membershipText(event);
     case 'sourceTested':
-      return oneLine(`before training: ${figuresText(event.test)}`);
+      return oneLine(`before training: ${metricsText(event.test)}`);
     case 'servedTested':
-      return oneLine(`currently served (${event.run}): ${figuresText(event.test)}`);
+      return oneLine(`currently served (${event.run}): ${metricsText(event.test)}`);
     case 'oldTaskMeasured':
-      return oneLine(`previous task before training: ${oldTaskText(event.oldTask)}`);
+      return oneLine(`previous task before training: ${previousTaskText(event.oldTask)}`);
     case 'stageStarted': {
       const most = `${plural(event.epochsMax, 'epoch')}, ${plural(event.stepsMax, 'step')}`;
       return oneLine(`${stageText(event, run)}: at most ${most}`, 'bold');
@@ -68,7 +68,7 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
     case 'epochTrained': {
       const { epoch, learningRate, seconds } = event;
       const how = `learning rate ${shortText(learningRate)}, ${secondsText(seconds)}`;
-      return oneLine(`epoch ${epochInStage(run, epoch)} trained: ${lossWords(event)}, ${how}`);
+      return oneLine(`epoch ${epochInStage(run, epoch)} trained: ${lossSummary(event)}, ${how}`);
     }
     case 'epochEvaluated':
       return evaluatedText(event, run);
@@ -97,12 +97,12 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
   }
 }
 
-function oldTaskText({ accuracy, count }: ClassifierMetrics): string {
+function previousTaskText({ accuracy, count }: ClassifierMetrics): string {
   return `accuracy ${shareText(accuracy)}, ${plural(count, 'sample')}`;
 }
 
 /** Explains why a trainer that joins without a shared feature cache starts late, and how to avoid that. */
-export const apartText =
+export const unsharedFeaturesText =
   'computes its own features before it trains; set trainers.cache.shared to share them between trainers';
 
 /** Events about changes to the group of trainers. */
@@ -129,7 +129,7 @@ function membershipText(event: MembershipEvent): EventText {
       // The version names every library, most often the engine's own first.
       const [own = ''] = version.split(',');
       const text = `${event.trainer} ready: ${own.startsWith(engine) ? own : `${engine} ${own}`} on ${device}`;
-      return event.computesApart ? prose(`${text}. It ${apartText}`, 'plain') : oneLine(text);
+      return event.computesApart ? prose(`${text}. It ${unsharedFeaturesText}`, 'plain') : oneLine(text);
     }
     case 'trainerLost':
       return prose(`${event.trainer} (pid ${event.pid}) lost: ${event.reason}`, 'warning');
@@ -158,13 +158,13 @@ function membershipText(event: MembershipEvent): EventText {
 
 type Reused = Extract<JobEvent, { readonly kind: 'stageReused' }>;
 
-function reusedText(event: Reused, run: SeenRun): EventText {
+function reusedText(event: Reused, run: ObservedRun): EventText {
   const { job, trainedAt, epochs, steps, seconds, bestEpoch, rolledBack, reason } = event;
   const by = `trained by job ${job} at ${trainedAt.slice(0, 16).replace('T', ' ')} UTC`;
   const cost = `${plural(epochs, 'epoch')}, ${plural(steps, 'step')} in ${secondsText(seconds)}`;
   const head = `${stageText(event, run)} reused: ${by} (${cost})`;
   return rolledBack
-    ? prose(`${head}; ${reason}; ${undoneText(rolledBack, run)}`, 'warning')
+    ? prose(`${head}; ${reason}; ${rollbackText(rolledBack, run)}`, 'warning')
     : prose(`${head}; best epoch ${epochInStage(run, bestEpoch)}`, 'good');
 }
 
@@ -175,15 +175,15 @@ function continuedText({ epochs, job, trainedAt }: Extract<JobEvent, { readonly 
 
 type StageEnded = Extract<JobEvent, { readonly kind: 'stageEnded' }>;
 
-function endedText(event: StageEnded, run: SeenRun): EventText {
+function endedText(event: StageEnded, run: ObservedRun): EventText {
   const { reason, seconds, bestEpoch, rolledBack } = event;
   const head = `${stageText(event, run)} ended after ${secondsText(seconds)}: ${reason}`;
   return rolledBack
-    ? prose(`${head}; ${undoneText(rolledBack, run)}`, 'warning')
+    ? prose(`${head}; ${rollbackText(rolledBack, run)}`, 'warning')
     : prose(`${head}; best epoch ${epochInStage(run, bestEpoch)}`, 'plain');
 }
 
-function undoneText({ toEpoch }: RolledBack, run: SeenRun): string {
+function rollbackText({ toEpoch }: RolledBack, run: ObservedRun): string {
   if (toEpoch === null) return 'rolled back to the pretrained weights and an untrained head';
   const to = stageOf(run, toEpoch);
   return `rolled back to epoch ${epochInStage(run, toEpoch)} of stage "${to?.name ?? ''}"`;
@@ -193,7 +193,7 @@ type Resumed = Extract<JobEvent, { readonly kind: 'jobResumed' }>;
 
 function resumedText(
   { step, stepsRedone, trainers, epochInStage, stages, damaged = [] }: Resumed,
-  run: SeenRun,
+  run: ObservedRun,
 ): string {
   const stage = stages.at(-1);
   const where = stage
@@ -201,27 +201,27 @@ function resumedText(
     : 'at the beginning';
   const redone = stepsRedone > 0 ? `; about ${plural(stepsRedone, 'step')} repeated` : '';
   // Before the first checkpoint, most of the work is feature extraction, and cached features survive a stop.
-  const kept = stage ? '' : '; cached features are reused';
+  const note = stage ? '' : '; cached features are reused';
   const warnings = damaged.map((sentence) => `. warning: ${sentence}`).join('');
-  return `resumed ${where}, ${plural(trainers, 'trainer')}${redone}${kept}${warnings}`;
+  return `resumed ${where}, ${plural(trainers, 'trainer')}${redone}${note}${warnings}`;
 }
 
 type Tested = Extract<JobEvent, { readonly kind: 'tested' }>;
 
-function testedText({ test, epoch }: Tested, run: SeenRun): string {
-  return `test of epoch ${epochInStage(run, epoch)}: ${figuresText(test)}`;
+function testedText({ test, epoch }: Tested, run: ObservedRun): string {
+  return `test of epoch ${epochInStage(run, epoch)}: ${metricsText(test)}`;
 }
 
-function figuresText(test: Metrics): string {
-  return `${otherWords(test)}, loss ${figureText(test.loss)}, ${plural(test.count, 'sample')}`;
+function metricsText(test: Metrics): string {
+  return `${metricsSummary(test)}, loss ${metricValueText(test.loss)}, ${plural(test.count, 'sample')}`;
 }
 
 type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 
-function evaluatedText({ epoch, validation, best, retention }: Evaluated, run: SeenRun): EventText {
-  const kept = retention ? `; previous task ${retentionText(retention)}` : '';
+function evaluatedText({ epoch, validation, best, retention }: Evaluated, run: ObservedRun): EventText {
+  const note = retention ? `; previous task ${retentionText(retention)}` : '';
   return oneLine(
-    `epoch ${epochInStage(run, epoch)} validated: ${lossWords(validation)}${best ? ', the best so far' : ''}${kept}`,
+    `epoch ${epochInStage(run, epoch)} validated: ${lossSummary(validation)}${best ? ', the best so far' : ''}${note}`,
   );
 }
 
@@ -230,7 +230,7 @@ export function retentionText({ accuracy, drop }: Retention): string {
   return `${shareText(accuracy)} (${drop > 0 ? '-' : '+'}${points} points)`;
 }
 
-function stageText({ stage, name }: { readonly stage: number; readonly name: string }, run: SeenRun): string {
+function stageText({ stage, name }: { readonly stage: number; readonly name: string }, run: ObservedRun): string {
   return `stage ${stage + 1} of ${Math.max(run.stagesTotal, stage + 1)} "${name}"`;
 }
 

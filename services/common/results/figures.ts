@@ -1,6 +1,6 @@
 // Types of the metrics and measurements shared by a job's events and its report.
 
-import type { PerSet, SetName } from '../data/manifest.ts';
+import type { PerSplit, SetName } from '../data/manifest.ts';
 
 /** The metrics of an evaluation. Those other than `loss` and `count` depend on the task. */
 export interface Metrics {
@@ -96,7 +96,7 @@ export interface Calibration {
 }
 
 export interface BadSamples {
-  readonly counts: PerSet<number>;
+  readonly counts: PerSplit<number>;
   /** The first bad samples, up to badSamplesListedMax. */
   readonly listed: readonly { readonly split: SetName; readonly id: string; readonly reason: string }[];
 }

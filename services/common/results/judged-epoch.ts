@@ -3,7 +3,7 @@
 import type { Metrics } from './figures.ts';
 import type { JobEvent } from './job-event.ts';
 
-export interface JudgedEpoch {
+export interface ValidatedEpoch {
   /** Job-global number of the epoch. */
   readonly epoch: number;
   readonly stage: number;
@@ -11,7 +11,7 @@ export interface JudgedEpoch {
 }
 
 /** Returns null for an event without validation. For epochs reused from another run, returns the best one. */
-export function judgedEpoch(event: JobEvent): JudgedEpoch | null {
+export function validatedEpoch(event: JobEvent): ValidatedEpoch | null {
   switch (event.kind) {
     case 'epochEvaluated':
       return event;

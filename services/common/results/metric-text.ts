@@ -3,7 +3,7 @@
 import type { Metric } from '../objectives/objective.ts';
 import { taskNames } from '../task-names.ts';
 import { tasks } from '../tasks.ts';
-import { figureText, shareText } from '../text/number-text.ts';
+import { metricValueText, shareText } from '../text/number-text.ts';
 import type { Metrics } from './figures.ts';
 
 /** The metric definitions of all tasks. Every task has a loss. */
@@ -18,62 +18,65 @@ export const metricNames = [...metricRules].flatMap(([name, { isOptional }]) => 
   ...string[],
 ];
 
-export interface NamedFigure extends Metric {
+export interface NamedMetric extends Metric {
   readonly name: string;
   readonly value: number;
 }
 
 /** The metric to show next to the loss: `deciding` if present, otherwise the first; null if there is none. */
-export function mainFigure(figures: object, deciding?: string): NamedFigure | null {
-  const found = figuresIn(figures).filter(({ name }) => name !== 'loss');
+export function mainMetric(values: object, deciding?: string): NamedMetric | null {
+  const found = namedMetricsIn(values).filter(({ name }) => name !== 'loss');
   return found.find(({ name }) => name === deciding) ?? found[0] ?? null;
 }
 
 /** The fields of a record that are metrics, in the order of the objective's `evaluation.metrics`. */
-export function figuresIn(figures: object): NamedFigure[] {
-  return Object.entries(figures).flatMap(([name, value]: readonly [string, unknown]) => {
+export function namedMetricsIn(values: object): NamedMetric[] {
+  return Object.entries(values).flatMap(([name, value]: readonly [string, unknown]) => {
     const metric = metricRules.get(name);
     return metric && typeof value === 'number' ? [{ name, ...metric, value }] : [];
   });
 }
 
 /** Extracts one split's metrics from a job's progress, where they are prefixed with the split: validationMacroF1. */
-export function figuresOfSet(metrics: Readonly<Record<string, number>>, set: 'validation' | 'test'): Figures | null {
+export function metricsOfSplit(
+  metrics: Readonly<Record<string, number>>,
+  set: 'validation' | 'test',
+): MetricValues | null {
   const own = Object.entries(metrics).flatMap(([name, value]) => {
     const rest = name.startsWith(set) ? name.slice(set.length) : '';
     return rest === '' ? [] : [[`${rest.charAt(0).toLowerCase()}${rest.slice(1)}`, value] as const];
   });
-  const figures = Object.fromEntries(own);
-  return figures.loss === undefined ? null : { ...figures, loss: figures.loss };
+  const values = Object.fromEntries(own);
+  return values.loss === undefined ? null : { ...values, loss: values.loss };
 }
 
 /** The loss and other metrics by their names. */
-export interface Figures {
+export interface MetricValues {
   readonly loss: number;
   readonly [metric: string]: number;
 }
 
 /** The metrics of a record that has other fields too. */
 export function metricsIn(record: { readonly loss: number; readonly count: number }): Metrics {
-  const named = figuresIn(record).map(({ name, value }) => [name, value] as const);
+  const named = namedMetricsIn(record).map(({ name, value }) => [name, value] as const);
   return { ...Object.fromEntries(named), loss: record.loss, count: record.count };
 }
 
 /** Formats the loss and the main metric: "loss 0.1234, accuracy 96.1 %". */
-export function lossWords(figures: { readonly loss: number }): string {
-  const main = mainFigure(figures);
-  return [`loss ${figureText(figures.loss)}`, ...(main ? [figureWords(main)] : [])].join(', ');
+export function lossSummary(values: { readonly loss: number }): string {
+  const main = mainMetric(values);
+  return [`loss ${metricValueText(values.loss)}`, ...(main ? [namedMetricText(main)] : [])].join(', ');
 }
 
 /** Formats all metrics except the loss. */
-export function otherWords(figures: object): string {
-  const others = figuresIn(figures).filter(({ name }) => name !== 'loss');
-  return others.map(figureWords).join(', ');
+export function metricsSummary(values: object): string {
+  const others = namedMetricsIn(values).filter(({ name }) => name !== 'loss');
+  return others.map(namedMetricText).join(', ');
 }
 
 /** Formats all metrics except the loss, each with its value before training: "perplexity 28.1 → 17.6". */
-export function changeWords(before: Readonly<Record<string, number>>, after: object): string {
-  const others = figuresIn(after).filter(({ name }) => name !== 'loss');
+export function metricChangesText(before: Readonly<Record<string, number>>, after: object): string {
+  const others = namedMetricsIn(after).filter(({ name }) => name !== 'loss');
   return others
     .map(({ name, title, value }) => {
       const was = before[name];
@@ -82,7 +85,7 @@ export function changeWords(before: Readonly<Record<string, number>>, after: obj
     .join(', ');
 }
 
-export function figureWords({ name, title, value }: NamedFigure): string {
+export function namedMetricText({ name, title, value }: NamedMetric): string {
   return `${title} ${metricText(name, value)}`;
 }
 
@@ -90,10 +93,10 @@ export function metricTitle(name: string): string {
   return metricRules.get(name)?.title ?? name;
 }
 
-export function isLess(name: string): boolean {
+export function isLowerBetter(name: string): boolean {
   return metricRules.get(name)?.better === 'less';
 }
 
 export function metricText(name: string, value: number): string {
-  return metricRules.get(name)?.shown === 'percent' ? shareText(value) : figureText(value);
+  return metricRules.get(name)?.shown === 'percent' ? shareText(value) : metricValueText(value);
 }

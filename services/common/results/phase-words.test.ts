@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { isWaiting, type PhaseStatus, phaseWords } from './phase-words.ts';
+import { describePhase, isWaiting, type PhaseStatus } from './phase-words.ts';
 
 const training = (phase: string, phaseDone = 0, phaseTotal = 0, phaseRemainingSeconds = 0): PhaseStatus => ({
   state: 'Training',
@@ -45,7 +45,7 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
 
 for (const [status, words] of cases) {
   it(`says "${words}" while ${status.state} (${status.progress?.phase ?? 'no progress'})`, () => {
-    assert.equal(phaseWords(status), words);
+    assert.equal(describePhase(status), words);
   });
 }
 

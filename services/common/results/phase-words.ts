@@ -21,7 +21,7 @@ export interface PhaseStatus extends Pick<JobStatus__Output, 'state' | 'reason'>
 type PhaseProgress = Pick<JobProgress__Output, 'phase' | 'phaseDone' | 'phaseTotal' | 'phaseRemainingSeconds'>;
 
 /** Describes the phase in one line, with progress counts if trainers report them. */
-export function phaseWords({ state, reason, progress }: PhaseStatus): string {
+export function describePhase({ state, reason, progress }: PhaseStatus): string {
   switch (state) {
     case 'Preparing':
       return 'preparing';
@@ -30,9 +30,9 @@ export function phaseWords({ state, reason, progress }: PhaseStatus): string {
     case 'Suspended':
       return `suspended: ${reason}`;
     case 'Training':
-      return progress ? trainersWords(progress, 'training') : 'training';
+      return progress ? describeActivity(progress, 'training') : 'training';
     case 'Evaluating':
-      return progress ? trainersWords(progress, reason) : reason;
+      return progress ? describeActivity(progress, reason) : reason;
     case 'Storing':
       return `storing: ${reason}`;
     case 'Exporting':
@@ -46,7 +46,7 @@ export function phaseWords({ state, reason, progress }: PhaseStatus): string {
 const secondsShownMin = 10;
 
 /** Describes the slowest trainer's activity. `work`: the label for the phase's main activity. */
-function trainersWords(
+function describeActivity(
   { phase, phaseDone, phaseTotal, phaseRemainingSeconds: left }: PhaseProgress,
   work: string,
 ): string {

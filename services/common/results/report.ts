@@ -61,7 +61,7 @@ export interface Report {
   /** How a language model continues texts of the test set. */
   readonly completions?: readonly Completion[];
   /** The previous task before and after training. Per-epoch metrics are in `history`. Absent without retention. */
-  readonly oldTask?: OldTaskReport;
+  readonly oldTask?: PreviousTaskReport;
   readonly samples: Readonly<Record<string, number>>;
   readonly badSamples: BadSamples;
   /**
@@ -69,7 +69,7 @@ export interface Report {
    */
   readonly missingSamples?: MissingSamples;
   /** Feature cache statistics. They depend on the machine and on what earlier runs left in the disk cache. */
-  readonly featureCache?: FeatureGain;
+  readonly featureCache?: FeatureCacheReport;
   /** The job's custom column names, which also apply to tables passed for inference. */
   readonly columns?: ColumnNames;
   /** The default output format of `thaw label`: the dataset's own annotation format. */
@@ -144,14 +144,14 @@ export interface TestReport extends TestDetails {
 export interface TestDetails extends Partial<ClassDetails> {
   /** The worst mistakes, the worst first, at most 24. */
   readonly worstMistakes: readonly WorstMistake[];
-  readonly tables?: readonly FigureTable[];
+  readonly tables?: readonly MetricTable[];
 }
 
 export interface ClassDetails extends Confusion {
   readonly perClass: readonly ReportedClass[];
   readonly classes: readonly string[];
   /** Ten confidence bins from 0 to 1, for the reliability diagram; empty if the trainers did not report them. */
-  readonly calibration: readonly CalibrationCell[];
+  readonly calibration: readonly CalibrationBin[];
 }
 
 export type ClassifierTest = TestReport & ClassDetails;
@@ -162,7 +162,7 @@ export function classifierTest<T extends TestDetails>(test: T): (T & ClassDetail
 }
 
 /** A table for the report's page and the terminal. */
-export interface FigureTable {
+export interface MetricTable {
   readonly title: string;
   readonly columns: readonly string[];
   /** The table's rows. Numbers are right-aligned. */
@@ -191,20 +191,20 @@ export interface CalibratedReport extends Calibration {
   /** Test cross-entropy before temperature scaling. All other test metrics are also computed before scaling. */
   readonly crossEntropyBefore: number;
   readonly crossEntropyAfter: number;
-  readonly calibration: readonly CalibrationCell[];
+  readonly calibration: readonly CalibrationBin[];
   /** Expected calibration error on the test set, without the temperature. */
   readonly errorBefore: number;
   readonly errorAfter: number;
 }
 
-export interface CalibrationCell {
+export interface CalibrationBin {
   readonly count: number;
   readonly correct: number;
   /** Mean probability of the predicted class; 0 without samples. */
   readonly confidence: number;
 }
 
-export interface OldTaskReport {
+export interface PreviousTaskReport {
   readonly before: ClassifierMetrics;
   /** The previous task with the weights that were tested and exported. */
   readonly after: Retention | null;
@@ -213,7 +213,7 @@ export interface OldTaskReport {
   readonly onExceed: 'stop' | 'rollback';
 }
 
-export interface FeatureGain {
+export interface FeatureCacheReport {
   /** Samples whose frozen layers ran. */
   readonly computed: number;
   /** Cache hits beyond each entry's first use. Each one saved a computation. */

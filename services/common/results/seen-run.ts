@@ -4,17 +4,17 @@
 import type { Metrics } from './figures.ts';
 import type { JobEvent } from './job-event.ts';
 
-export interface SeenRun {
+export interface ObservedRun {
   readonly stagesTotal: number;
   /** Stages that were entered so far, the current one last. */
-  readonly stages: readonly SeenStage[];
+  readonly stages: readonly ObservedStage[];
   /** Job-global number of the newest epoch that is done, here or in an earlier run; -1 when there is none. */
   readonly lastEpoch: number;
   readonly trained: Extract<JobEvent, { readonly kind: 'epochTrained' }> | null;
   readonly badSamples: number;
 }
 
-export interface SeenStage {
+export interface ObservedStage {
   readonly index: number;
   readonly name: string;
   /** Job-global number of the stage's first epoch. */
@@ -24,10 +24,16 @@ export interface SeenStage {
   readonly metric?: string | undefined;
 }
 
-export const nothingSeen: SeenRun = { stagesTotal: 0, stages: [], lastEpoch: -1, trained: null, badSamples: 0 };
+export const emptyObservedRun: ObservedRun = {
+  stagesTotal: 0,
+  stages: [],
+  lastEpoch: -1,
+  trained: null,
+  badSamples: 0,
+};
 
 /** Applies an event to the history. Other fields of `run` are preserved. */
-export function seeEvent<Run extends SeenRun>(run: Run, event: JobEvent): Run {
+export function observeEvent<Run extends ObservedRun>(run: Run, event: JobEvent): Run {
   switch (event.kind) {
     case 'jobStarted':
       return { ...run, stagesTotal: event.stages.length };
@@ -37,13 +43,13 @@ export function seeEvent<Run extends SeenRun>(run: Run, event: JobEvent): Run {
     }
     case 'stageStarted': {
       const { stage: index, name, metric } = event;
-      const entered: SeenStage = { index, name, firstEpoch: run.lastEpoch + 1, best: null, metric };
+      const entered: ObservedStage = { index, name, firstEpoch: run.lastEpoch + 1, best: null, metric };
       return { ...run, stages: [...run.stages, entered] };
     }
     case 'stageReused': {
       const { stage: index, name, bestEpoch, validation, lastEpoch } = event;
       const best = validation && { epoch: bestEpoch, validation };
-      const entered: SeenStage = { index, name, firstEpoch: run.lastEpoch + 1, best };
+      const entered: ObservedStage = { index, name, firstEpoch: run.lastEpoch + 1, best };
       return { ...run, stages: [...run.stages, entered], lastEpoch };
     }
     case 'stageContinued': {
@@ -67,11 +73,11 @@ export function seeEvent<Run extends SeenRun>(run: Run, event: JobEvent): Run {
 }
 
 /** The stage that a job-global epoch belongs to. */
-export function stageOf({ stages }: SeenRun, epoch: number): SeenStage | undefined {
+export function stageOf({ stages }: ObservedRun, epoch: number): ObservedStage | undefined {
   return stages.findLast(({ firstEpoch }) => firstEpoch <= epoch);
 }
 
 /** Number of a job-global epoch within its stage, from 1. */
-export function epochInStage(run: SeenRun, epoch: number): number {
+export function epochInStage(run: ObservedRun, epoch: number): number {
   return epoch - (stageOf(run, epoch)?.firstEpoch ?? 0) + 1;
 }

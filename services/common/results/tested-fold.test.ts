@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { sumEvaluated } from '../evaluation/evaluation-sums.ts';
 import { newTally } from '../evaluation/totals.ts';
 import { unscaled } from '../objectives/objective.ts';
-import { oneNumber } from '../objectives/regression/one-number.ts';
+import { regression } from '../objectives/regression/one-number.ts';
 import { evaluated } from '../objectives/testing/evaluated.ts';
 import { objectiveOf } from '../tasks.ts';
-import { judgedTogether, type TestedFold, testedFoldVersion } from './tested-fold.ts';
+import { poolFolds, type TestedFold, testedFoldVersion } from './tested-fold.ts';
 
 const task = 'imageClassification';
 const { evaluation } = objectiveOf(task);
@@ -15,7 +15,7 @@ const network = { outputs: 2, scale: unscaled };
 /** Accumulates predictions for samples of class `label`, with this probability for class b. */
 function sumsOf(samples: readonly (readonly [label: number, ofB: number])[]) {
   const part = newTally();
-  const counting = evaluation.counting({ ...network, samples: samples.length, temperatures: [], isTest: true });
+  const counting = evaluation.accumulator({ ...network, samples: samples.length, temperatures: [], isTest: true });
   for (const [sample, [label, ofB]] of samples.entries()) {
     part.add('loss', 1);
     counting.add(part, { sample, label, loss: 1, outputs: Float32Array.of(1 - ofB, ofB) });
@@ -40,7 +40,7 @@ test('the predictions of all folds are pooled', () => {
       [0, 0.3],
     ],
   ] as const;
-  const together = judgedTogether([aFold(first), aFold(second)]);
+  const together = poolFolds([aFold(first), aFold(second)]);
   const all = sumsOf([...first, ...second]);
   assert.deepEqual({ ...together, ...evaluation.metrics(all, network) }, together);
   assert.deepEqual(
@@ -56,18 +56,18 @@ test('the predictions of all folds are pooled', () => {
 });
 
 test('folds with different classes are not pooled', () => {
-  assert.equal(judgedTogether([aFold([[0, 0.1]]), aFold([[0, 0.1]], ['a', 'c'])]), null);
+  assert.equal(poolFolds([aFold([[0, 0.1]]), aFold([[0, 0.1]], ['a', 'c'])]), null);
   const fold = aFold([[0, 0.1]]);
-  assert.equal(judgedTogether([fold, fold, { ...fold, outputs: 3 }]), null);
-  assert.equal(judgedTogether([]), null);
+  assert.equal(poolFolds([fold, fold, { ...fold, outputs: 3 }]), null);
+  assert.equal(poolFolds([]), null);
 });
 
 test("regression errors are pooled in the original unit, whatever each fold's scale", () => {
   const foldOf = (deviation: number, label: number, answer: number): TestedFold => {
     const own = { outputs: 1, scale: { scale: deviation, offset: deviation } };
-    const { sums } = evaluated(oneNumber, own, [{ label, outputs: [answer] }]);
+    const { sums } = evaluated(regression, own, [{ label, outputs: [answer] }]);
     return { version: testedFoldVersion, task: 'regression', names: [], ...own, sums };
   };
-  const together = judgedTogether([foldOf(2, 0, 1), foldOf(8, 8, 5)]);
+  const together = poolFolds([foldOf(2, 0, 1), foldOf(8, 8, 5)]);
   assert.deepEqual(together, { ...together, mae: (1 + 3) / 2, r2: 1 - (1 + 9) / (16 + 16) });
 });

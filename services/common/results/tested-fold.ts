@@ -2,14 +2,14 @@
 // predictions.
 
 import { type EvaluationSums, sumsOfAll } from '../evaluation/evaluation-sums.ts';
-import type { Outputs } from '../objectives/objective.ts';
+import type { OutputSpec } from '../objectives/objective.ts';
 import type { TaskName } from '../task-names.ts';
 import { objectiveOf } from '../tasks.ts';
 import type { TestReport } from './report.ts';
 
 export const testedFoldVersion = 1;
 
-export interface TestedFold extends Outputs {
+export interface TestedFold extends OutputSpec {
   readonly version: typeof testedFoldVersion;
   readonly task: TaskName;
   /** Class names. */
@@ -18,14 +18,15 @@ export interface TestedFold extends Outputs {
 }
 
 /** The pooled metrics, in the format of report.json's test section. */
-export type JudgedTogether = Omit<TestReport, 'epoch' | 'badSamples'>;
+export type PooledTest = Omit<TestReport, 'epoch' | 'badSamples'>;
 
 /** Returns null if the folds' models have incompatible outputs, such as different classes. */
-export function judgedTogether([first, ...others]: readonly TestedFold[]): JudgedTogether | null {
+export function poolFolds([first, ...others]: readonly TestedFold[]): PooledTest | null {
   if (!first) return null;
   const { task, names, outputs } = first;
-  const isAlike = (one: TestedFold): boolean => one.outputs === outputs && one.names.join('\n') === names.join('\n');
-  if (!others.every(isAlike)) return null;
+  const isCompatible = (one: TestedFold): boolean =>
+    one.outputs === outputs && one.names.join('\n') === names.join('\n');
+  if (!others.every(isCompatible)) return null;
   const { evaluation } = objectiveOf(task);
   const sums = sumsOfAll(
     [first, ...others].map((one) => evaluation.atScale?.(one.sums, { from: one.scale, to: first.scale }) ?? one.sums),

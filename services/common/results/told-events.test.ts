@@ -3,18 +3,26 @@ import { test } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { eventText, isMinor, retentionText } from './event-text.ts';
 import { type JobEvent, newEvents } from './job-event.ts';
-import { judgedEpoch } from './judged-epoch.ts';
-import { changeWords, figuresIn, figuresOfSet, isLess, lossWords, mainFigure, metricText } from './metric-text.ts';
+import { validatedEpoch } from './judged-epoch.ts';
+import {
+  isLowerBetter,
+  lossSummary,
+  mainMetric,
+  metricChangesText,
+  metricsOfSplit,
+  metricText,
+  namedMetricsIn,
+} from './metric-text.ts';
 import { isTerminalPhase } from './phase.ts';
-import { epochInStage, nothingSeen, type SeenRun, seeEvent, stageOf } from './seen-run.ts';
+import { emptyObservedRun, epochInStage, type ObservedRun, observeEvent, stageOf } from './seen-run.ts';
 
 const golden = goldenFile(import.meta.url);
 
 const anEvent = (event: object): JobEvent => event as JobEvent;
 const validation = { loss: 0.5, accuracy: 0.75, count: 8 };
 
-function seen(...events: readonly object[]): SeenRun {
-  return events.map(anEvent).reduce(seeEvent, nothingSeen);
+function seen(...events: readonly object[]): ObservedRun {
+  return events.map(anEvent).reduce(observeEvent, emptyObservedRun);
 }
 
 const twoStages = [
@@ -104,7 +112,7 @@ test('events are formatted as sentences', () => {
 
 test('of many samples and blocks the first are named, and the others counted', () => {
   const samples = ['a', 'b', 'c', 'd'].map((id) => ({ split: 'train', id, reason: 'torn' }));
-  const text = (event: object) => eventText(anEvent(event), { ...nothingSeen, badSamples: 11 }).text;
+  const text = (event: object) => eventText(anEvent(event), { ...emptyObservedRun, badSamples: 11 }).text;
   golden('bad samples', text({ kind: 'badSamples', samples, more: 2 }));
   assert.doesNotMatch(text({ kind: 'badSamples', samples: samples.slice(1) }), /more/);
   const blocks = Array.from({ length: 9 }, (_, i) => ({ block: `b${i}`, ratio: 1 / (i + 1) }));
@@ -117,12 +125,12 @@ test('of many samples and blocks the first are named, and the others counted', (
 
 test('warnings are never truncated, and events that the live view reflects are minor', () => {
   const started = { kind: 'jobStarted', name: 'a', trainers: 1, shards: 8, stages: ['head'] };
-  assert.deepEqual(eventText(anEvent(started), nothingSeen), {
+  assert.deepEqual(eventText(anEvent(started), emptyObservedRun), {
     text: 'job a: 1 stage, 1 trainer, 8 shards',
     tone: 'plain',
     isProse: false,
   });
-  const warned = eventText(anEvent({ ...started, warnings: ['x', 'y'] }), nothingSeen);
+  const warned = eventText(anEvent({ ...started, warnings: ['x', 'y'] }), emptyObservedRun);
   const text = 'job a: 1 stage, 1 trainer, 8 shards. warning: x. y';
   assert.deepEqual(warned, { text, tone: 'warning', isProse: true });
   assert.deepEqual(
@@ -147,10 +155,10 @@ test('a reopened watch yields only new events', () => {
 });
 
 test('validation events yield their epoch, and reused stages their best one', () => {
-  assert.equal(judgedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
+  assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
-  assert.deepEqual(judgedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
-  assert.equal(judgedEpoch(anEvent({ ...reused, kind: 'stageContinued' }))?.epoch, 4);
+  assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
+  assert.equal(validatedEpoch(anEvent({ ...reused, kind: 'stageContinued' }))?.epoch, 4);
 });
 
 test('a job is over when it succeeded, failed or was cancelled, not while it is suspended', () => {
@@ -160,16 +168,16 @@ test('a job is over when it succeeded, failed or was cancelled, not while it is 
 
 test('the main metric is the selection metric, or the first one', () => {
   const figures = { loss: 1, count: 3, accuracy: 0.5, macroF1: 0.25 };
-  assert.deepEqual([mainFigure(figures)?.name, mainFigure(figures, 'macroF1')?.name], ['accuracy', 'macroF1']);
-  assert.deepEqual([mainFigure(figures, 'loss')?.name, mainFigure({ loss: 1 })], ['accuracy', null]);
+  assert.deepEqual([mainMetric(figures)?.name, mainMetric(figures, 'macroF1')?.name], ['accuracy', 'macroF1']);
+  assert.deepEqual([mainMetric(figures, 'loss')?.name, mainMetric({ loss: 1 })], ['accuracy', null]);
   assert.deepEqual(
-    figuresIn(figures).map(({ name }) => name),
+    namedMetricsIn(figures).map(({ name }) => name),
     ['loss', 'accuracy', 'macroF1'],
   );
-  assert.equal(lossWords({ loss: 1 }), 'loss 1.0000');
-  assert.equal(changeWords({ accuracy: 0.25 }, figures), 'accuracy 25.0 % → 50.0 %, macro-F1 0.2500');
+  assert.equal(lossSummary({ loss: 1 }), 'loss 1.0000');
+  assert.equal(metricChangesText({ accuracy: 0.25 }, figures), 'accuracy 25.0 % → 50.0 %, macro-F1 0.2500');
   assert.deepEqual([metricText('accuracy', 0.5), metricText('loss', 0.5)], ['50.0 %', '0.5000']);
-  assert.deepEqual(['loss', 'accuracy', 'unknown'].map(isLess), [true, false, false]);
+  assert.deepEqual(['loss', 'accuracy', 'unknown'].map(isLowerBetter), [true, false, false]);
 });
 
 test("a split's metrics are selected by their prefix", () => {
@@ -181,8 +189,8 @@ test("a split's metrics are selected by their prefix", () => {
     validation: 3,
     samplesPerSecond: 4,
   };
-  assert.deepEqual(figuresOfSet(metrics, 'validation'), { loss: 1, macroF1: 0.5 });
-  assert.equal(figuresOfSet({ validationMacroF1: 0.5 }, 'validation'), null);
+  assert.deepEqual(metricsOfSplit(metrics, 'validation'), { loss: 1, macroF1: 0.5 });
+  assert.equal(metricsOfSplit({ validationMacroF1: 0.5 }, 'validation'), null);
 });
 
 test('a trainer without shared features gets a hint', () => {
@@ -225,8 +233,8 @@ test('a resumed run restores its stages and epochs, and warns about a corrupt ch
   const place = { stages: [{ stage: 1, ...stage }], stagesTotal: 3, epoch: 5, epochInStage: 3, step: 9 };
   const resumed = { kind: 'jobResumed', ...place, trainers: 1, stepsRedone: 0 };
   const run = seen(resumed);
-  assert.deepEqual(run, { ...nothingSeen, stages: [{ index: 1, ...stage }], stagesTotal: 3, lastEpoch: 4 });
+  assert.deepEqual(run, { ...emptyObservedRun, stages: [{ index: 1, ...stage }], stagesTotal: 3, lastEpoch: 4 });
   const tones = [resumed, { ...resumed, damaged: ['torn'] }].map((event) => eventText(anEvent(event), run).tone);
   assert.deepEqual(tones, ['good', 'warning']);
-  assert.match(eventText(anEvent(resumed), nothingSeen).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
+  assert.match(eventText(anEvent(resumed), emptyObservedRun).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
 });

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
 import fc from 'fast-check';
-import type { Curve } from '../job/resolved-job.ts';
-import { curveFactor, learningRateAt, warmsUpItself } from './learning-rate.ts';
+import type { LearningRateSchedule } from '../job/resolved-job.ts';
+import { includesWarmup, learningRateAt, scheduleFactor } from './learning-rate.ts';
 import { stageStepsMax } from './steps.ts';
 
 /** Properties of a schedule, as factors on the stage's learning rate. */
 interface CurveLaw {
-  readonly curve: Curve;
+  readonly curve: LearningRateSchedule;
   /** The factor of the first step. */
   readonly first: number;
   /** The part of the stage in which it rises, up to the whole rate; from there on it never rises again. */
@@ -29,8 +29,8 @@ const laws: readonly CurveLaw[] = [
 const rounding = 1e-12;
 const lengths = fc.integer({ min: 1, max: 400 });
 
-function factors(curve: Curve, total: number): number[] {
-  return Array.from({ length: total }, (_, t) => curveFactor(curve, t, total));
+function factors(curve: LearningRateSchedule, total: number): number[] {
+  return Array.from({ length: total }, (_, t) => scheduleFactor(curve, t, total));
 }
 
 for (const { curve, first, rise, end, slope } of laws) {
@@ -88,7 +88,7 @@ function rates(stage: Parameters<typeof learningRateAt>[0]['stage'], stageSteps:
 describe('warm-up', () => {
   const warmed = fc
     .tuple(stages, lengths)
-    .filter(([{ warmupSteps, curve }]) => warmupSteps > 0 && !warmsUpItself(curve));
+    .filter(([{ warmupSteps, curve }]) => warmupSteps > 0 && !includesWarmup(curve));
 
   it('rises by the same amount in every step, and the last one has the whole rate', () => {
     fc.assert(
@@ -111,7 +111,7 @@ describe('warm-up', () => {
   });
 
   it('is not allowed before a schedule that has its own warmup', () => {
-    assert.deepEqual(laws.map(({ curve }) => curve).filter(warmsUpItself), ['oneCycle', 'slantedTriangular']);
+    assert.deepEqual(laws.map(({ curve }) => curve).filter(includesWarmup), ['oneCycle', 'slantedTriangular']);
   });
 
   it('leaves the rest of the stage to the schedule', () => {
@@ -151,7 +151,7 @@ describe('the rates of a stage', () => {
 });
 
 test('known points of the schedules', () => {
-  const at = (curve: Curve, stepInStage: number): number =>
+  const at = (curve: LearningRateSchedule, stepInStage: number): number =>
     learningRateAt({ stage: { learningRate: 1, warmupSteps: 0, curve }, stepInStage, stageSteps: 100 });
   assert.equal(at('linear', 50), 0.5);
   assert.ok(Math.abs(at('cosine', 50) - 0.5) < rounding);
@@ -160,5 +160,5 @@ test('known points of the schedules', () => {
   assert.equal(at('slantedTriangular', 0), 1 / 32);
   assert.equal(at('slantedTriangular', 10), 1);
   // The paper rounds the tenth of the steps down.
-  assert.equal(curveFactor('slantedTriangular', 2, 25), 1);
+  assert.equal(scheduleFactor('slantedTriangular', 2, 25), 1);
 });

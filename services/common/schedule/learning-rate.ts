@@ -1,7 +1,7 @@
 // Learning-rate schedules: linear warmup, then the stage's schedule over the rest of its maximum length.
 
 import { assertNever } from '../errors/thaw-error.ts';
-import type { Curve, ResolvedStage } from '../job/resolved-job.ts';
+import type { LearningRateSchedule, ResolvedStage } from '../job/resolved-job.ts';
 
 export interface LearningRateOptions {
   readonly stage: Pick<ResolvedStage, 'learningRate' | 'warmupSteps' | 'curve'>;
@@ -14,16 +14,16 @@ export interface LearningRateOptions {
 export function learningRateAt({ stage, stepInStage, stageSteps }: LearningRateOptions): number {
   const { learningRate, warmupSteps, curve } = stage;
   if (stepInStage < warmupSteps) return (learningRate * (stepInStage + 1)) / warmupSteps;
-  return learningRate * curveFactor(curve, stepInStage - warmupSteps, Math.max(1, stageSteps - warmupSteps));
+  return learningRate * scheduleFactor(curve, stepInStage - warmupSteps, Math.max(1, stageSteps - warmupSteps));
 }
 
 /** Whether a schedule starts below its peak. After an extra warmup, the learning rate would drop back to that start. */
-export function warmsUpItself(curve: Curve): boolean {
-  return curveFactor(curve, 0, 1) < 1;
+export function includesWarmup(curve: LearningRateSchedule): boolean {
+  return scheduleFactor(curve, 0, 1) < 1;
 }
 
 /** Factor on the peak rate at step t of T, t from 0. */
-export function curveFactor(curve: Curve, t: number, total: number): number {
+export function scheduleFactor(curve: LearningRateSchedule, t: number, total: number): number {
   const done = Math.min(1, t / total);
   switch (curve) {
     case 'constant':

@@ -5,7 +5,7 @@ import {
   bestTrainers,
   estimateStage,
   exchangeSeconds,
-  exchangeSecondsHere,
+  localExchangeSeconds,
   passSeconds,
   trainersToCompare,
 } from './scale-estimate.ts';
@@ -54,7 +54,7 @@ it('takes no time for the exchange of one trainer, and less on one machine than 
     1e-9,
   );
   assertNear(
-    [1, 4].map((trainers) => exchangeSecondsHere(trainers, 1.5e9)),
+    [1, 4].map((trainers) => localExchangeSeconds(trainers, 1.5e9)),
     [0, 0.002 + 4],
     1e-9,
   );

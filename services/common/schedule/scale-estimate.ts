@@ -47,7 +47,7 @@ export function exchangeSeconds(trainers: number, gradientBytes: number): number
 const copiedBytes = 1.5e9;
 
 /** Seconds for one step's all-reduce among trainers on the same machine. */
-export function exchangeSecondsHere(trainers: number, gradientBytes: number): number {
+export function localExchangeSeconds(trainers: number, gradientBytes: number): number {
   return trainers === 1 ? 0 : latencySeconds + (trainers * gradientBytes) / copiedBytes;
 }
 

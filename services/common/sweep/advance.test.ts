@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { advance, afterRun, endless, type SweepPlan, sweepPlan, wantedRuns, withTrial } from './advance.ts';
+import { advance, afterRun, type SweepPlan, sweepPlan, unlimitedEpochs, wantedRuns, withTrial } from './advance.ts';
 import type { Trial } from './compare-trials.ts';
 import { rungsOf } from './compare-trials.ts';
 import { parseSweep } from './parse-sweep.ts';
-import { testedWords } from './tested-figures.ts';
+import { testedSummary } from './tested-figures.ts';
 
 const job = { task: 'imageClassification', model: { source: 'file:model' }, data: { source: 'file:photos' } };
 
@@ -43,7 +43,7 @@ function play(
     const value = quality(trial.number);
     const progress = {
       standing: { epochs, value: value ?? 0, loss: lossOf(trial.number) },
-      isTrained: pause?.epochs === endless,
+      isTrained: pause?.epochs === unlimitedEpochs,
     };
     trials = withTrial(state.trials, afterRun(trial, value === null ? { failure: 'out of memory' } : progress));
   }
@@ -121,7 +121,7 @@ describe('a sweep', () => {
       return afterRun(trial, { standing, isTrained: true, test: { loss: 1, accuracy: trial.number / 10 } });
     });
     assert.equal(advance(plan, ended, { atOnce: 9, seconds: 0 }).winner, 1);
-    assert.equal(testedWords(ended), 'accuracy 50.0 % ± 27.4 %');
+    assert.equal(testedSummary(ended), 'accuracy 50.0 % ± 27.4 %');
     assert.throws(() => aPlan({ testAll: true }), /spec\.testAll: .*halving/);
   });
 

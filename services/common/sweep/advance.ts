@@ -27,7 +27,7 @@ export interface SweepState {
 }
 
 /** The scheduler inputs that change while a sweep runs. */
-export interface Moment {
+export interface SchedulerInput {
   /** Maximum number of concurrent trials. */
   readonly atOnce: number;
   /** Seconds for which the sweep has trained so far. */
@@ -42,32 +42,31 @@ export function sweepPlan(parsed: ParsedSweep, shape: SweepShape): SweepPlan {
  * Starts and resumes trials while there is capacity. Unlike in ASHA, new trials come first, because their number is
  * known.
  */
-export function advance(plan: SweepPlan, trials: readonly Trial[], moment: Moment): SweepState {
+export function advance(plan: SweepPlan, trials: readonly Trial[], input: SchedulerInput): SweepState {
   const { rules, parsed } = plan;
   const inState = (wanted: Trial['state']): Trial[] => trials.filter(({ state }) => state === wanted);
-  const goOn = (trial: Trial): SweepState => advance(plan, withTrial(trials, { ...trial, state: 'running' }), moment);
+  const resume = (trial: Trial): SweepState => advance(plan, withTrial(trials, { ...trial, state: 'running' }), input);
   const waiting: SweepState = { trials, winner: null, failure: null };
 
   const failed = inState('failed');
   if (failed.length > rules.failuresMax) return { ...waiting, failure: failureText(failed) };
   const running = inState('running').length;
-  if (running >= moment.atOnce) return waiting;
-  const isTimeUp = moment.seconds > 60 * (parsed.sweep.spec.minutes ?? Number.POSITIVE_INFINITY);
+  if (running >= input.atOnce) return waiting;
+  const isTimeUp = input.seconds > 60 * (parsed.sweep.spec.minutes ?? Number.POSITIVE_INFINITY);
   const isAnyLeft = trials.length < rules.trials;
-  if (isAnyLeft && (!isTimeUp || trials.length === 0))
-    return advance(plan, [...trials, newTrial(plan, trials)], moment);
+  if (isAnyLeft && (!isTimeUp || trials.length === 0)) return advance(plan, [...trials, newTrial(plan, trials)], input);
   const next = isTimeUp ? undefined : promoted(trials, rules);
-  if (next) return goOn(next);
+  if (next) return resume(next);
   if (running > 0) return waiting;
   const [best] = ranked(inState('trained'), rules);
   if (best) return { ...waiting, winner: best.number };
   const [furthest] = ranked(inState('paused'), rules);
-  return furthest ? goOn(furthest) : { ...waiting, failure: failureText([...failed, ...inState('impossible')]) };
+  return furthest ? resume(furthest) : { ...waiting, failure: failureText([...failed, ...inState('impossible')]) };
 }
 
 function failureText(failed: readonly Trial[]): string {
-  const said = failed.map(({ number, failure }) => `trial ${number}: ${failure}`);
-  return `${plural(failed.length, 'trial')} failed; the first error was\n${said[0]}`;
+  const errors = failed.map(({ number, failure }) => `trial ${number}: ${failure}`);
+  return `${plural(failed.length, 'trial')} failed; the first error was\n${errors[0]}`;
 }
 
 /** Replaces the trial that has the same number. */
@@ -79,7 +78,7 @@ function newTrial({ parsed, shape, rules }: SweepPlan, trials: readonly Trial[])
   const seen = trials.map(({ settings }) => settings);
   const observations = ranked(trials, rules).map(({ places }, rank) => ({ places, rank }));
   const suggestion = suggest(parsed.sweep.spec, { number: trials.length, order: shape.order, seen }, observations);
-  return unlessImpossible(parsed, {
+  return validateTrial(parsed, {
     ...{ number: trials.length + 1, ...suggestion },
     ...{ state: 'running', standings: [], seconds: 0 },
   });
@@ -89,7 +88,7 @@ function newTrial({ parsed, shape, rules }: SweepPlan, trials: readonly Trial[])
  * Marks a trial impossible if its values are not a valid job. Each value was validated individually, but not every
  * combination.
  */
-export function unlessImpossible(parsed: ParsedSweep, trial: Trial): Trial {
+export function validateTrial(parsed: ParsedSweep, trial: Trial): Trial {
   try {
     parsed.trialJob(trialName(parsed.sweep, trial.number), trial.settings);
     return trial;
@@ -113,11 +112,11 @@ export function wantedRuns(plan: SweepPlan, { trials, winner }: Omit<SweepState,
 }
 
 /** Larger than any number of epochs, so the trial pauses only when training is complete. */
-export const endless = 1_000_000_000;
+export const unlimitedEpochs = 1_000_000_000;
 
 /** Where a trial is compared next. */
 export function nextPause({ shape, rules }: SweepPlan, { standings }: Trial): PausePoint {
-  return { stage: shape.sharedStages, epochs: rules.rungs[standings.length] ?? endless };
+  return { stage: shape.sharedStages, epochs: rules.rungs[standings.length] ?? unlimitedEpochs };
 }
 
 /** Updates a trial after its run has paused, finished or failed. */

@@ -1,7 +1,7 @@
 // A sweep's trials and their ranking. With successive halving (ASHA; Li et al., MLSys 2020), only the best trials of
 // each rung are promoted. Pure.
 
-import { type Figures, isLess } from '../results/metric-text.ts';
+import { isLowerBetter, type MetricValues } from '../results/metric-text.ts';
 import type { Settings, SweepSpec } from './schema.ts';
 import { trialCount } from './suggest.ts';
 
@@ -27,7 +27,7 @@ export interface Trial {
   /** Why the trial failed or is impossible. */
   readonly failure?: string;
   /** Test metrics, if every trial is tested. */
-  readonly test?: Figures;
+  readonly test?: MetricValues;
   /** Seconds that the trial's runs took. */
   readonly seconds: number;
 }
@@ -52,7 +52,7 @@ export function rulesOf(
   const trials = trialCount(spec);
   const { halving, failuresMax, testAll = false } = spec;
   const rungs = rungsOf(halving, { epochs, trials });
-  return { trials, failuresMax, testAll, factor: halving?.factor ?? 1, rungs, isLessBetter: isLess(metric) };
+  return { trials, failuresMax, testAll, factor: halving?.factor ?? 1, rungs, isLessBetter: isLowerBetter(metric) };
 }
 
 /** Chooses rungs so that only the last few trials train for all `epochs`. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { jobToBegin } from './features-for-all.ts';
+import { trialJobWithSharedFeatures } from './features-for-all.ts';
 import { parseSweep } from './parse-sweep.ts';
 
 const stage = 'train.schedule.stages[1].trainable';
@@ -19,7 +19,7 @@ function cacheOf(parameters: object, settings: Readonly<Record<string, unknown>>
   };
   const text = JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters } });
   const parsed = parseSweep({ text, fileName: 'sweep.yaml', named: null, set: [] });
-  const given = jobToBegin(parsed, { number: 1, settings }) as {
+  const given = trialJobWithSharedFeatures(parsed, { number: 1, settings }) as {
     readonly spec: { readonly trainers?: { readonly cache?: unknown } };
   };
   return given.spec.trainers?.cache;

@@ -13,7 +13,10 @@ import { jobsOfValues, type ParsedSweep, trialName } from './parse-sweep.ts';
 const blocks = 2;
 
 /** The job that starts a trial, in the full Kubernetes form. */
-export function jobToBegin(parsed: ParsedSweep, { number, settings }: Pick<Trial, 'number' | 'settings'>): object {
+export function trialJobWithSharedFeatures(
+  parsed: ParsedSweep,
+  { number, settings }: Pick<Trial, 'number' | 'settings'>,
+): object {
   const { given, job } = parsed.trialJob(trialName(parsed.sweep, number), settings);
   const own = new Set(selectionsOf(job).keys());
   const others = jobsOfValues(parsed).filter((other) => isSameModel(other.job, job));

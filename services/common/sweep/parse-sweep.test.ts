@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isSweep, namedJob, parseSweep, placeOfSweep, trialName } from './parse-sweep.ts';
+import { isSweep, namedJob, parseSweep, sweepIdentity, trialName } from './parse-sweep.ts';
 import { sweepSchema } from './schema.ts';
 
 test("trials with other models keep the job's input settings", () => {
@@ -51,8 +51,8 @@ test('a file is that of a sweep by its kind alone', () => {
     [namedJob(named, 'a.yaml'), namedJob(`kind: FineTuneSweep\nspec: {job: ${job}}\n`, 'a.yaml')],
     ['digits.yaml', null],
   );
-  assert.deepEqual(placeOfSweep('metadata: {namespace: team}', 'rates.yaml'), { name: 'rates', namespace: 'team' });
-  assert.throws(() => placeOfSweep('metadata: {name: A b}', 'rates.yaml'), { code: 'JobInvalid' });
+  assert.deepEqual(sweepIdentity('metadata: {namespace: team}', 'rates.yaml'), { name: 'rates', namespace: 'team' });
+  assert.throws(() => sweepIdentity('metadata: {name: A b}', 'rates.yaml'), { code: 'JobInvalid' });
 });
 
 test('a sweep may be written as JSON, as kubectl takes it', () => {

@@ -61,12 +61,12 @@ export function namedJob(text: string, fileName: string): string | null {
 }
 
 /** Reads only a sweep's name and namespace, because the rest may need command-line overrides. Throws JobInvalid. */
-export function placeOfSweep(text: string, fileName: string): Pick<SweepFile['metadata'], 'name' | 'namespace'> {
+export function sweepIdentity(text: string, fileName: string): Pick<SweepFile['metadata'], 'name' | 'namespace'> {
   const file = readYamlFile(text, fileName, `a ${sweepKind}`);
   const metadata = { name: nameOf(fileName), ...fieldsIn(fieldsIn(file.value).metadata) };
   const { data, error } = sweepSchema.shape.metadata.safeParse(metadata);
   if (data) return data;
-  throw new ThawError('JobInvalid', `${file.place(['metadata'], false)}: metadata: ${error.issues[0]?.message}`);
+  throw new ThawError('JobInvalid', `${file.locate(['metadata'], false)}: metadata: ${error.issues[0]?.message}`);
 }
 
 /** Parses a sweep. Throws JobInvalid with every problem and its location. */
@@ -83,35 +83,36 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
     metadata: { name: nameOf(fileName), ...fieldsIn(value.metadata) },
     spec: { ...spec, job: baseSpec },
   };
-  const place = ({ path, atKey }: Problem): string => {
+  const position = ({ path, atKey }: Problem): string => {
     const [outer, inner, ...rest] = path;
-    if (outer !== 'spec' || inner !== 'job') return file.place(path, atKey ?? false);
-    const ofJob = base.place(['spec', ...rest]);
-    if (jobFile) return jobFile.place(ofJob, atKey ?? false);
-    return file.place(['spec', 'job', ...ofJob.slice(1)], atKey ?? false);
+    if (outer !== 'spec' || inner !== 'job') return file.locate(path, atKey ?? false);
+    const ofJob = base.pathInFile(['spec', ...rest]);
+    if (jobFile) return jobFile.locate(ofJob, atKey ?? false);
+    return file.locate(['spec', 'job', ...ofJob.slice(1)], atKey ?? false);
   };
-  const say = (problem: Problem): string => `${place(problem)}: ${printPath(problem.path)}: ${problem.message}`;
+  const formatProblem = (problem: Problem): string =>
+    `${position(problem)}: ${printPath(problem.path)}: ${problem.message}`;
   const checked = sweepSchema.safeParse(whole);
   const problems = checked.success ? crossProblems(checked.data) : problemsOf(checked.error.issues, whole);
-  if (problems.length > 0) throw new ThawError('JobInvalid', problems.slice(0, 20).map(say).join('\n'));
+  if (problems.length > 0) throw new ThawError('JobInvalid', problems.slice(0, 20).map(formatProblem).join('\n'));
   const sweep = checked.data as SweepFile;
   const trialJob = (name: string, settings: Settings): TrialJob => {
     const fields = Object.entries(settings).map(([field, chosen]) => {
-      const at = place({ path: ['spec', 'parameters', field], message: '' });
+      const at = position({ path: ['spec', 'parameters', field], message: '' });
       return { path: fieldPath(field), value: chosen, text: `${at}: ${field}: ${JSON.stringify(chosen)}` };
     });
     const { value: completed } = completedJob(
       withFields({ ...fieldsIn(base.value), metadata: { name }, spec: baseSpec }, fields),
       fileName,
     );
-    const sayOfJob = ({ path, message, atKey }: Problem): string => {
+    const formatJobProblem = ({ path, message, atKey }: Problem): string => {
       const set = fields.findLast((field) => isWithin(path, field.path));
       return set
         ? `${set.text}: ${message}`
-        : say({ path: ['spec', 'job', ...path.slice(1)], message, atKey: atKey ?? false });
+        : formatProblem({ path: ['spec', 'job', ...path.slice(1)], message, atKey: atKey ?? false });
     };
-    const job = checkJob(completed, sayOfJob);
-    if (job.spec.repeat) throw new ThawError('JobInvalid', sayOfJob(repeatedTrial));
+    const job = checkJob(completed, formatJobProblem);
+    if (job.spec.repeat) throw new ThawError('JobInvalid', formatJobProblem(repeatedTrial));
     return { given: completed as object, job };
   };
   const parsed: ParsedSweep = { sweep, given: whole, fileName, trialJob };
@@ -134,9 +135,9 @@ function crossProblems({ spec }: SweepFile): Problem[] {
     return [{ path: at('parameters', field, kind), message }];
   });
   const problems = spec.testAll && spec.halving ? [...ranges, halvedTests] : ranges;
-  const endless = Object.entries(spec.parameters).filter(([, { uniform, logUniform }]) => uniform ?? logUniform);
-  if (searchOf(spec) !== 'grid' || endless.length === 0) return problems;
-  const [field] = endless[0] as [string, Parameter];
+  const continuous = Object.entries(spec.parameters).filter(([, { uniform, logUniform }]) => uniform ?? logUniform);
+  if (searchOf(spec) !== 'grid' || continuous.length === 0) return problems;
+  const [field] = continuous[0] as [string, Parameter];
   const message =
     'grid search cannot use a continuous range; use a list such as `values: [1e-4, 1e-3]`, or another search';
   return [...problems, { path: at('parameters', field), message }];
@@ -161,7 +162,7 @@ export function jobsOfValues({ sweep, trialJob }: ParsedSweep): TrialJob[] {
   const fields = Object.entries(sweep.spec.parameters);
   const first = Object.fromEntries(fields.map(([field, parameter]) => [field, valueAt(parameter, 0)]));
   return fields.flatMap(([field, parameter]) => {
-    const values = parameter.values ?? [0, 1 - Number.EPSILON].map((place) => valueAt(parameter, place));
+    const values = parameter.values ?? [0, 1 - Number.EPSILON].map((position) => valueAt(parameter, position));
     return values.map((value) => trialJob(sweep.metadata.name, { ...first, [field]: value }));
   });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type SweepShape, sweepPrice } from './price.ts';
+import { type SweepShape, sweepCost } from './price.ts';
 import { sweepSchema } from './schema.ts';
 
 const parameters = { 'data.augment': { values: [1, 2] }, 'train.l2': { values: [0, 0.1, 0.2, 0.3, 0.4, 0.5] } };
@@ -9,10 +9,10 @@ const shape: SweepShape = {
   ...{ order: Object.keys(parameters), early: ['data.augment'] },
 };
 const spec = (more: object) =>
-  sweepSchema.shape.spec.omit({ job: true }).parse({ parameters, ...more }) as Parameters<typeof sweepPrice>[0];
+  sweepSchema.shape.spec.omit({ job: true }).parse({ parameters, ...more }) as Parameters<typeof sweepCost>[0];
 
 it('counts what halving and shared stages spare', () => {
-  const price = sweepPrice(spec({ halving: {} }), shape);
+  const price = sweepCost(spec({ halving: {} }), shape);
   // Twelve trials for one epoch, four for two more, one for the last six; the head is trained for each augmentation.
   assert.deepEqual(price, {
     trials: 12,
@@ -26,8 +26,8 @@ it('counts what halving and shared stages spare', () => {
     epochs: 12 + 4 * 2 + 6 + 16,
     wholeEpochs: 12 * 17,
   });
-  assert.equal(sweepPrice(spec({}), shape).epochs, 12 * 9 + 16);
-  assert.equal(sweepPrice(spec({}), { ...shape, sharedStages: 0, sharedEpochs: 0 }).epochs, 12 * 9);
-  assert.equal(sweepPrice(spec({}), { ...shape, sharedStages: 0 }).sharedRuns, 0);
-  assert.equal(sweepPrice(spec({ trials: 1 }), shape).sharedRuns, 1);
+  assert.equal(sweepCost(spec({}), shape).epochs, 12 * 9 + 16);
+  assert.equal(sweepCost(spec({}), { ...shape, sharedStages: 0, sharedEpochs: 0 }).epochs, 12 * 9);
+  assert.equal(sweepCost(spec({}), { ...shape, sharedStages: 0 }).sharedRuns, 0);
+  assert.equal(sweepCost(spec({ trials: 1 }), shape).sharedRuns, 1);
 });

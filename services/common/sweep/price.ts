@@ -31,7 +31,7 @@ export interface TrialNeeds {
   readonly memoryBytes: number;
 }
 
-export interface SweepPrice {
+export interface SweepCost {
   readonly trials: number;
   /** Epochs at which trials are compared, counted from the first stage that they do not share. */
   readonly rungs: readonly number[];
@@ -45,7 +45,7 @@ export interface SweepPrice {
   readonly wholeEpochs: number;
 }
 
-export function sweepPrice(spec: SweepSpec, shape: SweepShape): SweepPrice {
+export function sweepCost(spec: SweepSpec, shape: SweepShape): SweepCost {
   const { trials, rungs, factor } = rulesOf(spec, shape);
   const kinds = shape.early.reduce((product, field) => {
     const parameter = spec.parameters[field];

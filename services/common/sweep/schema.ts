@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import { enumWithAliases } from '../job/schema/aliases.ts';
-import { count, nothing, notNegative, oneOf, positive } from '../job/schema/fields.ts';
+import { count, emptyObject, notNegative, oneOf, positive } from '../job/schema/fields.ts';
 import { apiVersion, jobSchema } from '../job/schema/job.ts';
 import { metricNames } from '../results/metric-text.ts';
 
@@ -25,9 +25,11 @@ export const parameterSchema = oneOf({
 }).describe('The search space of one field: exactly one key.');
 
 export const searchSchema = oneOf({
-  grid: nothing('Grid search: tries every combination of the listed values once.'),
-  random: nothing('Random search.'),
-  bayesian: nothing('Bayesian optimization with a tree-structured Parzen estimator (TPE), after ten random trials.'),
+  grid: emptyObject('Grid search: tries every combination of the listed values once.'),
+  random: emptyObject('Random search.'),
+  bayesian: emptyObject(
+    'Bayesian optimization with a tree-structured Parzen estimator (TPE), after ten random trials.',
+  ),
 }).describe('The search strategy: exactly one key. Default: grid if every parameter is a list, otherwise bayesian.');
 
 export const sweepSchema = z.strictObject({

@@ -3,12 +3,12 @@
 import type { Parameter, Settings, SweepSpec } from './schema.ts';
 
 /** The parameter's value at a relative position in [0, 1). */
-export function valueAt({ values, uniform, logUniform, integers }: Parameter, place: number): unknown {
-  if (values) return values[Math.min(values.length - 1, Math.floor(place * values.length))];
-  if (uniform) return rounded(uniform.min + place * (uniform.max - uniform.min));
-  if (logUniform) return rounded(logUniform.min * (logUniform.max / logUniform.min) ** place);
+export function valueAt({ values, uniform, logUniform, integers }: Parameter, position: number): unknown {
+  if (values) return values[Math.min(values.length - 1, Math.floor(position * values.length))];
+  if (uniform) return rounded(uniform.min + position * (uniform.max - uniform.min));
+  if (logUniform) return rounded(logUniform.min * (logUniform.max / logUniform.min) ** position);
   const { min, max } = integers ?? { min: 0, max: 0 };
-  return Math.min(max, min + Math.floor(place * (max - min + 1)));
+  return Math.min(max, min + Math.floor(position * (max - min + 1)));
 }
 
 /** Four digits are more than any setting of training needs, and people can type them. */
@@ -36,9 +36,9 @@ export function gridSettings(parameters: SweepSpec['parameters'], order: readonl
   const found = order.toReversed().map((field) => {
     const parameter = parameters[field] as Parameter;
     const count = countOf(parameter);
-    const place = (rest % count) / count;
+    const position = (rest % count) / count;
     rest = Math.floor(rest / count);
-    return [field, valueAt(parameter, place + 0.5 / count)] as const;
+    return [field, valueAt(parameter, position + 0.5 / count)] as const;
   });
   return Object.fromEntries(found.toReversed());
 }

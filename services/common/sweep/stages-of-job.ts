@@ -1,21 +1,21 @@
 // Derives a trial's stages from its job file alone, for callers without access to the model or dataset.
 
 import { canonicalJson } from '../data/digest.ts';
-import { decidingMetric, resolveStages } from '../job/resolve.ts';
+import { resolveStages, selectionMetric } from '../job/resolve.ts';
 import type { JobFile } from '../job/schema/job.ts';
 import type { JobStages } from './sweep-shape.ts';
 
 /** Assumed number of backbone blocks. Only the presets `ulmfit` and `auto` have stages for more than two. */
-const usualBlocks = 12;
+const assumedBlocks = 12;
 
 /** The stages of the job. A stage whose length is in steps has an unknown, infinite number of epochs. */
 export function stagesOfJob({ spec }: JobFile): JobStages {
-  const stages = resolveStages(spec, { blocks: usualBlocks });
+  const stages = resolveStages(spec, { blocks: assumedBlocks });
   const { schedule: _schedule, optimizer: _ofStages, ...train } = spec.train;
   const ofJob = canonicalJson([spec.task, spec.model, spec.data, train, spec.retention ?? null]);
   return {
     facts: stages.map((_, stage) => canonicalJson([ofJob, ...stages.slice(0, stage + 1)])),
     epochs: stages.map(({ length }) => (length.kind === 'epochs' ? length.epochs : Number.POSITIVE_INFINITY)),
-    metric: decidingMetric(spec, stages),
+    metric: selectionMetric(spec, stages),
   };
 }

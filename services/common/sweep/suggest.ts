@@ -25,12 +25,12 @@ export function searchOf({ search, parameters }: Pick<SweepSpec, 'search' | 'par
   return kind ?? (Object.values(parameters).every(({ values }) => values) ? 'grid' : 'bayesian');
 }
 
-const usualTrials = 20;
+const defaultTrials = 20;
 
 /** Maximum number of trials that a sweep starts. */
 export function trialCount(spec: Pick<SweepSpec, 'search' | 'parameters' | 'trials'>): number {
   const all = combinations(spec.parameters);
-  return Math.min(spec.trials ?? (searchOf(spec) === 'grid' ? all : usualTrials), all);
+  return Math.min(spec.trials ?? (searchOf(spec) === 'grid' ? all : defaultTrials), all);
 }
 
 /** Trials with random settings before the search learns from results, as in Optuna. */
@@ -51,16 +51,16 @@ export function suggest(
   const isLearned = kind === 'bayesian' && observations.length >= startupTrials;
   const seen = new Set(trial.seen.map((settings) => JSON.stringify(settings)));
   for (let attempt = 0; ; attempt++) {
-    const places = Object.fromEntries(
+    const positions = Object.fromEntries(
       Object.entries(parameters).map(([field, parameter]) => {
         const stream = keyedStream(seed, 'sweep', trial.number, attempt, field);
-        return [field, isLearned ? promisingPlace(stream, { field, parameter, observations }) : stream.uniform()];
+        return [field, isLearned ? tpePosition(stream, { field, parameter, observations }) : stream.uniform()];
       }),
     );
     const settings = Object.fromEntries(
-      Object.entries(parameters).map(([field, parameter]) => [field, valueAt(parameter, places[field] as number)]),
+      Object.entries(parameters).map(([field, parameter]) => [field, valueAt(parameter, positions[field] as number)]),
     );
-    if (!seen.has(JSON.stringify(settings)) || attempt === repeatsMax) return { settings, places };
+    if (!seen.has(JSON.stringify(settings)) || attempt === repeatsMax) return { settings, places: positions };
   }
 }
 
@@ -72,22 +72,24 @@ const candidates = 24;
  * The position with the highest density ratio of good trials to other trials: a tree-structured Parzen estimator
  * (Bergstra et al., NeurIPS 2011) for one field.
  */
-function promisingPlace(
+function tpePosition(
   stream: RandomStream,
   { field, parameter, observations }: { field: string; parameter: Parameter; observations: readonly Observation[] },
 ): number {
-  const ranked = observations.toSorted((a, b) => a.rank - b.rank).map(({ places }) => places[field] ?? 0.5);
+  const ranked = observations
+    .toSorted((a, b) => a.rank - b.rank)
+    .map(({ places: positions }) => positions[field] ?? 0.5);
   const goodCount = Math.max(1, Math.ceil(ranked.length / 4));
   const bins = parameter.values ? countOf(parameter) : null;
   const good = densityOf(ranked.slice(0, goodCount), bins);
   const others = densityOf(ranked.slice(goodCount), bins);
-  const drawn = Array.from({ length: candidates }, () => good.draw(stream));
-  const scores = drawn.map((place) => good.at(place) / others.at(place));
-  return drawn[scores.indexOf(Math.max(...scores))] as number;
+  const sampled = Array.from({ length: candidates }, () => good.draw(stream));
+  const scores = sampled.map((position) => good.at(position) / others.at(position));
+  return sampled[scores.indexOf(Math.max(...scores))] as number;
 }
 
 interface Density {
-  at(place: number): number;
+  at(position: number): number;
   draw(stream: RandomStream): number;
 }
 
@@ -95,33 +97,34 @@ interface Density {
  * Estimates the density of positions: a histogram for a list of `bins` values, otherwise Gaussian kernels of equal
  * width. Both include a uniform prior.
  */
-export function densityOf(places: readonly number[], bins: number | null): Density {
-  const total = places.length + 1;
+export function densityOf(positions: readonly number[], bins: number | null): Density {
+  const total = positions.length + 1;
   if (bins !== null) {
-    const binOf = (place: number): number => Math.min(bins - 1, Math.floor(place * bins));
-    const at = (place: number) => (1 + bins * places.filter((one) => binOf(one) === binOf(place)).length) / total;
-    return { at, draw: (stream) => drawnPlace(places, stream) ?? stream.uniform() };
+    const binOf = (position: number): number => Math.min(bins - 1, Math.floor(position * bins));
+    const at = (position: number) =>
+      (1 + bins * positions.filter((one) => binOf(one) === binOf(position)).length) / total;
+    return { at, draw: (stream) => sampleComponent(positions, stream) ?? stream.uniform() };
   }
   // Scott's rule, assuming positions spread over the whole range.
-  const width = Math.max(0.02, 0.3 * places.length ** -0.2);
+  const width = Math.max(0.02, 0.3 * positions.length ** -0.2);
   const kernel = (distance: number): number =>
     Math.exp(-0.5 * (distance / width) ** 2) / (width * Math.sqrt(2 * Math.PI));
   return {
-    at: (place) => places.reduce((sum, one) => sum + kernel(place - one), 1) / total,
+    at: (position) => positions.reduce((sum, one) => sum + kernel(position - one), 1) / total,
     draw(stream) {
-      const centre = drawnPlace(places, stream);
-      if (centre === undefined) return stream.uniform();
+      const center = sampleComponent(positions, stream);
+      if (center === undefined) return stream.uniform();
       for (;;) {
-        const place = centre + width * normal(stream);
-        if (place >= 0 && place < 1) return place;
+        const position = center + width * normal(stream);
+        if (position >= 0 && position < 1) return position;
       }
     },
   };
 }
 
 /** Picks a mixture component uniformly: one of the positions, or undefined for the prior. */
-function drawnPlace(places: readonly number[], stream: RandomStream): number | undefined {
-  return places[stream.below(places.length + 1)];
+function sampleComponent(positions: readonly number[], stream: RandomStream): number | undefined {
+  return positions[stream.below(positions.length + 1)];
 }
 
 /** Samples from the standard normal distribution with the Box–Muller transform. */

@@ -6,7 +6,7 @@ import type { SweepPlan, SweepState } from './advance.ts';
 import { ranked, type Trial } from './compare-trials.ts';
 import { trialName } from './parse-sweep.ts';
 import { settingsText } from './settings-text.ts';
-import { testedWords } from './tested-figures.ts';
+import { testedSummary } from './tested-figures.ts';
 
 /** The trials that are compared, failed or impossible, and the best one so far; at the end the one that was chosen. */
 export function sweepProgress(
@@ -19,7 +19,7 @@ export function sweepProgress(
   const standing = best?.standings.at(-1);
   if (!best || !standing) return { tried };
   const figure = `${metricTitle(metric)} ${metricText(metric, standing.value)}`;
-  const tested = testedWords(trials);
+  const tested = testedSummary(trials);
   return {
     tried,
     best: { job: trialName(parsed.sweep, best.number), figure, settings: settingsText(best.settings) },

@@ -1,13 +1,13 @@
 // Estimates a sweep's total duration. Shared work counts once, and epochs pruned by halving do not count. Pure.
 
-import type { SweepPrice, SweepShape } from './price.ts';
+import type { SweepCost, SweepShape } from './price.ts';
 import type { SweepSpec } from './schema.ts';
 
 /** Estimated seconds with `atOnce` concurrent trials; null if the trainers' speed is unknown. */
 export function sweepSeconds(
   { minutes }: Pick<SweepSpec, 'minutes'>,
   { times, epochs }: Pick<SweepShape, 'times' | 'epochs'>,
-  { rounds, sharedRuns }: Pick<SweepPrice, 'rounds' | 'sharedRuns'>,
+  { rounds, sharedRuns }: Pick<SweepCost, 'rounds' | 'sharedRuns'>,
   atOnce: number,
 ): number | null {
   if (!times) return null;

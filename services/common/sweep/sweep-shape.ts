@@ -27,8 +27,8 @@ export async function sweepShape(
 ): Promise<SweepShape> {
   const { parameters, metric } = parsed.sweep.spec;
   const fields = Object.entries(parameters);
-  const at = (place: number): Settings =>
-    Object.fromEntries(fields.map(([field, parameter]) => [field, valueAt(parameter, place)]));
+  const at = (position: number): Settings =>
+    Object.fromEntries(fields.map(([field, parameter]) => [field, valueAt(parameter, position)]));
   const found = (settings: Settings): Promise<JobStages> =>
     stagesOf(parsed.trialJob(parsed.sweep.metadata.name, settings));
   const first = await found(at(0));

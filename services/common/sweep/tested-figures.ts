@@ -1,9 +1,9 @@
 // The mean and standard deviation of each test metric, for a sweep that tests every trial.
 
-import { figuresIn, metricText, metricTitle } from '../results/metric-text.ts';
+import { metricText, metricTitle, namedMetricsIn } from '../results/metric-text.ts';
 import type { Trial } from './compare-trials.ts';
 
-export interface TestedFigure {
+export interface TestedMetric {
   /** Name of the metric. */
   readonly name: string;
   readonly mean: number;
@@ -12,15 +12,15 @@ export interface TestedFigure {
 }
 
 /** Aggregates the metrics of all tested trials; empty if only the best trial is tested. */
-export function testedFigures(trials: readonly Pick<Trial, 'test'>[]): readonly TestedFigure[] {
+export function testedMetrics(trials: readonly Pick<Trial, 'test'>[]): readonly TestedMetric[] {
   const values = new Map<string, number[]>();
-  for (const { name, value } of trials.flatMap(({ test }) => figuresIn(test ?? {}))) {
+  for (const { name, value } of trials.flatMap(({ test }) => namedMetricsIn(test ?? {}))) {
     if (Number.isFinite(value)) values.set(name, [...(values.get(name) ?? []), value]);
   }
   return Array.from(values, ([name, all]) => ({ name, ...spreadOf(all) }));
 }
 
-export function spreadOf(values: readonly number[]): Omit<TestedFigure, 'name'> {
+export function spreadOf(values: readonly number[]): Omit<TestedMetric, 'name'> {
   const mean = sumOf(values) / values.length;
   const squares = sumOf(values.map((value) => (value - mean) ** 2));
   return { mean, deviation: Math.sqrt(squares / (values.length - 1)) };
@@ -31,13 +31,13 @@ function sumOf(values: readonly number[]): number {
 }
 
 /** "93.1 % ± 1.2 %" */
-export function spreadText({ name, mean, deviation }: TestedFigure): string {
+export function spreadText({ name, mean, deviation }: TestedMetric): string {
   return `${metricText(name, mean)} ± ${metricText(name, deviation)}`;
 }
 
 /** Formats the main metric: "accuracy 93.1 % ± 1.2 %"; null if no trial was tested. */
-export function testedWords(trials: readonly Pick<Trial, 'test'>[]): string | null {
-  const figures = testedFigures(trials);
-  const main = figures.find(({ name }) => name !== 'loss') ?? figures[0];
+export function testedSummary(trials: readonly Pick<Trial, 'test'>[]): string | null {
+  const metrics = testedMetrics(trials);
+  const main = metrics.find(({ name }) => name !== 'loss') ?? metrics[0];
   return main ? `${metricTitle(main.name)} ${spreadText(main)}` : null;
 }

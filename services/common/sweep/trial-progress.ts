@@ -1,7 +1,7 @@
 // Finds a paused or finished trial's best epoch. Pure; used both for event logs and for a running coordinator.
 
-import type { JudgedEpoch } from '../results/judged-epoch.ts';
-import { isLess } from '../results/metric-text.ts';
+import type { ValidatedEpoch } from '../results/judged-epoch.ts';
+import { isLowerBetter } from '../results/metric-text.ts';
 import { compareStandings, type Standing } from './compare-trials.ts';
 
 export interface TrialProgress {
@@ -13,7 +13,7 @@ export interface TrialProgress {
 
 export interface TrialSoFar {
   /** Epochs of the stages that trials do not share. */
-  readonly judged: readonly JudgedEpoch[];
+  readonly judged: readonly ValidatedEpoch[];
   /** Number of epochs that are done in these stages. */
   readonly epochs: number;
   readonly isTrained: boolean;
@@ -27,10 +27,10 @@ export function progressOf({ judged, epochs, isTrained, metric }: TrialSoFar): T
   const deciding = isTrained ? judged.filter(({ stage }) => stage === last) : judged;
   const [best] = deciding
     .flatMap(({ validation }) => {
-      const figures: Readonly<Record<string, unknown>> = { ...validation };
-      const [value, loss] = [figures[metric], figures.loss];
+      const metrics: Readonly<Record<string, unknown>> = { ...validation };
+      const [value, loss] = [metrics[metric], metrics.loss];
       return typeof value === 'number' && typeof loss === 'number' ? [{ epochs, value, loss }] : [];
     })
-    .toSorted((a, b) => compareStandings(a, b, isLess(metric)));
+    .toSorted((a, b) => compareStandings(a, b, isLowerBetter(metric)));
   return { standing: best ?? null, isTrained };
 }

@@ -9,7 +9,7 @@ export type ReadText = (file: string) => string | null;
 const root = '/sys/fs/cgroup';
 
 /** Reads a cgroup file; null if it does not exist. `controller`: the cgroup v1 controller, or null for cgroup v2. */
-export function readOfGroup(name: string, controller: string | null, read: ReadText = readText): string | null {
+export function readCgroupFile(name: string, controller: string | null, read: ReadText = readText): string | null {
   const line =
     controller === null ? /^0::(\/.*)$/m : new RegExp(`^\\d+:(?:[^:]+,)?${controller}(?:,[^:]+)?:(/.*)$`, 'm');
   const [, group = '/'] = line.exec(read('/proc/self/cgroup') ?? '') ?? [];

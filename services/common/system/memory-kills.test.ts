@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { describe, it } from 'node:test';
-import { watchMemoryKills } from './memory-kills.ts';
+import { watchOomKills } from './memory-kills.ts';
 
 /** Counts only grow, for the process that this test is too. */
 let kills = 1000;
 
 /** A machine on which the kernel ends `count` processes while one runs. */
 function afterKills(count: number, files: (kills: number) => Readonly<Record<string, string>>): () => string | null {
-  const wasShort = watchMemoryKills((file) => files(kills)[file] ?? null);
+  const wasShort = watchOomKills((file) => files(kills)[file] ?? null);
   kills += count;
   return wasShort;
 }
@@ -61,5 +61,5 @@ describe('a process that SIGKILL has ended', () => {
     }
   });
 
-  it('is not explained where nothing is counted', () => assert.equal(watchMemoryKills(() => null)(), null));
+  it('is not explained where nothing is counted', () => assert.equal(watchOomKills(() => null)(), null));
 });

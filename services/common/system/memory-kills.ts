@@ -3,7 +3,7 @@
 
 import os from 'node:os';
 import { bytesText } from '../text/number-text.ts';
-import { type ReadText, readOfGroup, readText } from './control-group.ts';
+import { type ReadText, readCgroupFile, readText } from './control-group.ts';
 
 interface Kills {
   readonly count: number;
@@ -20,7 +20,7 @@ let explained = 0;
  * Call this when a child starts, and call the returned function if the child gets SIGKILL. That returns an
  * out-of-memory explanation with the memory limit, or null if there was no OOM kill.
  */
-export function watchMemoryKills(read: ReadText = readText): () => string | null {
+export function watchOomKills(read: ReadText = readText): () => string | null {
   const before = killsSoFar(read);
   return () => {
     const now = killsSoFar(read);
@@ -32,7 +32,7 @@ export function watchMemoryKills(read: ReadText = readText): () => string | null
 }
 
 function killsSoFar(read: ReadText): Kills {
-  const own = readOfGroup('memory.events', null, read) ?? readOfGroup('memory.oom_control', 'memory', read);
+  const own = readCgroupFile('memory.events', null, read) ?? readCgroupFile('memory.oom_control', 'memory', read);
   const ofGroup = countIn(own);
   return ofGroup === null
     ? { count: countIn(read('/proc/vmstat')) ?? 0, isOwn: false }

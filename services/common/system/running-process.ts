@@ -18,10 +18,10 @@ export function processIdentity(pid: number): string | null {
 
 /** Whether the process is running. Pass its `identity`, if known, to guard against PID reuse. */
 export function isRunning(pid: number, identity?: string): boolean {
-  return isThere(pid) && !hasEnded(pid) && (identity === undefined || identity === processIdentity(pid));
+  return pidExists(pid) && !isZombie(pid) && (identity === undefined || identity === processIdentity(pid));
 }
 
-function isThere(pid: number): boolean {
+function pidExists(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
@@ -30,7 +30,7 @@ function isThere(pid: number): boolean {
   }
 }
 
-function hasEnded(pid: number): boolean {
+function isZombie(pid: number): boolean {
   try {
     return ['Z', 'X'].includes(statusOf(pid)[0] as string);
   } catch {

@@ -5,13 +5,13 @@ import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { makeFolder, writeFileBy, writeFileWhole, writeJsonWhole } from './write-file.ts';
+import { makeFolder, writeAtomicWith, writeFileAtomic, writeJsonAtomic } from './write-file.ts';
 
 test('a file atomically replaces the old one, and missing folders are created', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a', 'b.json');
-  await writeFileWhole(file, 'old', 'writing');
-  await writeJsonWhole(file, { one: [1] }, 'writing');
+  await writeFileAtomic(file, 'old', 'writing');
+  await writeJsonAtomic(file, { one: [1] }, 'writing');
   assert.equal(await readFile(file, 'utf8'), '{\n  "one": [\n    1\n  ]\n}\n');
   assert.deepEqual(await readdir(path.dirname(file)), ['b.json']);
 });
@@ -20,7 +20,7 @@ test('a file that cannot be written leaves the old one and nothing else', async 
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a');
   await writeFile(file, 'old');
-  const failing = writeFileBy(file, 'writing the report', async (temporary) => {
+  const failing = writeAtomicWith(file, 'writing the report', async (temporary) => {
     assert.match(path.basename(temporary), /^a\..+\.part$/);
     await writeFile(temporary, 'half');
     throw new Error('cut off');
@@ -38,7 +38,7 @@ test('a file is on disk before it gets its name, and then its folder is', async 
   context.mock.method(Object.getPrototypeOf(anyHandle), 'sync', async function (this: FileHandle) {
     synced.push({ handle: this, what: (await this.stat()).isFile() ? 'file' : 'folder', isNamed: existsSync(file) });
   });
-  await writeFileWhole(file, 'new', 'writing');
+  await writeFileAtomic(file, 'new', 'writing');
   const closed = -1;
   assert.deepEqual(
     synced.map(({ what, isNamed, handle }) => [what, isNamed, handle.fd]),
@@ -51,7 +51,7 @@ test('a file is on disk before it gets its name, and then its folder is', async 
 
 test('of two that write a file at once, one has written all of it', async (context) => {
   const file = path.join(await temporaryFolder(context), 'a');
-  await Promise.all(['first', 'second'].map((text) => writeFileWhole(file, text, 'writing')));
+  await Promise.all(['first', 'second'].map((text) => writeFileAtomic(file, text, 'writing')));
   assert.match(await readFile(file, 'utf8'), /^(first|second)$/);
 });
 

@@ -8,19 +8,19 @@ import { storageFailed } from '../errors/storage-failed.ts';
 /** Suffix of temporary files, which identifies the leftovers of a killed process. */
 export const temporarySuffix = '.part';
 
-export async function writeFileWhole(file: string, bytes: Uint8Array | string, doing: string): Promise<void> {
-  await writeFileBy(file, doing, (temporary) => writeFile(temporary, bytes, { flag: 'wx' }));
+export async function writeFileAtomic(file: string, bytes: Uint8Array | string, doing: string): Promise<void> {
+  await writeAtomicWith(file, doing, (temporary) => writeFile(temporary, bytes, { flag: 'wx' }));
 }
 
 /** Atomically writes a value as indented JSON. */
-export async function writeJsonWhole(file: string, value: unknown, doing: string): Promise<void> {
-  await writeFileWhole(file, `${JSON.stringify(value, null, 2)}\n`, doing);
+export async function writeJsonAtomic(file: string, value: unknown, doing: string): Promise<void> {
+  await writeFileAtomic(file, `${JSON.stringify(value, null, 2)}\n`, doing);
 }
 
 /**
  * Atomically writes a file through a callback. `write` creates the temporary file, which is then synced and renamed.
  */
-export async function writeFileBy(
+export async function writeAtomicWith(
   file: string,
   doing: string,
   write: (temporary: string) => Promise<void>,

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { test } from 'node:test';
-import { yieldProcessor } from './yield-processor.ts';
+import { lowerCpuPriority } from './yield-processor.ts';
 
 test('lowers the priority of the process and its session, and ignores failures', (context) => {
   const setPriority = context.mock.method(os, 'setPriority', () => undefined);
@@ -12,7 +12,7 @@ test('lowers the priority of the process and its session, and ignores failures',
   });
   syncBuiltinESMExports();
   try {
-    yieldProcessor();
+    lowerCpuPriority();
   } finally {
     write.mock.restore();
     syncBuiltinESMExports();

@@ -7,7 +7,7 @@ import os from 'node:os';
 const { PRIORITY_LOW: priority } = os.constants.priority;
 
 /** Lowers this process's priority, if the system allows it. */
-export function yieldProcessor(): void {
+export function lowerCpuPriority(): void {
   try {
     os.setPriority(priority);
     // Linux autogroups schedule sessions before processes, and every trainer has its own session.

@@ -3,6 +3,6 @@
 const wordsPerPage = 1024;
 
 /** Touches every page of a vector without changing its values. */
-export function useOnce(vector: Float32Array | Int32Array): void {
+export function prefault(vector: Float32Array | Int32Array): void {
   for (let word = 0; word < vector.length; word += wordsPerPage) vector[word] = vector[word] as number;
 }

@@ -23,7 +23,7 @@ export interface StoredForm {
   /** Whether `bytes` hold the transposed matrix, as PyTorch stores linear weights. */
   readonly isTransposed?: boolean;
   /** The location of the values, if they are in an open file. */
-  readonly place?: FilePlace;
+  readonly place?: TensorLocation;
   /**
    * Identifies the values without reading them: tensors with the same origin are equal. Absent if that cannot be
    * guaranteed.
@@ -46,7 +46,7 @@ export interface OpenFile {
   readonly what: string;
 }
 
-export interface FilePlace {
+export interface TensorLocation {
   readonly file: OpenFile;
   readonly range: readonly [begin: number, end: number];
   /** The shape that the tensor has in the file. */
@@ -88,23 +88,23 @@ function forget(): void {
 }
 
 /** Writes a tensor's values into a buffer supplied by the caller. */
-export interface Filling {
+export interface TensorFiller {
   /** Whether `fill` supports any range. Otherwise it writes the whole tensor at once. */
   readonly isInParts: boolean;
   /** Fills `target` with the values starting at index `from`. */
   fill(target: Float32Array, from: number): void;
 }
 
-const fillings = new WeakMap<Tensor, Filling>();
+const fillers = new WeakMap<Tensor, TensorFiller>();
 
 /** Creates a lazy tensor that can be streamed without allocating its own buffer. */
-export function filledTensor(shape: readonly number[], form: StoredForm, filling: Filling): Tensor {
+export function filledTensor(shape: readonly number[], form: StoredForm, filler: TensorFiller): Tensor {
   const tensor = largeTensor(shape, form, () => {
     const data = new Float32Array(elementsOf(shape));
-    filling.fill(data, 0);
+    filler.fill(data, 0);
     return data;
   });
-  fillings.set(tensor, filling);
+  fillers.set(tensor, filler);
   return tensor;
 }
 
@@ -115,14 +115,14 @@ const pieceFloats = 2 ** 18;
  * Streams the values in chunks of whole rows of `columns` values. A chunk is valid only until the next is requested.
  */
 export function rowPieces(tensor: Tensor, columns: number): Iterable<Float32Array> {
-  const filling = fillings.get(tensor);
-  if (!filling) return [tensor.data];
+  const filler = fillers.get(tensor);
+  if (!filler) return [tensor.data];
   const all = elementsOf(tensor.shape);
-  const length = filling.isInParts ? Math.min(all, Math.ceil(pieceFloats / columns) * columns) : all;
+  const length = filler.isInParts ? Math.min(all, Math.ceil(pieceFloats / columns) * columns) : all;
   return withScratch(length, function* (scratch) {
     for (let from = 0; from < all; from += length) {
       const piece = scratch.subarray(0, all - from);
-      filling.fill(piece, from);
+      filler.fill(piece, from);
       yield piece;
     }
   });

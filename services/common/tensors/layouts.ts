@@ -5,40 +5,40 @@ import { elementsOf } from '../model/weights/parameters.ts';
 import { filledTensor, type Layout, rowPieces, storedFormOf } from './large-tensor.ts';
 
 /** Maps each large transposed tensor to its source, so that transposing it back for export is free. */
-const before = new WeakMap<Tensor, Tensor>();
+const transposeSources = new WeakMap<Tensor, Tensor>();
 
 /** Transposes [rows, columns] to [columns, rows]. */
 export function transposed(tensor: Tensor): Tensor {
-  const known = before.get(tensor);
+  const known = transposeSources.get(tensor);
   if (known) return known;
   const [rows = 0, columns = 0] = tensor.shape;
-  const turned = rearranged(tensor, 'transposed', [columns, rows], { rows, inputs: columns, positions: 1 });
-  if (storedFormOf(tensor)) before.set(turned, tensor);
-  return turned;
+  const output = rearranged(tensor, 'transposed', [columns, rows], { rows, inputs: columns, positions: 1 });
+  if (storedFormOf(tensor)) transposeSources.set(output, tensor);
+  return output;
 }
 
 /** Permutes [out, in, height, width] to [height, width, in, out]. 3D kernels have a time axis before the height. */
 export function channelsLast(tensor: Tensor): Tensor {
   const [outputs = 0, inputs = 0, ...window] = tensor.shape;
-  const sides = { rows: outputs, inputs, positions: elementsOf(window) };
-  return rearranged(tensor, 'channelsLast', [...window, inputs, outputs], sides);
+  const dimensions = { rows: outputs, inputs, positions: elementsOf(window) };
+  return rearranged(tensor, 'channelsLast', [...window, inputs, outputs], dimensions);
 }
 
 export const layouts: Readonly<Record<Layout, (tensor: Tensor) => Tensor>> = { transposed, channelsLast };
 
 /** The dimensions of a permutation from [rows, inputs, positions] to [positions, inputs, rows]. */
-interface Sides {
+interface Dimensions {
   readonly rows: number;
   readonly inputs: number;
   readonly positions: number;
 }
 
-function rearranged(tensor: Tensor, layout: Layout, shape: readonly number[], sides: Sides): Tensor {
-  const columns = sides.inputs * sides.positions;
+function rearranged(tensor: Tensor, layout: Layout, shape: readonly number[], dimensions: Dimensions): Tensor {
+  const columns = dimensions.inputs * dimensions.positions;
   const fill = (target: Float32Array): void => {
     let firstRow = 0;
     for (const piece of rowPieces(tensor, rowsAtOnce * columns)) {
-      turn(bitsOf(piece), bitsOf(target).subarray(firstRow), sides);
+      transposeRows(bitsOf(piece), bitsOf(target).subarray(firstRow), dimensions);
       firstRow += piece.length / columns;
     }
   };
@@ -48,9 +48,9 @@ function rearranged(tensor: Tensor, layout: Layout, shape: readonly number[], si
     fill(data);
     return { shape, data };
   }
-  const { type, place, origin } = form;
+  const { type, place: position, origin } = form;
   const moved = {
-    ...(place && { place: { ...place, layouts: [...place.layouts, layout] } }),
+    ...(position && { place: { ...position, layouts: [...position.layouts, layout] } }),
     ...(origin !== undefined && { origin: `${origin} ${layout}` }),
   };
   return filledTensor(shape, { type, ...moved }, { isInParts: false, fill });
@@ -62,13 +62,13 @@ const bitsOf = ({ buffer, byteOffset, length }: Float32Array): Int32Array => new
 const [rowsAtOnce, tileInputs] = [32, 64];
 
 /** Transposes whole rows into the first columns of `target`. Unrolling by eight rows makes it three times as fast. */
-function turn(source: Int32Array, target: Int32Array, { rows, inputs, positions }: Sides): void {
+function transposeRows(source: Int32Array, target: Int32Array, { rows, inputs, positions }: Dimensions): void {
   const columns = inputs * positions;
   const height = source.length / columns;
   for (let left = 0; left < inputs; left += tileInputs) {
     const width = Math.min(tileInputs, inputs - left);
-    for (let place = 0; place < positions; place++) {
-      const [first, start] = [left * positions + place, (place * inputs + left) * rows];
+    for (let position = 0; position < positions; position++) {
+      const [first, start] = [left * positions + position, (position * inputs + left) * rows];
       let row = 0;
       for (; row + 8 <= height; row += 8) {
         for (let i = 0, from = row * columns + first, to = start + row; i < width; i++, from += positions, to += rows) {

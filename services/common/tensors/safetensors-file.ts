@@ -7,17 +7,17 @@ import { viewBytes } from '../data/view-bytes.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { Tensor, Weights } from '../model/graph.ts';
 import { elementsOf } from '../model/weights/parameters.ts';
-import { settledLook } from '../system/file-look.ts';
+import { settledStamp } from '../system/file-look.ts';
 import { readAt } from '../system/read-at.ts';
-import { writeFileBy } from '../system/write-file.ts';
+import { writeAtomicWith } from '../system/write-file.ts';
 import { fromBfloat16, fromFloat16 } from './half-precision.ts';
 import {
-  type FilePlace,
   type FloatType,
   filledTensor,
   floatsOfBytes,
   type OpenFile,
   smallFloatsMax,
+  type TensorLocation,
 } from './large-tensor.ts';
 import { layouts } from './layouts.ts';
 import { floatEntries, headBytesOf, safetensorsPieces } from './safetensors.ts';
@@ -35,7 +35,7 @@ export function openSafetensors(file: string, what: string, isIgnored?: (name: s
   return tensorsIn(opened, isIgnored);
 }
 
-interface Reading {
+interface OpenOptions {
   /** Names the file in errors. */
   readonly what: string;
   readonly isIgnored?: (name: string) => boolean;
@@ -44,7 +44,7 @@ interface Reading {
 /** Like openSafetensors, but closes the file after `use`. On NFS, a folder with an open file cannot be removed. */
 export async function withSafetensors<T>(
   file: string,
-  { what, isIgnored }: Reading,
+  { what, isIgnored }: OpenOptions,
   use: (tensors: Weights) => Promise<T>,
 ): Promise<T> {
   const opened = openFile(file, what);
@@ -55,24 +55,24 @@ export async function withSafetensors<T>(
   }
 }
 
-function tensorsIn(opened: OpenFile, isIgnored: Reading['isIgnored']): Weights {
+function tensorsIn(opened: OpenFile, isIgnored: OpenOptions['isIgnored']): Weights {
   const { size, what } = opened;
   const head = read(opened, 0, headBytesOf(read(opened, 0, Math.min(8, size)), size, what));
   const entries = floatEntries(head, size, { what, isIgnored });
   const isLarge = ({ shape }: Pick<Tensor, 'shape'>): boolean => elementsOf(shape) > smallFloatsMax;
-  const look = entries.some(isLarge) ? settledLook(opened.descriptor) : null;
+  const stamp = entries.some(isLarge) ? settledStamp(opened.descriptor) : null;
   return new Map(
     entries.map(({ name, type, shape, range }): [string, Tensor] => {
       if (!isLarge({ shape })) return [name, { shape, data: floatsOfBytes(read(opened, ...range), type) }];
-      const origin = look === null ? undefined : `${look} ${name}`;
+      const origin = stamp === null ? undefined : `${stamp} ${name}`;
       return [name, tensorAt({ file: opened, range, shape, layouts: [] }, type, origin)];
     }),
   );
 }
 
 /** Returns the lazy tensor at a location in an open file. The descriptor may be inherited from the parent process. */
-export function tensorAt(place: FilePlace, type: FloatType, origin?: string): Tensor {
-  const { file, range, shape } = place;
+export function tensorAt(location: TensorLocation, type: FloatType, origin?: string): Tensor {
+  const { file, range, shape } = location;
   const fill = (target: Float32Array, from: number): void => {
     const size = type === 'F32' ? 4 : 2;
     const bytes = viewBytes(target).subarray((4 - size) * target.length);
@@ -80,8 +80,12 @@ export function tensorAt(place: FilePlace, type: FloatType, origin?: string): Te
     if (type === 'F16') fromFloat16(bytes, target);
     if (type === 'BF16') fromBfloat16(bytes, target);
   };
-  const asStored = filledTensor(shape, { type, place: { ...place, layouts: [] }, origin }, { isInParts: true, fill });
-  return place.layouts.reduce((tensor, layout) => layouts[layout](tensor), asStored);
+  const asStored = filledTensor(
+    shape,
+    { type, place: { ...location, layouts: [] }, origin },
+    { isInParts: true, fill },
+  );
+  return location.layouts.reduce((tensor, layout) => layouts[layout](tensor), asStored);
 }
 
 function openFile(file: string, what: string): OpenFile {
@@ -105,17 +109,17 @@ function read(file: OpenFile, begin: number, end: number): Uint8Array {
 }
 
 function readInto(bytes: Uint8Array, file: OpenFile, begin: number): void {
-  if (!readAt(file.descriptor, bytes, begin)) throw writtenTo(file);
+  if (!readAt(file.descriptor, bytes, begin)) throw modifiedError(file);
   requireUnchanged(file);
 }
 
 /** Throws ModelInvalid if the file has been modified since it was opened. */
 export function requireUnchanged(file: OpenFile): void {
   const { size, mtimeMs } = fstatSync(file.descriptor);
-  if (size !== file.size || mtimeMs !== file.mtimeMs) throw writtenTo(file);
+  if (size !== file.size || mtimeMs !== file.mtimeMs) throw modifiedError(file);
 }
 
-function writtenTo({ what }: OpenFile): ThawError {
+function modifiedError({ what }: OpenFile): ThawError {
   return new ThawError('ModelInvalid', `${what} was modified while in use; expected it to stay unchanged`);
 }
 
@@ -125,7 +129,7 @@ export function writeSafetensorsFile(
   tensors: Weights,
   metadata: Readonly<Record<string, string>>,
 ): Promise<void> {
-  return writeFileBy(file, 'writing the model', (temporary) =>
+  return writeAtomicWith(file, 'writing the model', (temporary) =>
     writeFile(temporary, safetensorsPieces(tensors, metadata), { flag: 'wx' }),
   );
 }

@@ -143,7 +143,7 @@ export function readSafetensors(
   return { tensors: new Map(entries.map((entry) => [entry.name, dataOf(file, entry)])), metadata };
 }
 
-interface Reading {
+interface HeaderOptions {
   /** Names the file in errors. */
   readonly what: string;
   readonly isIgnored?: ReadOptions['isIgnored'] | undefined;
@@ -153,23 +153,23 @@ interface Reading {
  * Returns the tensor locations in a file of `length` bytes that must contain only floating-point tensors. `head` is at
  * least its first headBytesOf() bytes. Throws ModelInvalid.
  */
-export function floatEntries(head: Uint8Array, length: number, reading: Reading): Entry<FloatType>[] {
-  return readEntries(head, length, reading).entries.map(({ type, ...entry }) => {
+export function floatEntries(head: Uint8Array, length: number, options: HeaderOptions): Entry<FloatType>[] {
+  return readEntries(head, length, options).entries.map(({ type, ...entry }) => {
     if (type === 'F32' || isHalf(type)) return { ...entry, type };
-    throw invalid(`${reading.what}: ${entry.name}`, 'another type', 'F32');
+    throw invalid(`${options.what}: ${entry.name}`, 'another type', 'F32');
   });
 }
 
-function readEntries(head: Uint8Array, length: number, { what, isIgnored }: Reading) {
+function readEntries(head: Uint8Array, length: number, { what, isIgnored }: HeaderOptions) {
   const start = headBytesOf(head, length, what);
   let metadata: Metadata = {};
   const ranges: Range[] = [];
   const entries: Entry[] = [];
   for (const [name, entry] of Object.entries(headerOf(head.subarray(8, start), what))) {
-    const place = `${what}: ${name}`;
+    const location = `${what}: ${name}`;
     if (name === '__metadata__') metadata = metadataOf(entry, what);
-    else if (isIgnored?.(name)) ranges.push(rangeOf(entry, place));
-    else entries.push({ name, ...readEntry(length - start, entry, place) });
+    else if (isIgnored?.(name)) ranges.push(rangeOf(entry, location));
+    else entries.push({ name, ...readEntry(length - start, entry, location) });
   }
   // Check before copying anything: overlapping entries could allocate many times the file's size.
   requireNoHoles([...ranges, ...entries.map(({ range }) => range)], length - start, what);

@@ -4,14 +4,14 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { digestOf } from '../data/digest.ts';
-import { knownDigestOf } from '../data/digest-of-file.ts';
-import { KeptFindings } from '../data/kept-findings.ts';
+import { cachedDigestOf } from '../data/digest-of-file.ts';
+import { DigestCache } from '../data/kept-findings.ts';
 import { viewBytes } from '../data/view-bytes.ts';
 import type { Weights } from '../model/graph.ts';
 import { largeTensor } from './large-tensor.ts';
 import { writeSafetensors } from './safetensors.ts';
 import { openSafetensors } from './safetensors-file.ts';
-import { factsOfWeights, foundOnce, tensorDigest, weightFindings } from './weight-findings.ts';
+import { memoizeByWeights, tensorDigest, weightDigestCache, weightsCacheKey } from './weight-findings.ts';
 
 const length = 2 ** 21;
 const bytesOf = (value: number): Uint8Array =>
@@ -35,7 +35,9 @@ test('a value is computed once per weights and query, and again if either differ
       ...openSafetensors(file, file),
       ['bias', { shape: [1], data: Float32Array.of(bias) }],
     ]);
-    return foundOnce({ findings: weightFindings({ cacheDirectory }), weights, asked }, () => digestOf(`${++made}`));
+    return memoizeByWeights({ findings: weightDigestCache({ cacheDirectory }), weights, asked }, () =>
+      digestOf(`${++made}`),
+    );
   };
   assert.deepEqual([find('a'), find('a'), find('b'), find('a', 1)], ['1', '1', '2', '3'].map(digestOf));
   await changeUnseen(file, bytesOf(2));
@@ -44,7 +46,7 @@ test('a value is computed once per weights and query, and again if either differ
 
 test('a read-only command caches nothing', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  weightFindings({ cacheDirectory, keepsDigests: false })?.once({}, () => digestOf('found'));
+  weightDigestCache({ cacheDirectory, keepsDigests: false })?.once({}, () => digestOf('found'));
   assert.deepEqual(await readdir(cacheDirectory), []);
 });
 
@@ -53,8 +55,8 @@ test('a large file is read again once it has changed, and not before', async (co
   const file = path.join(cacheDirectory, 'blob');
   await writeFile(file, bytesOf(1));
   await utimes(file, 1000, 1000);
-  const keep = context.mock.method(KeptFindings.prototype, 'keep');
-  const digest = () => knownDigestOf(file, weightFindings({ cacheDirectory }));
+  const keep = context.mock.method(DigestCache.prototype, 'keep');
+  const digest = () => cachedDigestOf(file, weightDigestCache({ cacheDirectory }));
   assert.deepEqual(
     [await digest(), await digest(), keep.mock.callCount()],
     [digestOf(bytesOf(1)), digestOf(bytesOf(1)), 1],
@@ -64,7 +66,7 @@ test('a large file is read again once it has changed, and not before', async (co
 });
 
 test("a tensor's digest is cached by origin, and computed if it has none", async (context) => {
-  const findings = weightFindings({ cacheDirectory: await temporaryFolder(context), keepsDigests: false });
+  const findings = weightDigestCache({ cacheDirectory: await temporaryFolder(context), keepsDigests: false });
   const found = (value: number, origin?: string): string =>
     `sha256:${tensorDigest(
       largeTensor([1], { type: 'F32', origin }, () => Float32Array.of(value)),
@@ -78,17 +80,17 @@ test("a tensor's digest is cached by origin, and computed if it has none", async
 
 test('the cache key uses origins without reading the weights, and is null without any', () => {
   const unread = largeTensor([2, 3], { type: 'F32', origin: 'a file' }, () => assert.fail('it was read'));
-  assert.deepEqual(factsOfWeights(new Map([['kernel', unread]])), [['kernel', [2, 3], 'a file']]);
-  assert.equal(factsOfWeights(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);
+  assert.deepEqual(weightsCacheKey(new Map([['kernel', unread]])), [['kernel', [2, 3], 'a file']]);
+  assert.equal(weightsCacheKey(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);
 });
 
 test('without a cache everything is computed, whatever its origin', () => {
   const data = Float32Array.of(1);
   const tensor = largeTensor([1], { type: 'F32', origin: 'a file' }, () => data);
   assert.equal(`sha256:${tensorDigest(tensor)}`, digestOf(viewBytes(data)));
-  const question = { findings: weightFindings({}), weights: new Map([['kernel', tensor]]), asked: 'a' };
+  const question = { findings: weightDigestCache({}), weights: new Map([['kernel', tensor]]), asked: 'a' };
   assert.equal(
-    foundOnce(question, () => 'computed'),
+    memoizeByWeights(question, () => 'computed'),
     'computed',
   );
 });

@@ -2,19 +2,19 @@
 // the tensors' origins, which require no reading.
 
 import { createHash } from 'node:crypto';
-import { KeptFindings } from '../data/kept-findings.ts';
+import { DigestCache } from '../data/kept-findings.ts';
 import type { Tensor, Weights } from '../model/graph.ts';
 import { bytePieces, storedFormOf } from './large-tensor.ts';
 
-interface Place {
+interface CacheOptions {
   readonly cacheDirectory?: string | undefined;
   /** False for a command that writes nothing. */
   readonly keepsDigests?: boolean | undefined;
 }
 
 /** Opens the cache, or returns null without a cache folder. */
-export function weightFindings({ cacheDirectory, keepsDigests: keeps }: Place): KeptFindings | null {
-  return cacheDirectory === undefined ? null : new KeptFindings({ cacheDirectory, name: 'weights-1', keeps });
+export function weightDigestCache({ cacheDirectory, keepsDigests: keeps }: CacheOptions): DigestCache | null {
+  return cacheDirectory === undefined ? null : new DigestCache({ cacheDirectory, name: 'weights-1', keeps });
 }
 
 /** Memoized digests of immutable tensors. */
@@ -24,7 +24,7 @@ const digests = new WeakMap<Tensor, string>();
  * Returns the hex SHA-256 of a tensor's values as float32, regardless of the stored dtype. The values must never
  * change.
  */
-export function tensorDigest(tensor: Tensor, findings: KeptFindings | null = null): string {
+export function tensorDigest(tensor: Tensor, findings: DigestCache | null = null): string {
   const compute = (): string => {
     const hash = createHash('sha256');
     for (const piece of bytePieces(tensor)) hash.update(piece);
@@ -40,7 +40,7 @@ export function tensorDigest(tensor: Tensor, findings: KeptFindings | null = nul
  * Returns a cache key for weights: origins for large tensors and digests for the others. Returns null if no tensor has
  * an origin, because the key would then cost as much as the cached computation.
  */
-export function factsOfWeights(weights: Weights): readonly unknown[] | null {
+export function weightsCacheKey(weights: Weights): readonly unknown[] | null {
   if (![...weights.values()].some((tensor) => storedFormOf(tensor)?.origin)) return null;
   return [...weights].map(([name, tensor]) => [
     name,
@@ -49,15 +49,18 @@ export function factsOfWeights(weights: Weights): readonly unknown[] | null {
   ]);
 }
 
-interface Question {
-  readonly findings: KeptFindings | null;
+interface CachedQuery {
+  readonly findings: DigestCache | null;
   readonly weights: Weights;
   /** Identifies the computation and all of its inputs other than the weights. */
   readonly asked: unknown;
 }
 
 /** Returns the cached value for these weights, or computes and caches it. */
-export function foundOnce<Found extends string>({ findings, weights, asked }: Question, compute: () => Found): Found {
-  const facts = findings && factsOfWeights(weights);
+export function memoizeByWeights<Found extends string>(
+  { findings, weights, asked }: CachedQuery,
+  compute: () => Found,
+): Found {
+  const facts = findings && weightsCacheKey(weights);
   return facts ? findings.once({ asked, facts }, compute) : compute();
 }

@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 
-export interface PlayedProcess {
+export interface FakeProcess {
   readonly own: NodeJS.Process;
   readonly stdin: PassThrough;
   /** Records a custom event. Events after the exit are dropped, because a real process would not run. */
@@ -13,7 +13,7 @@ export interface PlayedProcess {
   happened(): Promise<(readonly unknown[])[]>;
 }
 
-export function playedProcess(fields: Partial<NodeJS.Process> = {}): PlayedProcess {
+export function fakeProcess(fields: Partial<NodeJS.Process> = {}): FakeProcess {
   const events: (readonly unknown[])[] = [];
   let hasExited = false;
   const note = (...event: readonly unknown[]): void => {

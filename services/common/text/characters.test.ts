@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { charactersIn, countings, isCountedInWays, placeReader } from './characters.ts';
+import { charactersIn, hasAmbiguousOffsets, offsetConventions, offsetConverter } from './characters.ts';
 
 const [family, windows] = ['👩‍👩‍👧', 'a\r\n'];
 
@@ -8,27 +8,27 @@ test('offset conventions differ for non-BMP characters and CRLF', () => {
   const text = `${windows}🙂 ${family} e\u0301 Ann`;
   const places = { characters: 14, units: 18, letters: 8, plainCharacters: 13, plainUnits: 17 };
   assert.equal(charactersIn(text), 14 + 3);
-  for (const counting of countings) {
-    const indexOf = placeReader(text, counting);
+  for (const counting of offsetConventions) {
+    const indexOf = offsetConverter(text, counting);
     assert.equal(indexOf(places[counting]), text.indexOf('Ann'), counting);
     assert.equal(indexOf(places[counting] + 3), text.length, counting);
     assert.equal(indexOf(places[counting] + 4), undefined, counting);
-    assert.equal(placeReader(text, counting, true)(places[counting]), text.indexOf('Ann') - 1, counting);
+    assert.equal(offsetConverter(text, counting, true)(places[counting]), text.indexOf('Ann') - 1, counting);
   }
 });
 
 test('offsets in plain text are unambiguous', () => {
-  assert.ok(!isCountedInWays('Grüße,\nAnn') && isCountedInWays(windows) && isCountedInWays('🙂'));
-  assert.deepEqual([-1, 0, 3, 4].map(placeReader('Ann', 'letters')), [undefined, 0, 3, undefined]);
+  assert.ok(!hasAmbiguousOffsets('Grüße,\nAnn') && hasAmbiguousOffsets(windows) && hasAmbiguousOffsets('🙂'));
+  assert.deepEqual([-1, 0, 3, 4].map(offsetConverter('Ann', 'letters')), [undefined, 0, 3, undefined]);
 });
 
 test('combining characters merge only when counting graphemes', () => {
   for (const joined of ['e\u0301', 'a\u200D', '\u1100\u1161']) {
-    const second = (['letters', 'characters'] as const).map((counting) => placeReader(`${joined}x`, counting)(1));
-    assert.deepEqual([isCountedInWays(joined), second], [true, [2, 1]], joined);
+    const second = (['letters', 'characters'] as const).map((counting) => offsetConverter(`${joined}x`, counting)(1));
+    assert.deepEqual([hasAmbiguousOffsets(joined), second], [true, [2, 1]], joined);
   }
 });
 
 test('LF is one character, even in a text with CRLF', () => {
-  assert.equal(placeReader(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
+  assert.equal(offsetConverter(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
 });

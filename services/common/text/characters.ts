@@ -10,7 +10,7 @@ export function charactersIn(text: string): number {
  * Offset conventions: the width of a non-BMP character (such as an emoji) and of CRLF. The first convention that fits
  * is used, so the common ones come first.
  */
-const ways = {
+const conventions = {
   /** Python, spaCy and Label Studio. */
   characters: { large: 1, lineEnd: 2 },
   /** JavaScript, and Doccano by default: UTF-16 code units. */
@@ -22,8 +22,8 @@ const ways = {
   plainUnits: { large: 2, lineEnd: 1 },
 } as const;
 
-export type Counting = keyof typeof ways;
-export const countings = Object.keys(ways) as readonly Counting[];
+export type OffsetConvention = keyof typeof conventions;
+export const offsetConventions = Object.keys(conventions) as readonly OffsetConvention[];
 
 /** Created lazily, because it would add 20 ms to every process's startup. */
 let segmenter: Intl.Segmenter | undefined;
@@ -38,33 +38,33 @@ const wide = /\r\n|[\u{10000}-\u{10ffff}]/u;
 const joined = /[\p{M}\p{Cf}\u1100-\u11ff]/u;
 
 /** Whether offsets in this text depend on the convention. */
-export function isCountedInWays(text: string): boolean {
+export function hasAmbiguousOffsets(text: string): boolean {
   return wide.test(text) || joined.test(text);
 }
 
 /** Converts an offset to a JavaScript string index; undefined if it is past the end. */
-export type PlaceReader = (place: number) => number | undefined;
+export type OffsetConverter = (offset: number) => number | undefined;
 
 /** Converts offsets of the given convention. If `isPlain`, the indices refer to the text with CRLF normalized to \n. */
-export function placeReader(text: string, counting: Counting, isPlain = false): PlaceReader {
-  const way = ways[counting];
-  if (!(way ? wide.test(text) : isCountedInWays(text))) {
-    return (place) => (place >= 0 && place <= text.length ? place : undefined);
+export function offsetConverter(text: string, counting: OffsetConvention, isPlain = false): OffsetConverter {
+  const convention = conventions[counting];
+  if (!(convention ? wide.test(text) : hasAmbiguousOffsets(text))) {
+    return (offset) => (offset >= 0 && offset <= text.length ? offset : undefined);
   }
   const indices: number[] = [];
   let index = 0;
-  const add = (sign: number, isLineEnd: boolean, width: number): void => {
+  const add = (codeUnits: number, isLineEnd: boolean, width: number): void => {
     for (let i = 0; i < width; i++) indices.push(index);
-    index += isPlain && isLineEnd ? 1 : sign;
+    index += isPlain && isLineEnd ? 1 : codeUnits;
   };
-  if (!way) for (const { segment } of graphemesOf(text)) add(segment.length, segment === '\r\n', 1);
-  for (let at = 0; way && at < text.length; ) {
+  if (!convention) for (const { segment } of graphemesOf(text)) add(segment.length, segment === '\r\n', 1);
+  for (let at = 0; convention && at < text.length; ) {
     const isLineEnd = text.charCodeAt(at) === 13 && text.charCodeAt(at + 1) === 10;
     const isLarge = (text.codePointAt(at) ?? 0) > 0xffff;
     const units = isLineEnd || isLarge ? 2 : 1;
-    add(units, isLineEnd, isLineEnd ? way.lineEnd : isLarge ? way.large : 1);
+    add(units, isLineEnd, isLineEnd ? convention.lineEnd : isLarge ? convention.large : 1);
     at += units;
   }
   indices.push(index);
-  return (place) => indices[place];
+  return (offset) => indices[offset];
 }

@@ -17,7 +17,7 @@ function cellText(cell: Cell): string {
 }
 
 /** Prefixes ./ to a path that looks like a formula, so that it needs no apostrophe and stays a valid path. */
-export function unlikeFormula(path: string): string {
+export function formulaSafePath(path: string): string {
   return /^[=+\-@]/.test(path) ? `./${path}` : path;
 }
 

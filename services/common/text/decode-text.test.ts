@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { decodeText, isEncoding, type NoText } from './decode-text.ts';
+import { type DecodeFailure, decodeText, isEncoding } from './decode-text.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -17,7 +17,7 @@ const archive = (first: string): Buffer =>
     first,
   );
 
-const cases: readonly (readonly [what: string, bytes: Buffer, said: string | NoText, encoding?: string])[] = [
+const cases: readonly (readonly [what: string, bytes: Buffer, said: string | DecodeFailure, encoding?: string])[] = [
   ['nothing', bytes(), ''],
   ['UTF-8', bytes('a,Ё€\n'), 'a,Ё€\n'],
   ['UTF-8 with its mark', bytes('\uFEFFé'), 'é'],

@@ -5,7 +5,7 @@ import { isAscii, isUtf8 } from 'node:buffer';
 import { knownFile } from './known-files.ts';
 
 /** Why a file cannot be decoded, as parts of an error message. */
-export interface NoText {
+export interface DecodeFailure {
   /** 1-based line number; absent if the problem concerns the whole file. */
   readonly line?: number;
   readonly found: string;
@@ -37,7 +37,7 @@ interface Decoding {
 }
 
 /** Decodes a text. `encoding`: a name that the Encoding Standard knows, for a text that is not Unicode. */
-export function decodeText(bytes: Uint8Array, encoding?: string, decoding: Decoding = {}): string | NoText {
+export function decodeText(bytes: Uint8Array, encoding?: string, decoding: Decoding = {}): string | DecodeFailure {
   const other = knownFile(bytes);
   if (other) return { found: other.what, ...(other.remedy !== undefined && { remedy: other.remedy }) };
   const text = textOf(bytes, encoding, decoding);
@@ -48,18 +48,18 @@ export function decodeText(bytes: Uint8Array, encoding?: string, decoding: Decod
     : { line: text.slice(0, zero).split('\n').length, found: 'a NUL byte, which is invalid in a text file' };
 }
 
-function textOf(bytes: Uint8Array, encoding: string | undefined, { areRows, warn }: Decoding): string | NoText {
+function textOf(bytes: Uint8Array, encoding: string | undefined, { areRows, warn }: Decoding): string | DecodeFailure {
   const unicode = unicodeOf(bytes);
   const { encoding: named } = new TextDecoder(encoding);
-  if (unicode !== 'utf-8' || named === 'utf-8') return strictly(bytes, unicode);
+  if (unicode !== 'utf-8' || named === 'utf-8') return decodeStrictly(bytes, unicode);
   const isWide = wideCodePage.test(named);
   if (isUtf8(bytes) && (isWide ? /[\u0800-\uFFFF]/ : /[\u0080-\uFFFF]/).test(new TextDecoder().decode(bytes)))
     return { found: `UTF-8 instead of ${named}` };
-  return areRows && !isWide ? lineByLine(bytes, named, warn) : strictly(bytes, named);
+  return areRows && !isWide ? lineByLine(bytes, named, warn) : decodeStrictly(bytes, named);
 }
 
 /** Decodes a single-byte code page in which some lines may be UTF-8. */
-function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn']): string | NoText {
+function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn']): string | DecodeFailure {
   const isUnicode = unicodeLines(encoding);
   const pieces: string[] = [];
   let [start, current, count] = [0, encoding, 0];
@@ -71,7 +71,7 @@ function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn'])
     const own = hasLetters ? (isUnicode(line) ? 'utf-8' : encoding) : current;
     if (hasLetters && own === 'utf-8') count += 1;
     if (own !== current) {
-      const piece = strictly(bytes.subarray(start, at), current);
+      const piece = decodeStrictly(bytes.subarray(start, at), current);
       if (typeof piece !== 'string') return piece;
       pieces.push(piece);
       [start, current] = [at, own];
@@ -80,7 +80,7 @@ function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn'])
   }
   const found = count === 1 ? 'a line is' : `${count} lines are`;
   if (count > 0) warn?.(`${found} in UTF-8 and others in ${encoding}; each line is decoded in its own encoding`);
-  const last = strictly(bytes.subarray(start), current);
+  const last = decodeStrictly(bytes.subarray(start), current);
   return typeof last === 'string' ? pieces.join('') + last : last;
 }
 
@@ -99,7 +99,7 @@ function unicodeLines(encoding: string): (line: Uint8Array) => boolean {
   };
 }
 
-function strictly(bytes: Uint8Array, encoding: string): string | NoText {
+function decodeStrictly(bytes: Uint8Array, encoding: string): string | DecodeFailure {
   try {
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
     if (encoding !== 'windows-1252') return text;
@@ -116,7 +116,7 @@ function unicodeOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16b
   return 'utf-8';
 }
 
-function wrongByte(bytes: Uint8Array): NoText {
+function wrongByte(bytes: Uint8Array): DecodeFailure {
   const isEnd = (byte: number, next: number | undefined): boolean => byte === 10 || (byte === 13 && next !== 10);
   let [line, start] = [1, 0];
   for (const [at, byte] of bytes.entries()) {

@@ -40,11 +40,11 @@ const texts: readonly (readonly [start: RegExp, what: string, remedy: string])[]
 ];
 
 /** Number of bytes to inspect. An HTML page may start with a long comment. */
-export const lookedAtBytes = 2000;
+export const sniffedBytes = 2000;
 
 /** Identifies the file type; null for anything else, which is usually text. */
 export function knownFile(bytes: Uint8Array): KnownFile | null {
-  const start = Buffer.from(bytes.subarray(0, lookedAtBytes)).toString('latin1');
+  const start = Buffer.from(bytes.subarray(0, sniffedBytes)).toString('latin1');
   if (start.startsWith('PK\x03\x04')) return archiveOf(start);
   if (start.startsWith('RIFF')) return { what: start.slice(8, 12) === 'WEBP' ? 'an image' : 'a video' };
   if (start.slice(4, 8) === 'ftyp')

@@ -4,7 +4,7 @@
 const marks = /[\\`*_[\]<>|~&$]/g;
 const blanks = /[\p{Cc}\p{Zl}\p{Zp}\s]+/gu;
 /** Bidirectional control characters. */
-const turns = /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
+const bidiControls = /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
 /** Escapes a string as one line of Markdown. */
 export function markdownText(text: string): string {
@@ -18,5 +18,5 @@ export function markdownCode(text: string): string {
 }
 
 function oneLine(text: string): string {
-  return text.replace(turns, '').replace(blanks, ' ').trim();
+  return text.replace(bidiControls, '').replace(blanks, ' ').trim();
 }

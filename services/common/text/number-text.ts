@@ -52,7 +52,7 @@ export function plural(count: number, noun: string): string {
 }
 
 /** A loss or score, in six characters at most where it is below a million: 0.4312, 12.346, 1234.5, 1.2e+7. */
-export function figureText(value: number): string {
+export function metricValueText(value: number): string {
   if (!Number.isFinite(value)) return none;
   const size = Math.abs(value);
   if (size >= 99_999) return value.toExponential(1);

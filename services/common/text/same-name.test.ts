@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { indexByName, nameKey, oneSpelling } from './same-name.ts';
+import { indexByName, nameKey, unifySpellings } from './same-name.ts';
 
 const cafe = [
   'Café noir',
@@ -18,8 +18,8 @@ test('what looks alike has one key, and what does not has its own', () => {
 });
 
 test('names stay as they are written until two differ', () => {
-  assert.deepEqual(oneSpelling(['b ', 'a\u0301', 'b ', 'c']), ['b ', 'a\u0301', 'b ', 'c']);
-  assert.deepEqual(oneSpelling(['b ', 'b', 'b ', 'c\u00A0']), ['b', 'b', 'b', 'c\u00A0']);
+  assert.deepEqual(unifySpellings(['b ', 'a\u0301', 'b ', 'c']), ['b ', 'a\u0301', 'b ', 'c']);
+  assert.deepEqual(unifySpellings(['b ', 'b', 'b ', 'c\u00A0']), ['b', 'b', 'b', 'c\u00A0']);
 });
 
 test('a name is found however it is typed, its own spelling first', () => {

@@ -14,10 +14,10 @@ export function textKey(text: string): number {
 /** Whether the strings may contain a duplicate. There are no false negatives. */
 export function mayRepeat(texts: Iterable<string> & { readonly length: number }): boolean {
   const keys = new Float64Array(texts.length);
-  let place = 0;
+  let index = 0;
   for (const text of texts) {
-    keys[place] = textKey(text);
-    place += 1;
+    keys[index] = textKey(text);
+    index += 1;
   }
   keys.sort();
   return keys.some((key, i) => i > 0 && key === keys[i - 1]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { csvText, textOfCell, unlikeFormula } from './csv-text.ts';
+import { csvText, formulaSafePath, textOfCell } from './csv-text.ts';
 import { escaped } from './escaped.ts';
 import { knownFile } from './known-files.ts';
 import { quoteAround } from './quote-around.ts';
@@ -91,7 +91,7 @@ test('a text that begins like a formula comes back from its cell as it was, and 
     assert.deepEqual([csvText([text], []), textOfCell(`'${text}`)], [`"'${text}"\n`, text]);
   }
   for (const text of ["'tis", '-3', "-it's"]) assert.equal(textOfCell(text), text);
-  assert.deepEqual(['=a', '+a', '-a', '@a', 'a=b'].map(unlikeFormula), ['./=a', './+a', './-a', './@a', 'a=b']);
+  assert.deepEqual(['=a', '+a', '-a', '@a', 'a=b'].map(formulaSafePath), ['./=a', './+a', './-a', './@a', 'a=b']);
 });
 
 test('escapes markup, and replaces control characters, lone surrogates and bidirectional controls', () => {

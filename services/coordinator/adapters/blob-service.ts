@@ -46,23 +46,23 @@ export function createBlobService(
   { monotonic, access }: BlobServiceOptions,
 ): BlobsHandlers {
   const holders = createBlobHolders();
-  const digestsOfPieces = rememberedPieces(store);
+  const digestsOfPieces = memoizedPieceDigests(store);
   return {
     Fetch: (call) => void fetch(call, store, traffic),
     Store: (call, reply) => void receive(call, reply, store, traffic),
     Pull: (call, reply) => void pull(call, reply, { store, traffic, access }),
-    Keep: answering(async (call: ServerUnaryCall<KeepRequest__Output, KeepReply>) => {
+    Keep: unaryHandler(async (call: ServerUnaryCall<KeepRequest__Output, KeepReply>) => {
       return { isThere: await store.keep(call.request.digest) };
     }),
-    Locate: answering(async (call: ServerUnaryCall<LocateRequest__Output, LocateReply>) => {
+    Locate: unaryHandler(async (call: ServerUnaryCall<LocateRequest__Output, LocateReply>) => {
       const { digest, asker, failed } = call.request;
       const totalBytes = await store.verify(digest);
       const digests = await digestsOfPieces(digest);
-      const { holder, isLocal } = seenAs(call, asker);
+      const { holder, isLocal } = resolvePeer(call, asker);
       const source = holders.locate(digest, holder, { failed, now: monotonic(), isLocal });
       return { totalBytes, pieceDigests: digests, source };
     }),
-    Hold: answering(async (call: ServerUnaryCall<HoldRequest__Output, HoldReply>) => {
+    Hold: unaryHandler(async (call: ServerUnaryCall<HoldRequest__Output, HoldReply>) => {
       await hold(call, { store, holders, monotonic });
       return {};
     }),
@@ -70,7 +70,7 @@ export function createBlobService(
 }
 
 /** Returns a memoized function that computes the digests of a blob's pieces. */
-function rememberedPieces(store: BlobStore): (digest: string) => Promise<Buffer> {
+function memoizedPieceDigests(store: BlobStore): (digest: string) => Promise<Buffer> {
   const known = new Map<string, Promise<Buffer>>();
   return (digest) => {
     const before = known.get(digest);
@@ -82,7 +82,7 @@ function rememberedPieces(store: BlobStore): (digest: string) => Promise<Buffer>
   };
 }
 
-interface Holding {
+interface HoldContext {
   readonly store: BlobStore;
   readonly holders: BlobHolders;
   readonly monotonic: () => number;
@@ -91,7 +91,7 @@ interface Holding {
 /** Records which blobs a trainer has. Blobs that are not in this store belong to other runs and are ignored. */
 async function hold(
   call: ServerUnaryCall<HoldRequest__Output, HoldReply>,
-  { store, holders, monotonic }: Holding,
+  { store, holders, monotonic }: HoldContext,
 ): Promise<void> {
   const { holder, held, fetching } = call.request;
   if (held.length + fetching.length > heldDigestsMax) {
@@ -100,19 +100,19 @@ async function hold(
   }
   const known: string[] = [];
   for (const digest of held) if (await store.has(digest)) known.push(digest);
-  holders.hold(seenAs(call, holder).holder, { held: known, fetching, now: monotonic() });
+  holders.hold(resolvePeer(call, holder).holder, { held: known, fetching, now: monotonic() });
 }
 
 /** Resolves the address at which other trainers can reach a trainer. The host defaults to the source of the call. */
-function seenAs(
+function resolvePeer(
   call: { getPeer(): string },
-  said: BlobPeer__Output | null,
+  advertised: BlobPeer__Output | null,
 ): { readonly holder: Holder; readonly isLocal: boolean } {
-  if (!said) throw new ThawError('ProtocolViolation', 'the blob request does not identify the calling trainer');
+  if (!advertised) throw new ThawError('ProtocolViolation', 'the blob request does not identify the calling trainer');
   const seen = hostIn(call.getPeer());
-  const host = hostIn(said.address) || seen;
-  const port = said.address.slice(said.address.lastIndexOf(':') + 1);
-  const { incarnation, name } = said;
+  const host = hostIn(advertised.address) || seen;
+  const port = advertised.address.slice(advertised.address.lastIndexOf(':') + 1);
+  const { incarnation, name } = advertised;
   const address = addressOf(host, port);
   return { holder: { incarnation, name, address, isLoopback: isLoopback(host) }, isLocal: isLoopback(seen) };
 }
@@ -122,11 +122,11 @@ function hostIn(address: string): string {
   return hostOf(address.replace(/^ipv[46]:/, '')).replace(/^::ffff:/, '');
 }
 
-function answering<Call, Reply>(
-  answer: (call: Call) => Promise<Reply>,
+function unaryHandler<Call, Reply>(
+  handle: (call: Call) => Promise<Reply>,
 ): (call: Call, reply: sendUnaryData<Reply>) => void {
   return (call, reply) => {
-    answer(call).then(
+    handle(call).then(
       (value) => reply(null, value),
       (thrown: unknown) => reply(errorStatus(thrown)),
     );
@@ -168,7 +168,7 @@ async function receive(
   }
 }
 
-interface Pulling {
+interface PullContext {
   readonly store: BlobStore;
   readonly traffic: BlobTraffic;
   readonly access: ClientAccess;
@@ -181,11 +181,11 @@ interface Pulling {
 async function pull(
   call: ServerUnaryCall<PullRequest__Output, StoreReply>,
   reply: sendUnaryData<StoreReply>,
-  { store, traffic, access }: Pulling,
+  { store, traffic, access }: PullContext,
 ): Promise<void> {
-  const { name, holder: said } = call.request;
+  const { name, holder: advertised } = call.request;
   try {
-    const { holder, isLocal } = seenAs(call, said);
+    const { holder, isLocal } = resolvePeer(call, advertised);
     const { address, isLoopback: isHidden } = holder;
     if (isHidden && !isLocal) throw new ThawError('TrainerLost', `${address} is reachable only from its own machine`);
     const stored = await pullBlob(store, { address, name }, access);

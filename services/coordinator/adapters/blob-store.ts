@@ -88,7 +88,7 @@ export function diskBlobStore(directory: string): BlobStore {
   };
 
   const putPieces = (pieces: Iterable<Uint8Array>): Promise<Digest> => writePieces(writer(), pieces);
-  const isWhole = (digest: string): Promise<boolean> => verify(digest).then(() => true, () => false); // biome-ignore format: one question
+  const isIntact = (digest: string): Promise<boolean> => verify(digest).then(() => true, () => false); // biome-ignore format: one question
   const offers = blobOffers(putPieces);
 
   return {
@@ -103,16 +103,16 @@ export function diskBlobStore(directory: string): BlobStore {
     },
     putPieces,
     offer: offers.add,
-    has: async (digest) => offers.has(digest) || isWhole(digest),
+    has: async (digest) => offers.has(digest) || isIntact(digest),
     keep(digest) {
       storing(digest);
-      return isWhole(digest);
+      return isIntact(digest);
     },
     async put(bytes) {
       const content = typeof bytes === 'string' ? Buffer.from(bytes) : bytes;
       const digest = digestOf(content);
       storing(digest);
-      if (await isThere(fileOf(digest), content.length)) return digest;
+      if (await existsWithSize(fileOf(digest), content.length)) return digest;
       return putPieces([content]);
     },
     async read(digest) {
@@ -226,7 +226,7 @@ function fileWriter({ temporary, handle, fileOf, verified, storing }: WriterPart
   };
 }
 
-async function isThere(file: string, bytes: number): Promise<boolean> {
+async function existsWithSize(file: string, bytes: number): Promise<boolean> {
   const found = await stat(file).catch(() => null);
   return found?.size === bytes;
 }

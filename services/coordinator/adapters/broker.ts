@@ -1,4 +1,4 @@
-// The connection to nats-server. It counts as lost after being disconnected for longer than brokerPatienceMilliseconds.
+// The connection to nats-server. It counts as lost after being disconnected for longer than brokerTimeoutMilliseconds.
 // The launcher restarts a killed broker, and pending writes are then retried.
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { requireLargeMessages } from '@thaw/common/wire/frames/broker-limit.ts';
 
 /** How long to wait for a disconnected broker. Exceeds the sum of the launcher's restart delays. */
-export const brokerPatienceMilliseconds = 30_000;
+export const brokerTimeoutMilliseconds = 30_000;
 const retryMilliseconds = 250;
 /** Timeout of one connection attempt. On a busy node, the DNS lookup alone can take seconds. */
 const connectMilliseconds = 10_000;

@@ -30,7 +30,7 @@ export async function openEventStream(broker: NatsConnection, uid: string, file:
     throw new ThawError('BrokerLost', `nats-server refused the job's event stream: ${reason}`, { cause });
   });
   const client = jetstream(broker, { timeout: requestMilliseconds });
-  const lines = await wholeLines(file);
+  const lines = await completeLines(file);
   const found = lines.length === 0 ? 0 : sequenceOf(lines.at(-1) as string);
   let written = found;
   const project = async (event: OutboxEvent): Promise<void> => {
@@ -81,7 +81,7 @@ async function appendSynced(file: string, text: string): Promise<void> {
 }
 
 /** The complete lines of a file. An incomplete one at its end is cut off. */
-async function wholeLines(file: string): Promise<readonly string[]> {
+async function completeLines(file: string): Promise<readonly string[]> {
   const bytes = await readFile(file).catch(() => Buffer.alloc(0));
   const end = bytes.lastIndexOf('\n') + 1;
   if (end < bytes.length) await truncate(file, end);

@@ -11,7 +11,7 @@ import type { FeaturePlace__Output } from '@thaw/proto/gen/thaw/v1/FeaturePlace.
 import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
 
 const field = 'spec.trainers.cache.shared';
-const addressSeconds = 3600;
+const urlLifetimeSeconds = 3600;
 
 /** `bucket` is absent if the job shares no features, or shares them in a folder. */
 export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHandlers {
@@ -29,7 +29,7 @@ export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHa
       }
     },
     Locate({ request }, reply) {
-      addressOf(bucket, request).then(
+      presignedUrl(bucket, request).then(
         (url) => reply(null, { url }),
         (thrown: unknown) => reply(errorStatus(thrown)),
       );
@@ -37,7 +37,7 @@ export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHa
   };
 }
 
-async function addressOf(
+async function presignedUrl(
   bucket: BucketRoot | undefined,
   { level, name, isWritten }: FeaturePlace__Output,
 ): Promise<string> {
@@ -45,7 +45,7 @@ async function addressOf(
   if (!/^[0-9a-f]{64}\.pack$/.test(name)) throw unknown(`a file "${name}"`, `DIGEST${packEnding}`);
   const { url } = root.fileAt(folderOf(level) + name);
   const { server } = root.bucket;
-  return (await (isWritten ? server.writable(url, addressSeconds) : server.readable(url, addressSeconds))).href;
+  return (await (isWritten ? server.writable(url, urlLifetimeSeconds) : server.readable(url, urlLifetimeSeconds))).href;
 }
 
 function folderOf(level: string): string {

@@ -10,7 +10,7 @@ import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobState } from '../core/state/state.ts';
 import { decodeState, encodeState } from '../core/state/stored-form.ts';
 import type { StateStore } from '../runtime/ports.ts';
-import { brokerPatienceMilliseconds } from './broker.ts';
+import { brokerTimeoutMilliseconds } from './broker.ts';
 
 /** Time without writes after which another coordinator may take over. A live coordinator writes every second. */
 const incumbentMilliseconds = 3000;
@@ -42,7 +42,7 @@ export interface JobKeyOptions {
 }
 
 export async function openJobKey(broker: NatsConnection, options: JobKeyOptions): Promise<JobKey> {
-  const { uid, monotonic, isAlone = false, patienceMilliseconds = brokerPatienceMilliseconds } = options;
+  const { uid, monotonic, isAlone = false, patienceMilliseconds = brokerTimeoutMilliseconds } = options;
   const { isFull = async () => false } = options;
   const kvm = new Kvm(jetstream(broker, { timeout: requestMilliseconds }));
   const kv = await kvm
@@ -60,7 +60,7 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
         revision = revision === 0 ? await kv.create(key, bytes) : await kv.update(key, bytes, revision);
         return;
       } catch (cause) {
-        const found = await readOwn(kv, state, revision);
+        const found = await findOwnRevision(kv, state, revision);
         if (found !== null) {
           revision = found;
           return;
@@ -77,7 +77,7 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
     save: write,
     async take(initial) {
       for (;;) {
-        const incumbent = await standstill(kv, monotonic, isAlone ? 0 : incumbentMilliseconds);
+        const incumbent = await waitUntilUnchanged(kv, monotonic, isAlone ? 0 : incumbentMilliseconds);
         const { reign } = initial;
         const state = incumbent ? { ...incumbent.state, reign, term: incumbent.state.term + 1, write: 1 } : initial;
         revision = incumbent?.revision ?? 0;
@@ -96,7 +96,7 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
  * Returns the revision at which this exact state is stored, or null if the key is unreadable or unchanged since
  * revision `before`. Throws TermSuperseded if another coordinator has written.
  */
-async function readOwn(kv: KV, state: JobState, before: number): Promise<number | null> {
+async function findOwnRevision(kv: KV, state: JobState, before: number): Promise<number | null> {
   const entry = await kv.get(key).catch(() => null);
   if (!isStored(entry) || entry.revision === before) return null;
   const found = decodeState(entry.value);
@@ -106,7 +106,7 @@ async function readOwn(kv: KV, state: JobState, before: number): Promise<number 
 }
 
 /** The stored state, once it has not changed for `milliseconds`; null when there is none. */
-async function standstill(kv: KV, monotonic: () => number, milliseconds: number) {
+async function waitUntilUnchanged(kv: KV, monotonic: () => number, milliseconds: number) {
   let seen = 0;
   let since = monotonic();
   for (;;) {

@@ -32,17 +32,17 @@ export function createJobsService(view: JobView): JobsHandlers {
       view.cancel(call.request.reason || 'cancelled by the user');
       reply(null, view.status());
     },
-    Scale: ({ request }, reply) => answer(view, reply, view.scale(request.replicas)),
+    Scale: ({ request }, reply) => respond(view, reply, view.scale(request.replicas)),
     ReportExit: ({ request }, reply) => {
       view.exited(request);
       reply(null, {});
     },
-    Suspend: ({ request }, reply) => answer(view, reply, view.suspend(request.reason || 'requested by the user')),
-    Resume: (_call, reply) => answer(view, reply, view.resume()),
+    Suspend: ({ request }, reply) => respond(view, reply, view.suspend(request.reason || 'requested by the user')),
+    Resume: (_call, reply) => respond(view, reply, view.resume()),
   };
 }
 
-function answer(view: JobView, reply: sendUnaryData<JobStatus>, problem: string | null): void {
+function respond(view: JobView, reply: sendUnaryData<JobStatus>, problem: string | null): void {
   if (problem === null) reply(null, view.status());
   else reply({ name: 'JobInvalid', message: problem, details: problem, code: status.INVALID_ARGUMENT });
 }

@@ -21,7 +21,7 @@ const held = new Set<string>();
 /** Runs `work` under the lock. Throws OutputConflict if a running process holds it. */
 export function withLockFile<T>(file: string, work: () => Promise<T>): Promise<T> {
   return asOwner(async (owner) => {
-    await take(file, owner);
+    await acquire(file, owner);
     try {
       return await work();
     } finally {
@@ -41,7 +41,7 @@ async function asOwner<T>(work: (owner: string) => Promise<T>): Promise<T> {
   }
 }
 
-async function take(file: string, owner: string): Promise<void> {
+async function acquire(file: string, owner: string): Promise<void> {
   for (let attempt = 0; attempt < takeAttemptsMax; attempt++) {
     if (await create(file, owner)) return;
     const found = await ownerOf(file);
@@ -56,7 +56,7 @@ async function take(file: string, owner: string): Promise<void> {
 async function breakLock(file: string, dead: string): Promise<void> {
   const breaking = breakingFile(file, dead);
   await asOwner(async (owner) => {
-    if (!(await create(breaking, owner))) return afterAnother(breaking);
+    if (!(await create(breaking, owner))) return waitForOtherBreaker(breaking);
     try {
       if ((await ownerOf(file)) === dead) await rm(file, { force: true });
     } finally {
@@ -65,7 +65,7 @@ async function breakLock(file: string, dead: string): Promise<void> {
   });
 }
 
-async function afterAnother(breaking: string): Promise<void> {
+async function waitForOtherBreaker(breaking: string): Promise<void> {
   const other = await ownerOf(breaking);
   if (other === null || isAlive(other)) await delay(writeMilliseconds);
   else await breakLock(breaking, other);

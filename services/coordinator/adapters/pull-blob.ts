@@ -9,7 +9,7 @@ import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FetchChunk__Output } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
 import type { BlobStore, BlobWriter } from './blob-store.ts';
 
-export interface Offered {
+export interface OfferedBlob {
   /** The trainer's address as host:port. */
   readonly address: string;
   /** Name under which the trainer serves the blob. The digest is unknown until the transfer ends. */
@@ -19,7 +19,7 @@ export interface Offered {
 /** Downloads the blob, resuming after a broken connection. Throws StorageFailed or the connection error. */
 export async function pullBlob(
   store: BlobStore,
-  { address, name }: Offered,
+  { address, name }: OfferedBlob,
   access: ClientAccess,
 ): Promise<{ readonly digest: string; readonly bytes: number }> {
   const writer = await store.writer();

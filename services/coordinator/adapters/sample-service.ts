@@ -58,7 +58,7 @@ interface Message {
   readonly samples: number;
 }
 
-interface WantedFile extends SampleFile {
+interface RequestedFile extends SampleFile {
   readonly row: number;
   /** The sample's path in the manifest. */
   readonly path: string;
@@ -80,11 +80,11 @@ async function* messagesOf(data: ServedData, request: SamplesRequest__Output): A
     return;
   }
   for (let at = 0; at < files.length; offset = 0) {
-    const together = offset > 0 ? [] : smallFrom(files, at);
+    const together = offset > 0 ? [] : nextSmallFiles(files, at);
     if (together.length > 0) {
       const parts = await Promise.all(together.map(wholePart));
       yield { parts, samples: parts.filter(({ unreadable }) => !unreadable).length };
-    } else yield* largeParts(files[at] as WantedFile, offset);
+    } else yield* largeParts(files[at] as RequestedFile, offset);
     at += Math.max(1, together.length);
   }
 }
@@ -93,7 +93,7 @@ async function* messagesOf(data: ServedData, request: SamplesRequest__Output): A
 function filesOf(
   { manifest, dataRoot }: ServedData,
   { dataDigest, set, rows }: SamplesRequest__Output,
-): readonly WantedFile[] {
+): readonly RequestedFile[] {
   const notFound = (found: string, expected: string): ThawError =>
     new ThawError('BlobNotFound', `found ${found}; expected ${expected}`);
   if (dataDigest !== manifest.digest)
@@ -110,14 +110,14 @@ function filesOf(
   });
 }
 
-async function addressPart(file: WantedFile, remote: RemoteFiles): Promise<Part> {
+async function addressPart(file: RequestedFile, remote: RemoteFiles): Promise<Part> {
   const { row, path, look = '', offset, bytes = 0 } = file;
   const piece = offset !== undefined && { offset, bytes };
   const address = { url: await remote.addressOf(path), look: remote.hasEtags ? look : '', ...piece };
   return { row, totalBytes: 0, data: Buffer.alloc(0), address };
 }
 
-async function* remoteParts(file: WantedFile, remote: RemoteFiles, offset: number): AsyncGenerator<Message> {
+async function* remoteParts(file: RequestedFile, remote: RemoteFiles, offset: number): AsyncGenerator<Message> {
   const { row } = file;
   try {
     const bytes = await remote.read(file);
@@ -132,7 +132,7 @@ async function* remoteParts(file: WantedFile, remote: RemoteFiles, offset: numbe
 }
 
 /** Small files from `at` on that fit into one message; none if the first one is large. */
-function smallFrom(files: readonly WantedFile[], at: number): readonly WantedFile[] {
+function nextSmallFiles(files: readonly RequestedFile[], at: number): readonly RequestedFile[] {
   let bytes = 0;
   let end = at;
   while (end < files.length && end - at < messageSamplesMax) {
@@ -143,7 +143,7 @@ function smallFrom(files: readonly WantedFile[], at: number): readonly WantedFil
   return files.slice(at, end);
 }
 
-async function wholePart(file: WantedFile): Promise<Part> {
+async function wholePart(file: RequestedFile): Promise<Part> {
   try {
     const data = await readSampleFile(file);
     return { row: file.row, totalBytes: data.length, data };
@@ -152,7 +152,7 @@ async function wholePart(file: WantedFile): Promise<Part> {
   }
 }
 
-async function* largeParts(file: WantedFile, offset: number): AsyncGenerator<Message> {
+async function* largeParts(file: RequestedFile, offset: number): AsyncGenerator<Message> {
   const { row, bytes: totalBytes = 0 } = file;
   let at = offset;
   try {
@@ -166,7 +166,7 @@ async function* largeParts(file: WantedFile, offset: number): AsyncGenerator<Mes
 }
 
 /** Reports an unreadable sample with the error that a trainer would get for a local file. */
-function unreadablePart({ row }: WantedFile, thrown: unknown): Part {
+function unreadablePart({ row }: RequestedFile, thrown: unknown): Part {
   const { code, message } = toThawError(thrown);
   return { row, totalBytes: 0, data: Buffer.alloc(0), unreadable: { code, message } };
 }

@@ -7,11 +7,11 @@ import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
 import { initialState } from '../core/state/initial-state.ts';
-import { decodeSnapshot, scheduleOf, statesIn } from '../core/state/snapshot.ts';
-import type { RestorePoint, Snapshot } from '../core/state/state.ts';
+import { decodeCheckpoint, scheduleOf, statesIn } from '../core/state/snapshot.ts';
+import type { Checkpoint, RestorePoint } from '../core/state/state.ts';
 import { aPlan } from '../testing/builders.ts';
 import { diskBlobStore } from './blob-store.ts';
-import { findSnapshot, snapshotStore } from './snapshot-store.ts';
+import { checkpointStore, findCheckpoint } from './snapshot-store.ts';
 
 let folder = '';
 
@@ -28,8 +28,8 @@ async function store(step: number): Promise<RestorePoint> {
   const state = { digest: await blobs.put(`state of step ${step}`), bytes: 20 };
   const sums = { count: step, stepsSkipped: 0, learningRate: 0.1, totals: { loss: step } };
   const schedule = scheduleOf(initialState(aPlan(), { uid: '01', runToken: 'a', reign: 'b', term: 1 }));
-  const snapshot: Snapshot = { jobDigest: 'sha256:a', state, step, sums, schedule, pauseSeconds: 0, at: 5 };
-  const digest = await snapshotStore(blobs).keep(snapshot, seen);
+  const snapshot: Checkpoint = { jobDigest: 'sha256:a', state, step, sums, schedule, pauseSeconds: 0, at: 5 };
+  const digest = await checkpointStore(blobs).keep(snapshot, seen);
   return { digest, stage: 0, epoch: 0, step, states: statesIn(snapshot) };
 }
 
@@ -37,7 +37,7 @@ const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest))
 
 it('finds a stored checkpoint', async () => {
   const point = await store(7);
-  const found = await findSnapshot(diskBlobStore(folder), [point]);
+  const found = await findCheckpoint(diskBlobStore(folder), [point]);
   assert.deepEqual([found.snapshot?.step, found.snapshot?.sums.totals.loss, found.badSamples], [7, 7, seen]);
   assert.deepEqual([found.restorePoints, found.damaged], [[point], []]);
   assert.deepEqual(
@@ -48,16 +48,16 @@ it('finds a stored checkpoint', async () => {
 });
 
 it('returns no checkpoint if none was stored', async () => {
-  assert.equal((await findSnapshot(diskBlobStore(folder), [])).snapshot, null);
+  assert.equal((await findCheckpoint(diskBlobStore(folder), [])).snapshot, null);
 });
 
 it('rejects a checkpoint whose state is missing', async () => {
   const point = await store(7);
   const blobs = diskBlobStore(folder);
-  const { snapshot } = await findSnapshot(blobs, [point]);
+  const { snapshot } = await findCheckpoint(blobs, [point]);
   assert.ok(snapshot);
   await blobs.remover(snapshot.state.digest)();
-  await assert.rejects(snapshotStore(blobs).keep(snapshot, []), { code: 'BlobNotFound' });
+  await assert.rejects(checkpointStore(blobs).keep(snapshot, []), { code: 'BlobNotFound' });
 });
 
 for (const { what, damage, said } of [
@@ -80,10 +80,10 @@ for (const { what, damage, said } of [
   it(`falls back to the previous checkpoint after ${what}, and names the file if there is none`, async () => {
     const [older, newest] = [await store(4), await store(9)];
     await damage(newest);
-    const found = await findSnapshot(diskBlobStore(folder), [newest, older]);
+    const found = await findCheckpoint(diskBlobStore(folder), [newest, older]);
     assert.deepEqual([found.snapshot?.step, found.restorePoints], [4, [older]]);
     assert.match(found.damaged.join(), said);
-    await assert.rejects(findSnapshot(diskBlobStore(folder), [newest]), (error: Error) => {
+    await assert.rejects(findCheckpoint(diskBlobStore(folder), [newest]), (error: Error) => {
       assert.match(error.message, /step 9 .*--overwrite/);
       return true;
     });
@@ -93,15 +93,15 @@ for (const { what, damage, said } of [
 it('rejects a file with another format or numerics version', () => {
   const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 0 };
   assert.throws(
-    () => decodeSnapshot(JSON.stringify({ ...file, version: 3 }), 'it'),
+    () => decodeCheckpoint(JSON.stringify({ ...file, version: 3 }), 'it'),
     /it: found thaw-snapshot version 3; expected thaw-snapshot version 1 or 2/,
   );
-  assert.throws(() => decodeSnapshot(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
+  assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
 });
 
 it('does not treat a file of another kind as corrupt and fall back to an older one', async () => {
   const [older, blobs] = [await store(4), diskBlobStore(folder)];
   const other = { ...older, step: 9, digest: await blobs.put('{"kind":"other","version":2}') };
   const message = /step 9: .*other version 2.*thaw-snapshot/;
-  await assert.rejects(findSnapshot(blobs, [other, older]), { code: 'VersionUnknown', message });
+  await assert.rejects(findCheckpoint(blobs, [other, older]), { code: 'VersionUnknown', message });
 });

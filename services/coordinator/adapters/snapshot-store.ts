@@ -2,25 +2,25 @@
 // used, and the problems of newer ones are reported.
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeSnapshot, encodeSnapshot } from '../core/state/snapshot.ts';
-import type { RestorePoint, SeenSamples, Snapshot } from '../core/state/state.ts';
-import type { SnapshotStore } from '../runtime/ports.ts';
+import { decodeCheckpoint, encodeCheckpoint } from '../core/state/snapshot.ts';
+import type { Checkpoint, RestorePoint, SeenBadSamples } from '../core/state/state.ts';
+import type { CheckpointStore } from '../runtime/ports.ts';
 import type { BlobStore } from './blob-store.ts';
 
-export interface FoundSnapshot {
-  readonly snapshot: Snapshot | null;
-  readonly badSamples: SeenSamples;
+export interface FoundCheckpoint {
+  readonly snapshot: Checkpoint | null;
+  readonly badSamples: SeenBadSamples;
   /** The restore point that is used, followed by older ones, which were not checked. */
   readonly restorePoints: readonly RestorePoint[];
   /** Why newer restore points cannot be used. */
   readonly damaged: readonly string[];
 }
 
-export function snapshotStore(blobs: BlobStore): SnapshotStore {
+export function checkpointStore(blobs: BlobStore): CheckpointStore {
   return {
     async keep(snapshot, badSamples) {
       await blobs.verify(snapshot.state.digest);
-      return blobs.put(encodeSnapshot(snapshot, badSamples));
+      return blobs.put(encodeCheckpoint(snapshot, badSamples));
     },
   };
 }
@@ -29,13 +29,13 @@ export function snapshotStore(blobs: BlobStore): SnapshotStore {
  * Reads the newest intact checkpoint, or none if `points` (newest first) is empty. Throws BlobCorrupt if all are
  * corrupt, and VersionUnknown.
  */
-export async function findSnapshot(blobs: BlobStore, points: readonly RestorePoint[]): Promise<FoundSnapshot> {
+export async function findCheckpoint(blobs: BlobStore, points: readonly RestorePoint[]): Promise<FoundCheckpoint> {
   const damaged: string[] = [];
   for (const [i, point] of points.entries()) {
     try {
       for (const digest of point.states) await blobs.verify(digest);
       const text = new TextDecoder().decode(await blobs.read(point.digest));
-      const { snapshot, badSamples } = decodeSnapshot(text, `the checkpoint at step ${point.step}`);
+      const { snapshot, badSamples } = decodeCheckpoint(text, `the checkpoint at step ${point.step}`);
       return { snapshot, badSamples, restorePoints: points.slice(i), damaged };
     } catch (thrown) {
       const { code, message } = toThawError(thrown);

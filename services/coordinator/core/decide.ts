@@ -3,14 +3,14 @@
 // persists the state before it runs the effects.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import { onSnapshotKept, onSnapshotTaken, openSnapshotPlan } from './checkpoints/snapshots.ts';
+import { onCheckpointStored, onCheckpointTaken, openCheckpointPlan } from './checkpoints/snapshots.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import { onExited, onFailure, onGoodbye, onHello, onLeaving, onLost, onReady, onScale } from './membership/members.ts';
-import { settleMembers } from './pauses/regroup.ts';
+import { reconcileMembers } from './pauses/regroup.ts';
 import { onResumed } from './pauses/resume.ts';
-import { onStoodStill, onSuspend, onUnsuspend } from './pauses/suspending.ts';
+import { onSuspend, onTrainingStopped, onUnsuspend } from './pauses/suspending.ts';
 import { onReport } from './reports.ts';
 import { countBadSamples } from './stages/bad-samples.ts';
 import { onStagesFound } from './stages/stage-reuse.ts';
@@ -21,13 +21,13 @@ import { discards } from './state/references.ts';
 import { isTerminal, type JobState } from './state/state.ts';
 
 export function decide(state: JobState, event: CoreEvent, now: number): Decision {
-  const decision = settleMembers(state, decided(state, event, now), now);
+  const decision = reconcileMembers(state, dispatch(state, event, now), now);
   // Blobs that a resumed job does not need were deleted before it started.
   if (event.kind === 'resumed') return decision;
   return { ...decision, effects: [...decision.effects, ...discards(state, decision.state)] };
 }
 
-function decided(state: JobState, event: CoreEvent, now: number): Decision {
+function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
   switch (event.kind) {
     case 'started':
       return onStarted(state, now);
@@ -48,13 +48,13 @@ function decided(state: JobState, event: CoreEvent, now: number): Decision {
     case 'stagesFound':
       return onStagesFound(state, now, event);
     case 'snapshotDue':
-      return openSnapshotPlan(state);
+      return openCheckpointPlan(state);
     case 'snapshotTaken':
-      return onSnapshotTaken(state, now, event.from, event.taken);
+      return onCheckpointTaken(state, now, event.from, event.taken);
     case 'snapshotKept':
-      return followedBy(onSnapshotKept(state, now, event), (given) => onMoved(state, given, now));
+      return followedBy(onCheckpointStored(state, now, event), (given) => onRestorePointAdvanced(state, given, now));
     case 'reached':
-      return nothing(event.step > state.reachedStep ? { ...state, reachedStep: event.step } : state);
+      return noEffects(event.step > state.reachedStep ? { ...state, reachedStep: event.step } : state);
     case 'failure':
       return onFailure(state, now, event.from, event.failure);
     case 'leaving':
@@ -78,16 +78,16 @@ function decided(state: JobState, event: CoreEvent, now: number): Decision {
     case 'exported':
       return onExported(state, now, event.weightsDigest);
     case 'published':
-      return nothing({ ...state, outbox: state.outbox.filter(({ sequence }) => sequence > event.sequence) });
+      return noEffects({ ...state, outbox: state.outbox.filter(({ sequence }) => sequence > event.sequence) });
     default:
       return assertNever(event, 'event');
   }
 }
 
 /** Completes a graceful shutdown, suspension or wait once all progress is checkpointed. */
-function onMoved(before: JobState, state: JobState, now: number): Decision {
+function onRestorePointAdvanced(before: JobState, state: JobState, now: number): Decision {
   const isMoved = state.restorePoints !== before.restorePoints;
-  return isMoved && state.stopping !== null && isAllStored(state) ? onStoodStill(state, now) : nothing(state);
+  return isMoved && state.stopping !== null && isAllStored(state) ? onTrainingStopped(state, now) : noEffects(state);
 }
 
 function onStarted(state: JobState, now: number): Decision {
@@ -96,7 +96,7 @@ function onStarted(state: JobState, now: number): Decision {
     return { state, effects: isWaiting ? [{ kind: 'findStages' }] : [] };
   }
   const { name, jobDigest, replicas, shards, stages, classSizes, warnings } = state.plan;
-  return nothing(
+  return noEffects(
     record({ ...state, startedAt: now }, now, {
       kind: 'jobStarted',
       uid: state.uid,
@@ -112,7 +112,7 @@ function onStarted(state: JobState, now: number): Decision {
 }
 
 function onExported(state: JobState, now: number, weightsDigest: string): Decision {
-  if (isTerminal(state)) return nothing(state);
+  if (isTerminal(state)) return noEffects(state);
   const done: JobState = {
     ...state,
     phase: 'Succeeded',
@@ -123,6 +123,6 @@ function onExported(state: JobState, now: number, weightsDigest: string): Decisi
   return { state: logged, effects: [{ kind: 'ended' }] };
 }
 
-function nothing(state: JobState): Decision {
+function noEffects(state: JobState): Decision {
   return { state, effects: [] };
 }

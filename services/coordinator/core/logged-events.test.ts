@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aStage, incarnationOf, Play } from '../testing/builders.ts';
-import { logged, lose, stand, training } from '../testing/moves.ts';
+import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
+import { logged, lose, setSteps, training } from '../testing/moves.ts';
 
 it('a job logs what it starts with', () => {
   const plan = aPlan({
@@ -13,7 +13,7 @@ it('a job logs what it starts with', () => {
     warnings: ['few samples'],
     stages: [aStage({ steps: 10, metric: 'loss' })],
   });
-  const { state } = new Play(plan).gather(1);
+  const { state } = new JobDriver(plan).gather(1);
   const { jobDigest, warnings } = plan;
   assert.deepEqual(
     state.outbox.map(({ entry }) => entry),
@@ -45,8 +45,8 @@ it('a job logs what it starts with', () => {
 });
 
 it('a job logs the results of its epochs and stages', () => {
-  const play = training(1, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] }).playOn([6, 8, 5]);
-  play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  const play = training(1, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] }).runToEnd([6, 8, 5]);
+  play.dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
   // One trainer reports once a second.
   assert.deepEqual(logged(play, 'epochTrained').at(-1), {
     ...{ kind: 'epochTrained', stage: 1, epoch: 2, step: 12, loss: 0.5, accuracy: 0.6, learningRate: 0.01 },
@@ -80,10 +80,10 @@ it('a job logs the results of its epochs and stages', () => {
 });
 
 it('a generation is logged with the step that it starts with, and with who has gone or come', () => {
-  const play = stand(lose(training(3), 1), { 0: 2, 2: 2 }).answer();
-  lose(play.answer(), 2).answer().answer();
-  play.tell({ kind: 'scale', replicas: 2 });
-  stand(play.join(1, 5).prepared(), { 0: 6 }).answer();
+  const play = setSteps(lose(training(3), 1), { 0: 2, 2: 2 }).reportAll();
+  lose(play.reportAll(), 2).reportAll().reportAll();
+  play.dispatch({ kind: 'scale', replicas: 2 });
+  setSteps(play.join(1, 5).prepared(), { 0: 6 }).reportAll();
   assert.deepEqual(
     logged(play, 'generationStarted').map(({ generation, firstStep, reason }) => [generation, firstStep, reason]),
     [
@@ -97,9 +97,9 @@ it('a generation is logged with the step that it starts with, and with who has g
 });
 
 it('a paused job logs the reason and the step', () => {
-  const play = lose(training(2).answer(), 0, 1);
-  play.tell({ kind: 'suspend', reason: 'for the night' });
-  play.tell({ kind: 'resume' });
+  const play = lose(training(2).reportAll(), 0, 1);
+  play.dispatch({ kind: 'suspend', reason: 'for the night' });
+  play.dispatch({ kind: 'resume' });
   const reason = /restoring.*checkpoint/;
   assertMatches(
     play.state.outbox.slice(-3).map(({ entry }) => entry),
@@ -113,7 +113,7 @@ it('a paused job logs the reason and the step', () => {
 
 it('events leave the state up to the one that was published, and later ones stay', () => {
   const play = training(1);
-  play.tell({ kind: 'published', sequence: 3 });
+  play.dispatch({ kind: 'published', sequence: 3 });
   assert.deepEqual(
     play.state.outbox.map(({ sequence }) => sequence),
     [4, 5],

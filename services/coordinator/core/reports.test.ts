@@ -4,7 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aStage, aTrained, incarnationOf, Play, someEvaluated, sumsAfter } from '../testing/builders.ts';
+import { aPlan, aStage, aTrained, incarnationOf, JobDriver, someEvaluated, sumsAfter } from '../testing/builders.ts';
 import { logged, lose } from '../testing/moves.ts';
 import { directiveMessage } from './membership/directive.ts';
 import type { Work } from './state/state.ts';
@@ -12,16 +12,16 @@ import type { Work } from './state/state.ts';
 const sharing = { artifacts: { ...aPlan().artifacts, sharedFolder: '/features' } };
 
 /** A job whose two trainers have just received work of this kind. */
-function at(kind: Work['kind'], plan: Partial<JobPlan> = {}): Play {
-  const play = new Play(aPlan(plan)).gather(2);
-  while (play.kind() !== kind) play.answer();
+function at(kind: Work['kind'], plan: Partial<JobPlan> = {}): JobDriver {
+  const play = new JobDriver(aPlan(plan)).gather(2);
+  while (play.kind() !== kind) play.reportAll();
   return play;
 }
 
 /** Lets the members report as they should, but for these changes, which go by their numbers. */
-function answer(play: Play, ...changes: readonly Partial<Report__Output>[]): Play {
+function answer(play: JobDriver, ...changes: readonly Partial<Report__Output>[]): JobDriver {
   for (const [member, [from, report]] of [...play.reports()].entries()) {
-    play.tell({ kind: 'report', from, report: { ...report, ...changes[member] } });
+    play.dispatch({ kind: 'report', from, report: { ...report, ...changes[member] } });
   }
   return play;
 }
@@ -63,7 +63,7 @@ it('what members have done with features adds up over members and directives', (
 
 it('an epoch has an accuracy only in a task whose predictions are right or wrong', () => {
   const accuracies = (['imageClassification', 'regression'] as const).map((task) => {
-    const play = at('train', { task }).answer();
+    const play = at('train', { task }).reportAll();
     return [play.state.stages[0]?.epochs[0], ...logged(play, 'epochTrained')].map((one) => one && 'accuracy' in one);
   });
   assert.deepEqual(accuracies, [
@@ -74,7 +74,7 @@ it('an epoch has an accuracy only in a task whose predictions are right or wrong
 
 it('members restore nothing for the test where the weights that they hold are the best', () => {
   const play = at('train', { calibrate: 'temperature' });
-  while (!play.state.calibration) play.answer([5, 8]);
+  while (!play.state.calibration) play.reportAll([5, 8]);
   assert.equal(play.work('evaluate').restoreDigest, '');
 });
 
@@ -82,7 +82,7 @@ it('a report of a trainer that is no member changes nothing', () => {
   const play = at('train');
   const { state } = play;
   const report = play.reports().get(incarnationOf(0)) as Report__Output;
-  assert.deepEqual([play.tell({ kind: 'report', from: incarnationOf(7), report }), play.state], [[], state]);
+  assert.deepEqual([play.dispatch({ kind: 'report', from: incarnationOf(7), report }), play.state], [[], state]);
 });
 
 it("an epoch's loss is that of a sample plus the penalty of a step that was taken; its times are the longest", () => {
@@ -103,25 +103,25 @@ it('a language model is tested before and after training, each time with its com
   assert.deepEqual([play.work('evaluate').split, prompts()], ['test', [[1], [2, 3], [4]]]);
   answer(play, wrote(2, 9), wrote(0, 7, 8));
   assert.deepEqual([play.state.baseline?.completions, play.kind()], [[[7, 8], [], [9]], 'train']);
-  assert.deepEqual([play.answer().work('evaluate').split, prompts()], ['validation', []]);
-  answer(play.answer([9]).answer(), wrote(1, 5));
+  assert.deepEqual([play.reportAll().work('evaluate').split, prompts()], ['validation', []]);
+  answer(play.reportAll([9]).reportAll(), wrote(1, 5));
   assert.deepEqual([play.state.test?.completions, play.state.baseline?.test.accuracy], [[[], [5], []], 0.5]);
   assert.equal(play.kinds().filter((kind) => kind === 'sourceTested').length, 1);
 });
 
 it('thresholds are chosen on the validation set with the best weights, before the test', () => {
-  const play = new Play(aPlan({ calibrate: 'thresholds' })).gather(2);
+  const play = new JobDriver(aPlan({ calibrate: 'thresholds' })).gather(2);
   const isChoosing = () => directiveMessage(play.state)?.evaluate?.isForThresholds;
-  while (!isChoosing() && play.kind() !== 'finish') play.answer([8, 5]);
+  while (!isChoosing() && play.kind() !== 'finish') play.reportAll([8, 5]);
   const { split, restoreDigest } = play.work('evaluate');
   assert.deepEqual([split, restoreDigest], ['validation', play.state.stages[0]?.best?.stored?.digest]);
-  assert.deepEqual([play.answer().work('evaluate').split, isChoosing()], ['test', false]);
+  assert.deepEqual([play.reportAll().work('evaluate').split, isChoosing()], ['test', false]);
   assert.deepEqual([play.state.thresholds, play.state.stages[0]?.epochsDone], [[], 2]);
 });
 
 it('a multi-label task gets a threshold per label, 0.5 if no sample has the label', () => {
   const play = at('train', { calibrate: 'thresholds' });
-  while (!directiveMessage(play.state)?.evaluate?.isForThresholds) play.answer();
+  while (!directiveMessage(play.state)?.evaluate?.isForThresholds) play.reportAll();
   play.state = { ...play.state, plan: { ...play.state.plan, task: 'imageTagging', classes: 3 } };
   const unlabelled = [...play.reports().values()].map(({ evaluated }) => {
     const parts = (evaluated?.parts ?? []).map((part) => ({ ...part, count: 0, sums: {}, counts: {} }));
@@ -139,14 +139,14 @@ for (const [metric, right, isUndone] of [
 ] as const) {
   it(`a stage with ${right} right after one with 7 is ${isUndone ? 'rolled back' : 'kept'} for its ${metric}`, () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, metric, onWorse: 'rollback' })];
-    const { state } = new Play(aPlan({ stages })).gather(2).playOn([7, right]);
+    const { state } = new JobDriver(aPlan({ stages })).gather(2).runToEnd([7, right]);
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);
   });
 }
 
 it('the result of the test counts the samples that could not be read, and has only what the job asks for', () => {
   const play = at('train');
-  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.answer([8, 5]);
+  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll([8, 5]);
   const { parts, counts } = someEvaluated([0, 0, 1], 1, 5);
   const { test } = answer(
     play,

@@ -13,26 +13,26 @@ import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
-import { whoDiffers } from './checkpoints/divergence.ts';
+import { describeDivergence } from './checkpoints/divergence.ts';
 import { fail, failWith } from './membership/failing.ts';
 import { onStateTransferred } from './membership/state-transfer.ts';
 import { onHalted, onHaltStored } from './pauses/halting.ts';
 import { hasStepEnded, onStepEnded } from './pauses/planned-halt.ts';
 import { onPrepared } from './pauses/preparation.ts';
-import { evaluatedNetwork } from './stages/evaluated-network.ts';
+import { evaluatedModel } from './stages/evaluated-network.ts';
 import { addFeatureWork, noFeatureGain } from './stages/feature-gain.ts';
 import { exceeds, judgeEpoch } from './stages/judge.ts';
-import { keptEpochs } from './stages/kept-epochs.ts';
+import { retainedEpochs } from './stages/kept-epochs.ts';
 import {
   afterLastStage,
+  continueAfterEpoch,
+  continueAfterRanking,
   directTraining,
   enterNextStage,
   evaluateEpoch,
-  evaluateOldTask,
+  evaluatePreviousTask,
   exportResult,
-  goOnAfterEpoch,
-  goOnRanked,
-  isOfSource,
+  isBaselineTest,
   measureSource,
   rollBackStage,
   stagePlan,
@@ -48,7 +48,7 @@ import type { Result } from './state/state.ts';
 import {
   type Completions,
   currentStage,
-  type EvaluatedSet,
+  type EvaluatedSplit,
   type Generation,
   isTerminal,
   type JobState,
@@ -94,7 +94,7 @@ function reportProblem(state: JobState, work: Work, member: number, report: Repo
       return `reported step ${report.trained.appliedStep} at the end of an epoch that ends with ${work.train.lastStep}`;
     case 'evaluate': {
       if (!report.evaluated) return `reported ${report.result}; expected evaluated`;
-      const { objective, outputs } = evaluatedNetwork(state.plan, work.split);
+      const { objective, outputs } = evaluatedModel(state.plan, work.split);
       const samples = state.plan.samples[work.split] ?? 0;
       const { partOwners, temperatures } = work;
       return (
@@ -135,13 +135,13 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
     case 'storeHalted':
       return onHaltStored(state, now, work, results[work.member] as Result);
     case 'evaluate':
-      if (work.split === 'retention') return onOldTask(state, now, results);
-      if (isOfSource(work)) return onSourceTested(state, now, results);
+      if (work.split === 'retention') return onPreviousTaskEvaluated(state, now, results);
+      if (isBaselineTest(work)) return onSourceTested(state, now, results);
       if (work.isOfServed) return onServedTested(state, now, results);
       if (work.split === 'test') return onTested(state, now, results, work.temperatures);
       if (work.isForThresholds) return onThresholds(state, results);
       return work.temperatures.length > 0
-        ? onFitted(state, now, results, work.temperatures)
+        ? onTemperatureFitted(state, now, results, work.temperatures)
         : onEvaluated(state, now, results);
     case 'store':
       return onStored(state, now, work, results[work.member] as Result);
@@ -162,14 +162,14 @@ function onTrained(state: JobState, now: number, lastStep: number, trained: read
     const message = `after step ${lastStep}, frozen tensors differ from the pretrained weights on ${touched.join(', ')}`;
     return fail(state, now, { code: 'FrozenChanged', message, trainer: touched[0] as string, step: lastStep });
   }
-  const difference = whoDiffers(names, trained.map(stateSaid));
+  const difference = describeDivergence(names, trained.map(describeReportedState));
   if (difference) return failWith(state, now, 'StateDiverged', `after step ${lastStep}, ${difference}`);
   const epoch = epochRecord(state, now, trained);
   const stage = currentStage(state);
   const changes = {
     steps: stage.steps + epoch.steps,
     epochsDone: stage.epochsDone + 1,
-    epochs: keptEpochs([...stage.epochs, epoch], stage.best?.epoch, state.plan),
+    epochs: retainedEpochs([...stage.epochs, epoch], stage.best?.epoch, state.plan),
   };
   const cursor = { ...state.cursor, step: lastStep };
   const next = withStage({ ...state, cursor, resumed: { ...state.resumed, at: null } }, changes);
@@ -189,7 +189,7 @@ function onTrained(state: JobState, now: number, lastStep: number, trained: read
   );
 }
 
-function stateSaid({ stateDigest, sums }: Trained__Output): string {
+function describeReportedState({ stateDigest, sums }: Trained__Output): string {
   return `${stateDigest} (${canonicalJson({ count: sums?.count, ...sums?.totals })})`;
 }
 
@@ -198,7 +198,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
   const { count, stepsSkipped, learningRate, totals } = sums ?? noSums;
   const total = (name: string): number => (totals[name] ?? 0) / fixedPointScale;
   const { cursor, directive, plan } = state;
-  const { isRight } = evaluatedNetwork(plan, 'validation').objective.learning;
+  const { isCorrect: isRight } = evaluatedModel(plan, 'validation').objective.learning;
   const train = directive?.work.kind === 'train' ? directive.work.train : null;
   const steps = train ? train.lastStep - train.epochFirstStep + 1 : 0;
   const largest = (part: 'data' | 'features' | 'compute' | 'exchange' | 'apply'): number =>
@@ -231,23 +231,23 @@ function onEvaluated(state: JobState, now: number, results: readonly Result[]): 
   const validation = measured(state, 'validation', results);
   const last = epochs.at(-1) as EpochRecord;
   const next = withStage(state, { epochs: [...epochs.slice(0, -1), { ...last, validation }] });
-  return state.plan.retention ? evaluateOldTask(next, { isBefore: false }) : onMeasured(next, now);
+  return state.plan.retention ? evaluatePreviousTask(next, { isBefore: false }) : onMeasured(next, now);
 }
 
-function measured(state: JobState, split: EvaluatedSet, results: readonly Result[]): Metrics {
+function measured(state: JobState, split: EvaluatedSplit, results: readonly Result[]): Metrics {
   return metricsIn(state, split, summed(results));
 }
 
-function metricsIn({ plan, thresholds }: JobState, split: EvaluatedSet, sums: EvaluationSums): Metrics {
-  const { objective, ...network } = evaluatedNetwork(plan, split);
-  return objective.evaluation.metrics(sums, { ...network, thresholds });
+function metricsIn({ plan, thresholds }: JobState, split: EvaluatedSplit, sums: EvaluationSums): Metrics {
+  const { objective, ...model } = evaluatedModel(plan, split);
+  return objective.evaluation.metrics(sums, { ...model, thresholds });
 }
 
 function summed(results: readonly Result[]): EvaluationSums {
   return sumEvaluated(results.flatMap(({ evaluated }) => evaluated ?? []));
 }
 
-function onOldTask(state: JobState, now: number, results: readonly Result[]): Decision {
+function onPreviousTaskEvaluated(state: JobState, now: number, results: readonly Result[]): Decision {
   const found = measured(state, 'retention', results) as ClassifierMetrics;
   const { oldTask } = state;
   if (!oldTask)
@@ -282,7 +282,7 @@ function onMeasured(state: JobState, now: number): Decision {
   if (state.plan.retention?.onExceed === 'rollback' && exceeds(drop, maxDrop)) {
     return rollBackStage(judged, now, { drop, maxDrop });
   }
-  return isBest || ended !== null ? storeState(judged, isBest) : goOnAfterEpoch(judged, now);
+  return isBest || ended !== null ? storeState(judged, isBest) : continueAfterEpoch(judged, now);
 }
 
 function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'store' }>, result: Result): Decision {
@@ -302,7 +302,7 @@ function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'sto
     bytes,
     best: work.isBest,
   });
-  return goOnAfterEpoch(noted, now);
+  return continueAfterEpoch(noted, now);
 }
 
 /**
@@ -314,21 +314,26 @@ function onRanked(state: JobState, now: number, results: readonly Result[]): Dec
   const measured = results.flatMap(({ ranked }) => ranked ?? []);
   const [first] = measured as [Ranked__Output];
   const differs = measured.findIndex((one) => canonicalJson(one) !== canonicalJson(first));
-  if (differs < 0) return goOnRanked(state, now, rankBlocks(first));
+  if (differs < 0) return continueAfterRanking(state, now, rankBlocks(first));
   const trainer = names[differs] as string;
   const message = `${trainer} and ${names[0]} measured different norms for the same blocks`;
   return fail(state, now, { code: 'StateDiverged', message, trainer });
 }
 
-function onFitted(state: JobState, now: number, results: readonly Result[], temperatures: readonly number[]): Decision {
+function onTemperatureFitted(
+  state: JobState,
+  now: number,
+  results: readonly Result[],
+  temperatures: readonly number[],
+): Decision {
   const sums = summed(results);
   const calibration = { temperature: bestTemperature(crossEntropies(sums, temperatures)), samples: sums.count };
   return test(record({ ...state, calibration }, now, { kind: 'calibrated', ...calibration }));
 }
 
 function onThresholds(state: JobState, results: readonly Result[]): Decision {
-  const { objective, ...network } = evaluatedNetwork(state.plan, 'validation');
-  const thresholds = objective.evaluation.thresholds?.(summed(results), network) ?? [];
+  const { objective, ...model } = evaluatedModel(state.plan, 'validation');
+  const thresholds = objective.evaluation.thresholds?.(summed(results), model) ?? [];
   return test({ ...state, thresholds });
 }
 
@@ -346,10 +351,10 @@ function onServedTested(state: JobState, now: number, results: readonly Result[]
 
 /** The tokens generated for each prompt, each by one member. A prompt without a completion gets an empty list. */
 function completionsIn({ prompts = [] }: JobPlan, results: readonly Result[]): Completions {
-  const written = new Map(
+  const generated = new Map(
     results.flatMap(({ completions = [] }) => completions).map(({ prompt, tokens }) => [prompt, tokens]),
   );
-  return prompts.map((_, prompt) => written.get(prompt) ?? []);
+  return prompts.map((_, prompt) => generated.get(prompt) ?? []);
 }
 
 function onTested(state: JobState, now: number, results: readonly Result[], temperatures: readonly number[]): Decision {

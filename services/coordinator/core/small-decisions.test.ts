@@ -3,16 +3,16 @@ import { test } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { EpochRecord } from '@thaw/common/results/figures.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aStage, incarnationOf, Play } from '../testing/builders.ts';
-import { whoDiffers } from './checkpoints/divergence.ts';
-import { changeText, gone, stopText } from './membership/change-text.ts';
+import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
+import { describeDivergence } from './checkpoints/divergence.ts';
+import { changeText, departingNames, stopText } from './membership/change-text.ts';
 import { compareNumbered } from './membership/choose-members.ts';
 import { failureOf } from './membership/trainer-failure.ts';
 import { welcomeMessage } from './membership/welcome.ts';
-import { evaluatedNetwork } from './stages/evaluated-network.ts';
-import { epochsKeptMax, keptEpochs } from './stages/kept-epochs.ts';
+import { evaluatedModel } from './stages/evaluated-network.ts';
+import { epochRecordsPerStageMax, retainedEpochs } from './stages/kept-epochs.ts';
 import { likelySteps } from './stages/likely-end.ts';
-import { withoutPause } from './stages/standstill.ts';
+import { withoutDowntime } from './stages/standstill.ts';
 import { continueLog, eventLine, record } from './state/event-log.ts';
 import { statesAfter, statesOf } from './state/kept-stage.ts';
 import { inputAfter } from './state/stage-key.ts';
@@ -21,9 +21,9 @@ import type { JobState, StageRecord, StageResult, StoredState } from './state/st
 
 test('divergence names the minority, or all members if there is none', () => {
   const names = ['a', 'b', 'c', 'd'];
-  assert.equal(whoDiffers(names, ['1', '1', '1', '1']), null);
-  assert.equal(whoDiffers(names, ['1', '2', '1', '1']), 'b differs from the others: b: 2; a, c, d: 1');
-  assertMatches(whoDiffers(names, ['1', '2', '1', '2']), /trainers differ: a, c: 1; b, d: 2$/);
+  assert.equal(describeDivergence(names, ['1', '1', '1', '1']), null);
+  assert.equal(describeDivergence(names, ['1', '2', '1', '1']), 'b differs from the others: b: 2; a, c, d: 1');
+  assertMatches(describeDivergence(names, ['1', '2', '1', '2']), /trainers differ: a, c: 1; b, d: 2$/);
 });
 
 test('trainers are ordered by the numbers in their names', () => {
@@ -40,8 +40,8 @@ const epochs = (count: number): EpochRecord[] =>
 test('of a long stage the newest epochs are kept, and the best one', () => {
   const plan = (stages: number) => ({ stages: Array.from({ length: stages }, () => aStage()) });
   const kept = (count: number, best: number, stages = 1) =>
-    keptEpochs(epochs(count), best, plan(stages)).map(({ epoch }) => epoch);
-  assert.equal(kept(epochsKeptMax, 0).length, epochsKeptMax);
+    retainedEpochs(epochs(count), best, plan(stages)).map(({ epoch }) => epoch);
+  assert.equal(kept(epochRecordsPerStageMax, 0).length, epochRecordsPerStageMax);
   const long = kept(40, 3);
   assert.deepEqual([long.length, long[0], long[1], long.at(-1)], [30, 3, 11, 39]);
   assert.deepEqual(kept(40, 39).slice(0, 1), [10]);
@@ -82,22 +82,22 @@ test('the time between a stop and a resume counts for nothing, also in the stage
     stages,
     resumed: { times: 1, stepsRedone: 0, at: { stoppedAt: 100 } },
   } as unknown as JobState;
-  const moved = withoutPause(state, 160);
+  const moved = withoutDowntime(state, 160);
   assert.deepEqual([moved.startedAt, moved.cursor.epochStartedAt], [65, 100]);
   assert.deepEqual(
     moved.stages.map(({ startedAt }) => startedAt),
     [10, 90],
   );
-  assert.equal(withoutPause(state, 90).startedAt, 5);
+  assert.equal(withoutDowntime(state, 90).startedAt, 5);
   const running = { ...state, resumed: { ...state.resumed, at: null } };
-  assert.equal(withoutPause(running, 160), running);
+  assert.equal(withoutDowntime(running, 160), running);
 });
 
 test('a membership change names who leaves, who joins and the requested number', () => {
-  const play = new Play(aPlan({ replicas: 2 })).gather(2).answer([5]);
+  const play = new JobDriver(aPlan({ replicas: 2 })).gather(2).reportAll([5]);
   assert.equal(changeText(play.state, play.state), 'with the same trainers');
   const alone = { ...play.state, wanted: 1 };
-  assert.equal(gone(alone), 'trainer-1');
+  assert.equal(departingNames(alone), 'trainer-1');
   assert.equal(changeText(alone, { wanted: 2 }), 'without trainer-1 (1 requested)');
   const reason = 'too few';
   assertMatches(
@@ -124,7 +124,7 @@ test("a trainer's failure has only the location that it reports", () => {
 test('an admitted trainer receives the locations of all artifacts', () => {
   const plan = aPlan();
   const artifacts = { ...plan.artifacts, sharedFolder: '/shared', oldGraph: 'sha256:old' };
-  const { state } = new Play({ ...plan, artifacts });
+  const { state } = new JobDriver({ ...plan, artifacts });
   const { graph, job, manifest, weights, dataRoot } = artifacts;
   assert.deepEqual(welcomeMessage(state, 'nats://here'), {
     ...{ uid: '01TEST', name: 'digits', term: 1, runToken: 'f'.repeat(16), natsUrl: 'nats://here' },
@@ -135,8 +135,8 @@ test('an admitted trainer receives the locations of all artifacts', () => {
 
 test("the previous task is judged as its own classifier, and an older plan's task is one of images", () => {
   const plan: JobPlan = aPlan({ classes: 3, retention: { classes: 1000, maxDrop: null, onExceed: 'stop' } });
-  const outputsOf = (set: Parameters<typeof evaluatedNetwork>[1], given = plan) => {
-    const { objective, outputs } = evaluatedNetwork(given, set);
+  const outputsOf = (set: Parameters<typeof evaluatedModel>[1], given = plan) => {
+    const { objective, outputs } = evaluatedModel(given, set);
     return [objective.labels, outputs];
   };
   assert.deepEqual(
@@ -151,7 +151,7 @@ test("the previous task is judged as its own classifier, and an older plan's tas
 });
 
 test('events are numbered on, also after those that only the file has', () => {
-  const { state } = new Play(aPlan());
+  const { state } = new JobDriver(aPlan());
   const logged = record(record(state, 5, { kind: 'jobCancelled', reason: 'a' }), 6, {
     kind: 'jobCancelled',
     reason: 'b',
@@ -207,8 +207,8 @@ test('a cached stage needs its last state and its best one, once each', () => {
 });
 
 test('a job that still gathers reports how many trainers are ready and how many load', () => {
-  const play = new Play(aPlan({ replicas: 3 }), null);
-  play.tell({ kind: 'started' });
+  const play = new JobDriver(aPlan({ replicas: 3 }), null);
+  play.dispatch({ kind: 'started' });
   play.join(1);
   assert.match(play.state.reason, /^1 of 3 trainers ready/);
   assert.equal(play.state.members[0]?.incarnation, incarnationOf(0));

@@ -7,8 +7,8 @@ import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
 const pieceBytes = 256 * 1024;
 
 export interface EventFile {
-  /** Calls `tell` with each event since the last call, oldest first. Does nothing if the file does not exist. */
-  readNew(tell: (event: JobEvent) => void): Promise<void>;
+  /** Calls `onEvent` with each event since the last call, oldest first. Does nothing if the file does not exist. */
+  readNew(onEvent: (event: JobEvent) => void): Promise<void>;
 }
 
 export function openEventFile(file: string): EventFile {
@@ -17,7 +17,7 @@ export function openEventFile(file: string): EventFile {
   /** The beginning of a line whose end has yet to be written. */
   let rest = Buffer.alloc(0);
 
-  const readOn = async (handle: FileHandle, tell: (event: JobEvent) => void): Promise<void> => {
+  const readOn = async (handle: FileHandle, onEvent: (event: JobEvent) => void): Promise<void> => {
     const piece = Buffer.alloc(pieceBytes);
     for (;;) {
       const { bytesRead } = await handle.read(piece, 0, pieceBytes, offset);
@@ -29,19 +29,19 @@ export function openEventFile(file: string): EventFile {
       const lines = bytes.toString('utf8', 0, end).split('\n').slice(0, -1);
       for (const { event } of newEvents(lines, sequence)) {
         sequence = event.sequence;
-        tell(event);
+        onEvent(event);
       }
     }
   };
 
   return {
-    async readNew(tell) {
+    async readNew(onEvent) {
       const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return null;
         throw error;
       });
       try {
-        if (handle && (await handle.stat()).size > offset) await readOn(handle, tell);
+        if (handle && (await handle.stat()).size > offset) await readOn(handle, onEvent);
       } finally {
         await handle?.close();
       }

@@ -26,20 +26,20 @@ it('shows a run from its gathering to its end, and names from outside as text', 
     stages: [aStage({ name: hostile }), aStage({ name: 'block' })],
   });
   const { play, page } = run;
-  play.tell({ kind: 'started' });
+  play.dispatch({ kind: 'started' });
   assert.match(textOf(await page.make()), /0 of 2 ready .* Stages .* pending .* No trainers/);
-  play.tell({ kind: 'hello', hello: aHello(0, { name: hostile }) });
-  play.tell({ kind: 'hello', hello: aHello(1) });
-  for (const i of [0, 1]) play.tell({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
-  play.answer([5]).answer([5]);
-  play.tell({ kind: 'lost', from: incarnationOf(0), reason: `${hostile} was ended by SIGKILL` });
+  play.dispatch({ kind: 'hello', hello: aHello(0, { name: hostile }) });
+  play.dispatch({ kind: 'hello', hello: aHello(1) });
+  for (const i of [0, 1]) play.dispatch({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
+  play.reportAll([5]).reportAll([5]);
+  play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: `${hostile} was ended by SIGKILL` });
   await run.write();
   const training = await page.make();
   assert.match(textOf(training), /Stage 1 of 2 .* Only 1 of 2 trainers .* lost: .* was ended by SIGKILL/);
   assert.match(training.sections.join(), /="chart-loss-title /);
   assert.match(training.sections.join(), /="chart-seconds-title /);
   assert.doesNotMatch(training.lost, /kubectl/);
-  play.tell({ kind: 'broken', code: 'StorageFailed', message: `cannot write ${hostile}` });
+  play.dispatch({ kind: 'broken', code: 'StorageFailed', message: `cannot write ${hostile}` });
   await run.write();
   const ended = await page.make();
   assert.match(textOf(ended), /Failed \[StorageFailed\] cannot write .* logs \/out\/digits\/logs/);
@@ -92,10 +92,10 @@ it('names the straggler after enough observations', async () => {
 
 it('does not count the waits of an evaluation against a trainer', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'evaluating.jsonl'));
-  play.gather(2).answer();
+  play.gather(2).reportAll();
   beats.set(incarnationOf(0), beat('trainer-1'));
   for (let second = 0; second < 20; second++) page.note();
-  play.answer().answer();
+  play.reportAll().reportAll();
   assert.doesNotMatch(textOf(await page.make()), /wait for/);
 });
 
@@ -105,7 +105,7 @@ it('plots retention of the previous task, and marks the tested epoch', async () 
     samples: { train: 100, validation: 20, test: 20, retention: 10 },
     parts: { validation: 3, test: 3, retention: 1 },
   });
-  play.gather(2).playOn([5, 8]);
+  play.gather(2).runToEnd([5, 8]);
   await write();
   const shown = textOf(await page.make());
   assert.match(shown, /previous task/i);

@@ -12,7 +12,7 @@ import { type LivePage, livePage } from './live-page.ts';
 import { createRunLog, type RunLog } from './run-log.ts';
 import { drawEpochs } from './section/curves.ts';
 import { createStepLosses } from './step-losses.ts';
-import { createWaits } from './waits.ts';
+import { createStragglerDetector } from './waits.ts';
 
 /** The parts of a coordinator that its page shows. */
 export interface ShownJob {
@@ -47,7 +47,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
   const events = openEventFile(eventsFile);
   const log = createRunLog();
   const losses = createStepLosses();
-  const waits = createWaits();
+  const waits = createStragglerDetector();
   const epochsOf = drawnEpochs(log);
   let making: Promise<LivePage> | null = null;
   let made: { readonly page: LivePage; readonly at: number } | null = null;
@@ -105,8 +105,8 @@ function drawnEpochs(log: RunLog): (state: JobState) => Epochs {
     const { stages } = state;
     if (of?.stages === stages && of.length === log.length) return drawn;
     of = { stages, length: log.length };
-    const kept = stages.map(({ epochsDone, epochs }) => ({ epochs: epochsDone, history: epochs }));
-    const { epochs } = runHistory(kept, log.epochs);
+    const retained = stages.map(({ epochsDone, epochs }) => ({ epochs: epochsDone, history: epochs }));
+    const { epochs } = runHistory(retained, log.epochs);
     drawn = { lastEpoch: epochs.at(-1) ?? null, epochCharts: drawEpochs(state, epochs) };
     return drawn;
   };

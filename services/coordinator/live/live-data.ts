@@ -2,12 +2,12 @@
 
 import type { Point } from '@thaw/pages/chart/thin-points.ts';
 import type { EpochCharts } from '@thaw/pages/epoch-charts.ts';
-import type { EpochFigures } from '@thaw/pages/run-history.ts';
+import type { EpochMetrics } from '@thaw/pages/run-history.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { RunLog } from './run-log.ts';
-import type { Awaited } from './waits.ts';
+import type { Straggler } from './waits.ts';
 
 export interface LiveData {
   readonly state: JobState;
@@ -18,12 +18,12 @@ export interface LiveData {
   readonly heartbeat: (incarnation: string) => Heartbeat__Output | null;
   readonly log: RunLog;
   /** Metrics of the newest trained epoch; null before the first. */
-  readonly lastEpoch: EpochFigures | null;
+  readonly lastEpoch: EpochMetrics | null;
   /** Charts over the epochs; null before the first epoch's end. */
   readonly epochCharts: EpochCharts | null;
   /** Training losses of the steps that this coordinator has seen. */
   readonly losses: readonly Point[];
-  readonly awaited: Awaited | null;
+  readonly awaited: Straggler | null;
   /** The output folder. If `isOutElsewhere` is set, the user can access it only through `thaw results`. */
   readonly out: string;
   readonly isOutElsewhere: boolean;

@@ -3,7 +3,7 @@
 
 /** Time without data after which the connection counts as lost; the server is never silent for that long. */
 const silenceMilliseconds = 15_000;
-const againMillisecondsMax = 10_000;
+const reconnectMillisecondsMax = 10_000;
 
 export const liveScript = `
 const connection = document.getElementById('connection');
@@ -87,7 +87,7 @@ async function followUntilOver() {
     const refusal = await follow();
     if (refusal === null) return;
     connection.textContent = refusal || connection.dataset.lost;
-    wait = Date.now() - began > wait ? 1000 : Math.min(2 * wait, ${againMillisecondsMax});
+    wait = Date.now() - began > wait ? 1000 : Math.min(2 * wait, ${reconnectMillisecondsMax});
     await new Promise((resolve) => setTimeout(resolve, wait));
   }
 }

@@ -4,7 +4,7 @@ import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import type { Markup } from '@thaw/pages/markup.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import type { LiveData } from './live-data.ts';
 import { createRunLog } from './run-log.ts';
 import { curvesSection } from './section/curves.ts';
@@ -15,7 +15,7 @@ import { nowMarkup, pageTitle } from './section/now.ts';
 import { stagesSection } from './section/stages.ts';
 import { rangesText, trainersSection } from './section/trainers.ts';
 import { createStepLosses, pointsMax } from './step-losses.ts';
-import { createWaits } from './waits.ts';
+import { createStragglerDetector } from './waits.ts';
 
 const textOf = (part: unknown): string =>
   ([part].flat(9) as (Markup | null)[])
@@ -48,7 +48,7 @@ test('a curve of steps keeps its length, each point being the mean of as many st
 });
 
 test('the straggler is reported after a while with its share of the time, and reset on a membership change', () => {
-  const waits = createWaits();
+  const waits = createStragglerDetector();
   const looks = (waitingFor: readonly string[], names = ['a', 'b', 'c']) =>
     names.map((trainer) => ({ trainer, waitingFor: trainer === 'c' ? [] : waitingFor }));
   for (let second = 0; second < 14; second++) waits.note(looks(['c']));
@@ -63,7 +63,7 @@ test('the straggler is reported after a while with its share of the time, and re
 });
 
 test('a trainer is reported from 15 % of the time on, and never one that trains alone', () => {
-  const [two, alone] = [createWaits(), createWaits()];
+  const [two, alone] = [createStragglerDetector(), createStragglerDetector()];
   for (let second = 0; second < 20; second++) {
     two.note([
       { trainer: 'a', waitingFor: second < 3 ? ['b'] : [] },
@@ -75,7 +75,7 @@ test('a trainer is reported from 15 % of the time on, and never one that trains 
 });
 
 test('seconds are counted again when the members change', () => {
-  const waits = createWaits();
+  const waits = createStragglerDetector();
   const after = (seconds: number, other: string) => {
     const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));
     for (let second = 0; second < seconds; second++) waits.note(looks);
@@ -99,8 +99,8 @@ test('the log has the newest events, without those that charts and the newest ch
   const snapshot = (step: number) => ({ kind: 'snapshotStored', step, bytes: 1 });
   const made = log(...scaled, { kind: 'stateStored' }, snapshot(3), snapshot(4));
   assert.deepEqual([made.events.length, made.eventsDropped, made.length], [200, 3, 206]);
-  assert.match(made.events[0]?.told.text ?? '', /from 3 trainers to 4/);
-  assert.match(made.snapshot?.told.text ?? '', /step 4/);
+  assert.match(made.events[0]?.description.text ?? '', /from 3 trainers to 4/);
+  assert.match(made.checkpoint?.description.text ?? '', /step 4/);
   const shown = textOf(eventsSection({ log: made, state: { phase: 'Training' } } as unknown as LiveData).body);
   assert.match(shown, /^12:34:56 UTC .*step 4.*1 B.*checkpoint\. 12:34:56 UTC scaled from 202/);
   assert.match(shown, /188 earlier events .* 3 older events in events\.jsonl\.$/);
@@ -135,7 +135,7 @@ test('the log describes a stage from earlier events, and keeps epochs only for t
     { kind: 'epochTrained', stage: 0, epoch: 0, loss: 0.25 },
     { kind: 'epochEvaluated', stage: 0, epoch: 0, validation },
   );
-  assert.match(made.events.at(-1)?.told.text ?? '', /^stage 1 of 3 /);
+  assert.match(made.events.at(-1)?.description.text ?? '', /^stage 1 of 3 /);
   assert.deepEqual([made.epochs.get(0)?.loss, made.epochs.get(0)?.validation], [0.25, validation]);
 });
 
@@ -147,7 +147,7 @@ const status = {
 };
 
 function data(given: object, ofStatus: object = {}): LiveData {
-  const { state } = new Play(aPlan());
+  const { state } = new JobDriver(aPlan());
   const shown = { awaited: null, lastEpoch: null, out: '/out/a b', isOutElsewhere: false, isOver: false };
   return { state, status: { ...status, ...ofStatus }, ...shown, ...given } as unknown as LiveData;
 }
@@ -242,7 +242,7 @@ test('stages are done, reused, rolled back, in progress or to come', () => {
 });
 
 test('trainers are listed with their shards and their work', () => {
-  const { state } = new Play(aPlan({ replicas: 2 })).gather(2).answer([5]);
+  const { state } = new JobDriver(aPlan({ replicas: 2 })).gather(2).reportAll([5]);
   const beats = [
     { phase: 'exchange', done: 0, total: 0, waitingFor: 'trainer-1' },
     { phase: 'features', done: 2000, total: 1500, waitingFor: '' },
@@ -257,14 +257,14 @@ test('trainers are listed with their shards and their work', () => {
 });
 
 test('trainers are listed by the numbers in their names', () => {
-  const { state } = new Play(aPlan()).gather(2);
+  const { state } = new JobDriver(aPlan()).gather(2);
   const members = state.members.map((member, i) => ({ ...member, name: i === 0 ? 'trainer-10' : 'trainer-9' }));
   const shown = textOf(trainersSection(data({ state: { ...state, members }, heartbeat: () => null })).body);
   assert.match(shown, /trainer-9 no heartbeat yet 4–7 trainer-10 no heartbeat yet 0–3$/);
 });
 
 test('each trainer reports what it does: its phase, or that it comes or goes', () => {
-  const { state } = new Play(aPlan({ replicas: 1 })).gather(1);
+  const { state } = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   const row = (beat: object, member: object = {}, more: object = {}): string => {
     const changed = { ...state, members: [{ ...state.members[0], ...member }], ...more };
     const heartbeat = () => ({ phase: 'compute', done: 0, total: 0, waitingFor: '', ...beat });
@@ -294,13 +294,13 @@ test('the loss by step is drawn from two points on, also before the first epoch 
 });
 
 test('a model that was tested before training ends with both results', () => {
-  const { state } = new Play(aPlan({ prompts: [] })).gather(2).answer([2]).playOn([9]);
+  const { state } = new JobDriver(aPlan({ prompts: [] })).gather(2).reportAll([2]).runToEnd([9]);
   const shown = textOf(endingMarkup(data({ state }, { state: 'Succeeded' })));
   assert.match(shown, /before training .*0\.8000.* test .*0\.1000.*, 30 /);
 });
 
 test('any other model ends with the result of its test alone', () => {
-  const { state } = new Play(aPlan()).gather(2).playOn([9]);
+  const { state } = new JobDriver(aPlan()).gather(2).runToEnd([9]);
   assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
 });
 
@@ -314,7 +314,7 @@ test('a waiting run shows that in its title and header, and guests count as trai
 test('the stage in progress and a bad end stand out, and a cancelled run has no code', () => {
   const classesIn = (part: unknown) =>
     Array.from((part as Markup).text.matchAll(/class="(current|other|end \w+)"/g), ([, name]) => name);
-  const { state } = new Play(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2);
+  const { state } = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2);
   assert.deepEqual(classesIn(stagesSection(data({ state })).body), ['current', 'other']);
   const ends = ['Succeeded', 'Cancelled'].map((end) =>
     endingMarkup(data({}, { state: end, reason: 'SIGINT', message: 'SIGINT' })),

@@ -42,10 +42,10 @@ export async function startPageServer(options: PageServerOptions): Promise<PageS
   const isLocal = isLoopback(hostOf(listen));
   const server = createServer((request, response) => {
     const refusal = refusalOf(request, isLocal);
-    if (refusal) return answer(response, refusal);
+    if (refusal) return respond(response, refusal);
     serve(options, request, response).catch(({ message }: Error) => {
       if (response.headersSent) response.destroy();
-      else answer(response, { status: 500, text: `the page cannot be shown: ${message}` });
+      else respond(response, { status: 500, text: `the page cannot be shown: ${message}` });
     });
   });
   const port = await listenOn(server, listen, 'the live page');
@@ -84,12 +84,12 @@ async function serve(options: PageServerOptions, { url, method }: IncomingMessag
     if (method === 'HEAD') return void response.writeHead(200, { ...headers, ...type }).end();
     const closed = new Promise<void>((resolve) => response.once('close', resolve));
     const problem = options.watch(response, closed);
-    if (problem !== null) return answer(response, { status: 503, text: problem });
+    if (problem !== null) return respond(response, { status: 503, text: problem });
     response.writeHead(200, { ...headers, ...type }).flushHeaders();
-  } else answer(response, { status: 404, text: 'not found; the page is at /' });
+  } else respond(response, { status: 404, text: 'not found; the page is at /' });
 }
 
-function answer(response: ServerResponse, { status, text }: Refusal): void {
+function respond(response: ServerResponse, { status, text }: Refusal): void {
   const allow = status === 405 ? { allow: 'GET, HEAD' } : {};
   response.writeHead(status, { ...headers, ...allow, 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`);
 }

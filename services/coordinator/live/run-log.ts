@@ -3,23 +3,23 @@
 
 import { type EventText, eventText } from '@thaw/common/results/event-text.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { nothingSeen, type SeenRun, seeEvent } from '@thaw/common/results/seen-run.ts';
+import { emptyObservedRun, type ObservedRun, observeEvent } from '@thaw/common/results/seen-run.ts';
 import { type LoggedEpochs, noteEpoch } from '@thaw/pages/run-history.ts';
 
-export interface ToldEvent {
+export interface DescribedEvent {
   /** Time of the event, as in ISO 8601. */
   readonly at: string;
-  readonly told: EventText;
+  readonly description: EventText;
 }
 
 export interface RunLog {
-  readonly seen: SeenRun;
+  readonly seen: ObservedRun;
   readonly epochs: LoggedEpochs;
   /** The newest events, oldest first. */
-  readonly events: readonly ToldEvent[];
+  readonly events: readonly DescribedEvent[];
   /** Number of older events that were dropped. */
   readonly eventsDropped: number;
-  readonly snapshot: ToldEvent | null;
+  readonly checkpoint: DescribedEvent | null;
   /** Number of all events so far. */
   readonly length: number;
 }
@@ -30,9 +30,9 @@ const chartedKinds: ReadonlySet<JobEvent['kind']> = new Set(['epochTrained', 'ep
 
 export function createRunLog(): RunLog & { note(event: JobEvent): void } {
   const epochs: LoggedEpochs = new Map();
-  const events: ToldEvent[] = [];
-  let seen = nothingSeen;
-  let snapshot: ToldEvent | null = null;
+  const events: DescribedEvent[] = [];
+  let seen = emptyObservedRun;
+  let checkpoint: DescribedEvent | null = null;
   let eventsDropped = 0;
   let length = 0;
   return {
@@ -41,8 +41,8 @@ export function createRunLog(): RunLog & { note(event: JobEvent): void } {
     get seen() {
       return seen;
     },
-    get snapshot() {
-      return snapshot;
+    get checkpoint() {
+      return checkpoint;
     },
     get eventsDropped() {
       return eventsDropped;
@@ -52,12 +52,12 @@ export function createRunLog(): RunLog & { note(event: JobEvent): void } {
     },
     note(event) {
       length += 1;
-      seen = seeEvent(seen, event);
+      seen = observeEvent(seen, event);
       noteEpoch(epochs, event);
       if (chartedKinds.has(event.kind)) return;
-      const one = { at: event.at, told: eventText(event, seen) };
+      const one = { at: event.at, description: eventText(event, seen) };
       if (event.kind === 'snapshotStored') {
-        snapshot = one;
+        checkpoint = one;
         return;
       }
       events.push(one);

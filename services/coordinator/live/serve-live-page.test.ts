@@ -42,7 +42,7 @@ it('a watcher gets the page after a second, and how the run has ended before the
   lines.on('line', (line) => line.startsWith('data: ') && frames.push(JSON.parse(line.slice(6))));
   context.mock.timers.tick(1000);
   await once(lines, 'line');
-  play.tell({ kind: 'cancel', reason: 'seen enough' });
+  play.dispatch({ kind: 'cancel', reason: 'seen enough' });
   await write();
   await Promise.all([page.close(), once(lines, 'close')]);
   assert.deepEqual(

@@ -1,7 +1,7 @@
 // Serves a coordinator's live page. Every second it samples the heartbeats and, if there are watchers, renders the page
 // once for all of them. Errors are logged and do not affect the run.
 
-import { dialled } from '@thaw/common/environment/address.ts';
+import { localDialAddress } from '@thaw/common/environment/address.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -60,7 +60,7 @@ export async function serveLivePage({ listen, log, ...shown }: LivePageOptions):
     show().catch(failed);
   }, pageMilliseconds).unref();
   return {
-    address: dialled(listen, server.port),
+    address: localDialAddress(listen, server.port),
     async close() {
       clearInterval(timer);
       // A render that is already in progress may predate the end of the run, so render twice.

@@ -1,27 +1,27 @@
 // Metrics of the job's progress and of the coordinator's own work, read from its state.
 
 import { epochsOf, totalSteps } from '@thaw/common/job/job-plan.ts';
-import { readCounters, readGauges, readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
+import { callbackCounters, callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
 import { phases } from '@thaw/common/results/phase.ts';
 import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function jobMetrics(registry: Registry, coordinator: Coordinator): void {
   progressMetrics(registry, coordinator);
-  snapshotMetrics(registry, coordinator);
+  checkpointMetrics(registry, coordinator);
   badSampleMetrics(registry, coordinator);
-  innerMetrics(registry, coordinator);
+  internalMetrics(registry, coordinator);
 }
 
 function progressMetrics(registry: Registry, coordinator: Coordinator): void {
-  const gauge = readGauges(registry);
+  const gauge = callbackGauges(registry);
   const state = () => coordinator.state;
   const progress = () => coordinator.status().progress;
   gauge('thaw_coordinator_phase', `Job phase: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
     phases.indexOf(state().phase),
   );
   gauge('thaw_coordinator_stage', 'Index of the stage, from 0.', () => state().cursor.stage);
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_stage_info',
     help: '1 for the stage that is being trained, by name. Absent before and after training.',
     labelNames: ['stage'],
@@ -58,7 +58,7 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
     const { remainingSeconds: seconds = 0 } = progress() ?? {};
     return seconds > 0 || progress()?.ratio === 1 ? seconds : null;
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_failure',
     help: '1 once the job has failed, by error code.',
     labelNames: ['code'],
@@ -66,9 +66,9 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
   });
 }
 
-function snapshotMetrics(registry: Registry, coordinator: Coordinator): void {
-  const gauge = readGauges(registry);
-  const counter = readCounters(registry);
+function checkpointMetrics(registry: Registry, coordinator: Coordinator): void {
+  const gauge = callbackGauges(registry);
+  const counter = callbackCounters(registry);
   const state = () => coordinator.state;
   gauge('thaw_coordinator_restore_point_step', 'Step of the latest checkpoint; 0 without a checkpoint.', () => {
     return state().restorePoints[0]?.step ?? 0;
@@ -94,20 +94,20 @@ function snapshotMetrics(registry: Registry, coordinator: Coordinator): void {
 
 function badSampleMetrics(registry: Registry, coordinator: Coordinator): void {
   const labelNames = ['set'] as const;
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_bad_samples',
     help: 'Unreadable samples found so far, by split.',
     labelNames,
     read: () => Object.entries(coordinator.state.badSamples.counts).map(([set, count]) => [{ set }, count]),
   });
-  readGauges(registry)(
+  callbackGauges(registry)(
     'thaw_coordinator_missing_samples',
     'Samples listed in the dataset whose files are missing.',
     () => {
       return coordinator.state.plan.missingSamples ?? 0;
     },
   );
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_samples',
     help: 'Number of samples, by split.',
     labelNames,
@@ -116,9 +116,9 @@ function badSampleMetrics(registry: Registry, coordinator: Coordinator): void {
 }
 
 /** Metrics of the coordinator's internals. */
-function innerMetrics(registry: Registry, coordinator: Coordinator): void {
-  const gauge = readGauges(registry);
-  const counter = readCounters(registry);
+function internalMetrics(registry: Registry, coordinator: Coordinator): void {
+  const gauge = callbackGauges(registry);
+  const counter = callbackCounters(registry);
   gauge('thaw_coordinator_term', 'Leadership term of this coordinator.', () => coordinator.state.term);
   gauge('thaw_coordinator_inbox_depth', 'Events waiting to be processed.', () => coordinator.inboxDepth);
   gauge('thaw_coordinator_outbox_depth', 'Events waiting to be published.', () => coordinator.state.outbox.length);

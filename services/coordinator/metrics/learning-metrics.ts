@@ -1,20 +1,20 @@
 // Training and evaluation metrics: one labeled family for all tasks, plus the legacy names for image classifiers.
 
-import { readGauges, readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
+import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
 import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function learningMetrics(registry: Registry, coordinator: Coordinator): void {
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_metric',
     help: 'Latest value of a metric such as loss or accuracy, by split: train, validation, test or retention (previous task).',
     labelNames: ['set', 'metric'],
     read: () =>
-      Object.entries(coordinator.figures()).flatMap(([set, figures]) =>
-        Object.entries(figures).map(([metric, value]) => [{ set, metric }, value] as const),
+      Object.entries(coordinator.metrics()).flatMap(([set, values]) =>
+        Object.entries(values).map(([metric, value]) => [{ set, metric }, value] as const),
       ),
   });
-  const gauge = readGauges(registry);
+  const gauge = callbackGauges(registry);
   const copies = [
     ['train_loss', 'train', 'loss', 'Training loss of the last step or epoch.'],
     ['train_accuracy', 'train', 'accuracy', 'Training accuracy, 0..1.'],
@@ -23,10 +23,10 @@ export function learningMetrics(registry: Registry, coordinator: Coordinator): v
     ['test_accuracy', 'test', 'accuracy', 'Test accuracy of the selected weights, 0..1.'],
   ] as const;
   for (const [name, set, metric, help] of copies) {
-    gauge(`thaw_coordinator_${name}`, help, () => coordinator.figures()[set][metric] ?? null);
+    gauge(`thaw_coordinator_${name}`, help, () => coordinator.metrics()[set][metric] ?? null);
   }
   gauge('thaw_coordinator_learning_rate', 'Learning rate of the last step or epoch. Absent before training.', () => {
-    const isKnown = coordinator.figures().train.loss !== undefined;
+    const isKnown = coordinator.metrics().train.loss !== undefined;
     return isKnown ? (coordinator.status().progress?.learningRate ?? null) : null;
   });
 }

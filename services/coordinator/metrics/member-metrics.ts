@@ -1,12 +1,17 @@
 // Membership metrics: trainer counts, shard assignment and trainer exits.
 
-import { readCounters, readGauges, readLabelledCounter, readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
+import {
+  callbackCounters,
+  callbackGauges,
+  labeledCallbackCounter,
+  labeledCallbackGauge,
+} from '@thaw/common/metrics/read-figures.ts';
 import type { Registry } from 'prom-client';
 import { wantedNow } from '../core/membership/choose-members.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function memberMetrics(registry: Registry, coordinator: Coordinator): void {
-  const gauge = readGauges(registry);
+  const gauge = callbackGauges(registry);
   const state = () => coordinator.state;
   gauge('thaw_coordinator_generation', 'Number of the current trainer group.', () => state().generation?.number ?? 0);
   gauge('thaw_coordinator_trainers_ready', 'Trainers that passed the determinism check.', () => {
@@ -14,7 +19,7 @@ export function memberMetrics(registry: Registry, coordinator: Coordinator): voi
   });
   gauge('thaw_coordinator_trainers_wanted', 'Desired number of trainers.', () => wantedNow(state()));
   gauge('thaw_coordinator_trainers_min', 'Minimum number of trainers needed to train.', () => state().plan.trainersMin);
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_trainer_shards',
     help: 'Number of data shards assigned to each trainer.',
     labelNames: ['trainer'],
@@ -23,16 +28,16 @@ export function memberMetrics(registry: Registry, coordinator: Coordinator): voi
       return members.map(({ name }, i) => [{ trainer: name }, shardOwners.filter((owner) => owner === i).length]);
     },
   });
-  readCounters(registry)('thaw_coordinator_trainers_lost_total', 'Trainers that were lost without notice.', () =>
+  callbackCounters(registry)('thaw_coordinator_trainers_lost_total', 'Trainers that were lost without notice.', () =>
     coordinator.departures.reduce((sum, { how, count }) => sum + (how === 'lost' ? count : 0), 0),
   );
-  readLabelledCounter(registry, {
+  labeledCallbackCounter(registry, {
     name: 'thaw_coordinator_trainers_gone_total',
     help: 'Trainers that were lost, left gracefully or were refused, by reason (a description or an error code).',
     labelNames: ['trainer', 'how', 'reason'],
     read: () => coordinator.departures.map(({ count, ...labels }) => [labels, count]),
   });
-  readLabelledGauge(registry, {
+  labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_engine_info',
     help: 'Always 1. The labels identify the engine and device of all trainers.',
     labelNames: ['engine', 'version', 'device'],

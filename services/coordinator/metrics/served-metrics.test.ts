@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Registry } from 'prom-client';
-import { aHello, aPlan, aStage, Play } from '../testing/builders.ts';
+import { aHello, aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { coordinatorMetrics } from './coordinator-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './traffic-metrics.ts';
 
@@ -25,7 +25,7 @@ function assertServed(
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, found[name]])), expected);
 }
 
-function metricsOf(play: Play, given: object = {}) {
+function metricsOf(play: JobDriver, given: object = {}) {
   const registry = new Registry();
   const progress = { step: 7, ratio: 0.25, remainingSeconds: 30, learningRate: 0.01 };
   coordinatorMetrics(registry, {
@@ -33,7 +33,7 @@ function metricsOf(play: Play, given: object = {}) {
       return play.state;
     },
     status: () => ({ progress }),
-    figures: () => ({ train: { loss: 0.5 }, validation: { loss: 0.25, accuracy: 0.75 }, test: {}, retention: {} }),
+    metrics: () => ({ train: { loss: 0.5 }, validation: { loss: 0.25, accuracy: 0.75 }, test: {}, retention: {} }),
     ...{
       snapshotsStored: 3,
       snapshotAgeSeconds: 4,
@@ -53,7 +53,7 @@ function metricsOf(play: Play, given: object = {}) {
 
 test("the coordinator's metrics are read off its state", async () => {
   const stages = [aStage({ steps: 9 }), aStage({ name: 'all' })];
-  const play = new Play(aPlan({ replicas: 3, shards: 8, stages, missingSamples: 9 })).gather(3);
+  const play = new JobDriver(aPlan({ replicas: 3, shards: 8, stages, missingSamples: 9 })).gather(3);
   assertServed(await metricsOf(play), {
     ...{ phase: 1, stage: 0, stages: 2, stages_reused: 0, epoch: 0, stage_epochs_max: 3, step: 7, steps_max: 17 },
     ...{ 'stage_info{stage="head"}': 1, progress_ratio: 0.25, remaining_seconds: 30, restore_point_step: 0 },
@@ -75,7 +75,7 @@ test("the coordinator's metrics are read off its state", async () => {
 });
 
 test('what is not known yet is not served', async () => {
-  const play = new Play(aPlan());
+  const play = new JobDriver(aPlan());
   const nothing = {
     status: () => ({ progress: null }),
     figures: () => ({ train: {}, validation: {}, test: {}, retention: {} }),
@@ -83,13 +83,13 @@ test('what is not known yet is not served', async () => {
   const found = await metricsOf(play, nothing);
   assertServed(found, { progress_ratio: undefined, remaining_seconds: undefined, learning_rate: undefined, step: 0 });
   assertServed(found, { snapshot_age_seconds: undefined, generation: 0, 'failure{code="Internal"}': undefined });
-  play.gather(2).tell({ kind: 'broken', code: 'Internal', message: 'x' });
+  play.gather(2).dispatch({ kind: 'broken', code: 'Internal', message: 'x' });
   assertServed(await metricsOf(play), { 'failure{code="Internal"}': 1, phase: 6 });
 });
 
 test('a trainer that loads is not ready, and no rate is served before a step has had one', async () => {
-  const play = new Play(aPlan());
-  play.tell({ kind: 'hello', hello: aHello(0) });
+  const play = new JobDriver(aPlan());
+  play.dispatch({ kind: 'hello', hello: aHello(0) });
   const found = await metricsOf(play, { figures: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
   assertServed(found, { trainers_ready: 0, trainers_wanted: 2, learning_rate: undefined });
   assert.ok(!Object.keys(found).some((name) => name.startsWith('engine_info')));
@@ -97,7 +97,7 @@ test('a trainer that loads is not ready, and no rate is served before a step has
 });
 
 test('a job that is trained has no stage and no time left, and reports what its stops have cost', async () => {
-  const play = new Play(aPlan()).gather(2).playOn();
+  const play = new JobDriver(aPlan()).gather(2).runToEnd();
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
   assertServed(await metricsOf(play, { status: () => ({ progress: { ratio: 1, remainingSeconds: 0 } }) }), {
@@ -113,7 +113,7 @@ test('a job that is trained has no stage and no time left, and reports what its 
 });
 
 test('the pass of the frozen layers is served as the share of its samples that are through', async () => {
-  const play = new Play(aPlan()).gather(2);
+  const play = new JobDriver(aPlan()).gather(2);
   for (const [progress, share] of [
     [{ phase: 'loading', step: 0 }, 0],
     [{ phase: 'features', phaseDone: 0, phaseTotal: 0, step: 0 }, 0],
@@ -127,7 +127,7 @@ test('the pass of the frozen layers is served as the share of its samples that a
 
 test('a job in a later stage serves where it is, and each metric under its own name', async () => {
   const plan = aPlan({ trainersMin: 2, replicas: 3, stages: [aStage(), aStage({ name: 'all', steps: 20 })] });
-  const play = new Play(plan, new Play(plan).gather(3).playOn().kept().slice(0, 1)).gather(3);
+  const play = new JobDriver(plan, new JobDriver(plan).gather(3).runToEnd().cachedStages().slice(0, 1)).gather(3);
   const badSamples = { counts: { train: 6, validation: 7, test: 8 }, listed: [] };
   play.state = { ...play.state, term: 4, badSamples, outbox: play.state.outbox.slice(0, 3) };
   const figures = () => ({ train: { loss: 2, accuracy: 0.5 }, validation: {}, test: { loss: 3, accuracy: 0.25 } });

@@ -5,13 +5,13 @@ import { test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { adoptFolder } from './adopt-folder.ts';
-import { writeMark } from './output-folder.ts';
+import { writeJobMarker } from './output-folder.ts';
 
 test("a folder is taken over by a later coordinator of its job, and an earlier job's is set aside", async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, 'digits');
   assert.equal(await adoptFolder(out, 'uid-1'), false);
-  await writeMark(out, { uid: 'uid-1' } as never);
+  await writeJobMarker(out, { uid: 'uid-1' } as never);
   // Without the job as it was given, the first coordinator had not started.
   assert.equal(await adoptFolder(out, 'uid-1'), false);
   await writeFiles(folder, { [path.relative(folder, resultFiles(out).givenJob)]: '{}', 'digits.1/a': '' });

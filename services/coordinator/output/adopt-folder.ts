@@ -4,14 +4,14 @@
 import { access, rename } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { readMark } from './output-folder.ts';
+import { readJobMarker } from './output-folder.ts';
 
 const earlierMax = 10_000;
 
 /** Returns whether a coordinator with the same job uid has used this folder. Throws StorageFailed. */
 export async function adoptFolder(out: string, uid: string): Promise<boolean> {
   const { jobMark, givenJob } = resultFiles(out);
-  const mark = await readMark(jobMark);
+  const mark = await readJobMarker(jobMark);
   if (mark === null) return false;
   if (mark.uid === uid) return exists(givenJob);
   await setAside(out);
@@ -21,9 +21,9 @@ export async function adoptFolder(out: string, uid: string): Promise<boolean> {
 /** Renames an earlier output folder, such as `jobs/team/digits` to `jobs/team/digits.1`. Job names contain no dots. */
 export async function setAside(out: string): Promise<void> {
   for (let number = 1; number < earlierMax; number++) {
-    const place = `${out}.${number}`;
-    if (await exists(place)) continue;
-    await rename(out, place).catch((thrown: unknown) => {
+    const target = `${out}.${number}`;
+    if (await exists(target)) continue;
+    await rename(out, target).catch((thrown: unknown) => {
       throw storageFailed(thrown, out, "renaming an earlier job's output folder");
     });
     return;

@@ -4,7 +4,7 @@ import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
-import { aHello, aPlan, aReady, aStage, Play } from '../testing/builders.ts';
+import { aHello, aPlan, aReady, aStage, JobDriver } from '../testing/builders.ts';
 import { buildReport, testedFold } from './build-report.ts';
 
 const facts = {
@@ -19,7 +19,7 @@ const facts = {
 
 test("the report has each stage's time and metrics, and the test of the selected epoch", () => {
   const stages = [aStage(), aStage({ name: 'all', metric: 'loss' })];
-  const play = new Play(aPlan({ stages, warnings: ['careful'] })).gather(2).playOn([6, 8, 5, 7]);
+  const play = new JobDriver(aPlan({ stages, warnings: ['careful'] })).gather(2).runToEnd([6, 8, 5, 7]);
   const { state } = play;
   const report = buildReport(state, { ...facts, endedAt: state.startedAt + 90_000 });
   const told = report.stages.map(({ name, steps, epochs, best, validation }) => [
@@ -46,8 +46,8 @@ test("the report has each stage's time and metrics, and the test of the selected
 
 test('steps of a cached stage are counted separately, and its time is not training time', () => {
   const plan = aPlan({ stages: [aStage(), aStage({ name: 'all' })] });
-  const before = new Play(plan).gather(2).playOn([6, 8, 5, 7]);
-  const again = new Play(plan, before.kept().slice(0, 1)).gather(2).playOn([6, 8, 5, 7]);
+  const before = new JobDriver(plan).gather(2).runToEnd([6, 8, 5, 7]);
+  const again = new JobDriver(plan, before.cachedStages().slice(0, 1)).gather(2).runToEnd([6, 8, 5, 7]);
   const report = buildReport(again.state, { ...facts, endedAt: again.now });
   assert.deepEqual([report.steps, report.stepsReused], [16, 8]);
   const trainedAt = new Date(Number(before.state.stages[0]?.endedAt)).toISOString();
@@ -64,14 +64,14 @@ test('retention is reported for the exported epoch', () => {
     stages: [aStage({ steps: 12 })],
   });
   // The second of three epochs is the best.
-  const { state, now } = new Play(plan).gather(2).playOn([6, 8, 5]);
+  const { state, now } = new JobDriver(plan).gather(2).runToEnd([6, 8, 5]);
   const { test: tested, oldTask } = buildReport(state, { ...facts, endedAt: now });
   assert.deepEqual([tested.epoch, oldTask?.after?.accuracy], [1, 0.8]);
   assert.deepEqual([oldTask?.before, oldTask?.maxDrop, oldTask?.onExceed], [state.oldTask, null, 'stop']);
 });
 
 test('a calibrated run has the cross-entropy of the test before and after, and a resumed one what that cost', () => {
-  const { state, now } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
+  const { state, now } = new JobDriver(aPlan({ calibrate: 'temperature' })).gather(2).runToEnd();
   const resumed = { times: 1, stepsRedone: 3, at: null };
   const tested = state.test && { ...state.test, crossEntropy: { plain: 0.75, tempered: 0.5 } };
   const report = buildReport({ ...state, resumed, test: tested }, { ...facts, endedAt: now });
@@ -82,26 +82,26 @@ test('a calibrated run has the cross-entropy of the test before and after, and a
 
 test('a model that was tested before training, or against a served one, has both results', () => {
   const repeat = { serve: 'ifBetter', metric: 'accuracy' } as const;
-  const play = new Play(aPlan({ prompts: [], repeat })).gather(2).answer([2]).playOn([9]);
+  const play = new JobDriver(aPlan({ prompts: [], repeat })).gather(2).reportAll([2]).runToEnd([9]);
   const { baseline, test: tested, serving } = buildReport(play.state, { ...facts, endedAt: play.now });
   assert.deepEqual([baseline?.accuracy, tested.accuracy, serving?.isServed], [0.2, 0.9, true]);
 });
 
 test('a fold keeps the sums of its test, without the samples that were kept for the page', () => {
-  const { state } = new Play(aPlan()).gather(2).playOn([7]);
+  const { state } = new JobDriver(aPlan()).gather(2).runToEnd([7]);
   const { version, task, names, sums } = testedFold(state, facts.classes);
   assert.deepEqual([version, task, names, sums.count, sums.kept], [1, 'imageClassification', ['no', 'yes'], 30, {}]);
 });
 
 test('trainers are named in the order of their names, whichever came first', () => {
-  const play = new Play(aPlan());
-  for (const [i, name] of ['b', 'a'].entries()) play.tell({ kind: 'hello', hello: aHello(i, { name }) });
-  const { state, now } = play.join(2).playOn();
+  const play = new JobDriver(aPlan());
+  for (const [i, name] of ['b', 'a'].entries()) play.dispatch({ kind: 'hello', hello: aHello(i, { name }) });
+  const { state, now } = play.join(2).runToEnd();
   assert.deepEqual(buildReport(state, { ...facts, endedAt: now }).trainers, ['a', 'b']);
 });
 
 test('the report reports what was trained on what, and has no field of what the job has not done', () => {
-  const { state, now } = new Play(aPlan()).gather(2).playOn();
+  const { state, now } = new JobDriver(aPlan()).gather(2).runToEnd();
   const classSamples = { train: [1, 2], validation: [3, 4], test: [5, 6] };
   const report = buildReport(state, { ...facts, classSamples, endedAt: now });
   const { seconds: _seconds, stages, test: tested, ...others } = report;
@@ -126,7 +126,9 @@ test('the report reports what was trained on what, and has no field of what the 
 });
 
 test('the report has the order of the blocks, what was rolled back, and what the cache has saved', () => {
-  const { state, now } = new Play(aPlan({ stages: [aStage(), aStage({ name: 'one', ranked: 1 })] })).gather(2).playOn();
+  const { state, now } = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'one', ranked: 1 })] }))
+    .gather(2)
+    .runToEnd();
   const [rolledBack, featureGain] = [{ toEpoch: 1 }, { ...noFeatureGain, read: 7 }];
   const stages = state.stages.map((stage) => (stage.stage === 1 ? { ...stage, rolledBack } : stage));
   const report = buildReport({ ...state, stages, featureGain }, { ...facts, endedAt: now });
@@ -141,7 +143,7 @@ test('the report has the order of the blocks, what was rolled back, and what the
 });
 
 test('a calibrated run reports the calibration error before and after', () => {
-  const { state, now } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
+  const { state, now } = new JobDriver(aPlan({ calibrate: 'temperature' })).gather(2).runToEnd();
   const { pending, test: tested } = state;
   assert.ok(pending.testSums && tested);
   // Four of eight predictions are correct, and all have this confidence.

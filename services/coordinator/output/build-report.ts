@@ -5,20 +5,20 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
-import { calibrationFigures, calibrationOf } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
+import { calibrationMetrics, calibrationOf } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import type {
   CalibratedReport,
   Completion,
   MissingSamples,
-  OldTaskReport,
   PretrainedFiles,
+  PreviousTaskReport,
   Report,
   SplitCheck,
   StageReport,
   TestReport,
 } from '@thaw/common/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
-import { evaluatedNetwork } from '../core/stages/evaluated-network.ts';
+import { evaluatedModel } from '../core/stages/evaluated-network.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { rankingOf } from '../core/state/ranking.ts';
 import { servingOf } from '../core/state/standing.ts';
@@ -84,7 +84,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     test: testReport(state, facts),
     ...(state.baseline && { baseline: state.baseline.test }),
     ...(serving && { serving }),
-    ...oldTaskReport(state),
+    ...previousTaskReport(state),
     samples: plan.samples,
     badSamples: state.badSamples,
     featureCache: state.featureGain ?? noFeatureGain,
@@ -95,7 +95,7 @@ function resumesOf({ resumed: { times, stepsRedone } }: JobState): Pick<Report, 
   return times > 0 ? { resumes: { times, stepsRedone } } : {};
 }
 
-function oldTaskReport({ oldTask, plan, stages, test }: JobState): { readonly oldTask?: OldTaskReport } {
+function previousTaskReport({ oldTask, plan, stages, test }: JobState): { readonly oldTask?: PreviousTaskReport } {
   if (!oldTask || !plan.retention) return {};
   const tested = stages.flatMap(({ epochs }) => epochs).find(({ epoch }) => epoch === test?.epoch);
   const { maxDrop, onExceed } = plan.retention;
@@ -129,12 +129,12 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
   const { test, pending, plan, thresholds } = state;
   const { testSums: sums } = pending;
   invariant(test !== null && sums !== null, 'the test set was evaluated');
-  const { stage: _, crossEntropy: _entropy, completions: _completions, ...figures } = test;
-  const { objective, ...network } = evaluatedNetwork(plan, 'test');
+  const { stage: _, crossEntropy: _entropy, completions: _completions, ...metrics } = test;
+  const { objective, ...model } = evaluatedModel(plan, 'test');
   return {
-    ...figures,
+    ...metrics,
     ...objective.evaluation.details(sums, {
-      ...{ ...network, names, ids, thresholds, skeleton },
+      ...{ ...model, names, ids, thresholds, skeleton },
       ...(regions && { regions }),
       ...(samples && { samples }),
     }),
@@ -144,10 +144,10 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
 
 /** The test totals of one cross-validation fold. `names` are the class names. */
 export function testedFold({ plan, pending }: JobState, names: readonly string[]): TestedFold {
-  const { objective: _objective, ...network } = evaluatedNetwork(plan, 'test');
+  const { objective: _objective, ...model } = evaluatedModel(plan, 'test');
   invariant(pending.testSums !== null, 'the test set was evaluated');
   const { task = 'imageClassification' } = plan;
-  return { version: testedFoldVersion, task, names, ...network, sums: { ...pending.testSums, kept: {} } };
+  return { version: testedFoldVersion, task, names, ...model, sums: { ...pending.testSums, kept: {} } };
 }
 
 function calibratedReport({ calibration, test, pending }: JobState): { readonly calibrated?: CalibratedReport } {
@@ -160,8 +160,8 @@ function calibratedReport({ calibration, test, pending }: JobState): { readonly 
       crossEntropyBefore: test.crossEntropy.plain,
       crossEntropyAfter: test.crossEntropy.tempered,
       calibration: tempered,
-      errorBefore: calibrationFigures(calibrationOf(sums, 'confidence')).error,
-      errorAfter: calibrationFigures(tempered).error,
+      errorBefore: calibrationMetrics(calibrationOf(sums, 'confidence')).error,
+      errorAfter: calibrationMetrics(tempered).error,
     },
   };
 }

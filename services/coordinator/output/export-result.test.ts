@@ -12,7 +12,7 @@ import { tinyModelSize } from '../../../test/support/fixtures/tiny-model.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
-import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { type ExportOptions, resultExporter } from './export-result.ts';
 import { weightsDigest } from './final-weights.ts';
 
@@ -45,7 +45,7 @@ async function exported(
 }
 
 it('a plain job leaves no file and no field of what it has not done', async (context) => {
-  const { names, read } = await exported(context, new Play(aPlan()).gather(2).playOn().state, plain);
+  const { names, read } = await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain);
   assert.deepEqual(
     [names, await read('labels'), (await read('report')).missingSamples],
     [[], ['no', 'yes'], undefined],
@@ -54,12 +54,12 @@ it('a plain job leaves no file and no field of what it has not done', async (con
 
 it('the export does not load a whole state into memory', async (context) => {
   const blobs = { ...(await storeOf(context)), read: () => assert.fail('it is read whole') };
-  await exported(context, new Play(aPlan()).gather(2).playOn().state, plain, { blobs });
+  await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain, { blobs });
 });
 
 it('a temperature, thresholds, a model to serve, a fold and missing samples are each written', async (context) => {
   const plan = aPlan({ calibrate: 'temperature', repeat: { serve: 'ifBetter', metric: 'accuracy' } });
-  const state = { ...new Play(plan).gather(2).playOn().state, thresholds: [0.25, 0.75] };
+  const state = { ...new JobDriver(plan).gather(2).runToEnd().state, thresholds: [0.25, 0.75] };
   const data = { ...plain.job.data, split: { ...plain.job.data.split, fold: { number: 1, of: 5 } } };
   const missing = ['gone.png'];
   const prepared = { ...plain, job: { ...plain.job, data }, missing };
@@ -74,7 +74,7 @@ it('a temperature, thresholds, a model to serve, a fold and missing samples are 
 it('the report names the files of a pretrained model, and the first 200 of the missing samples', async (context) => {
   const pretrained = { source: 'hf:owner/name', commit: 'abc', licence: null, files: [] };
   const missing = Array.from({ length: 201 }, (_, i) => `${i}.png`);
-  const { state } = new Play(aPlan()).gather(2).playOn();
+  const { state } = new JobDriver(aPlan()).gather(2).runToEnd();
   const report = await (await exported(context, state, { ...plain, pretrained, missing })).read('report');
   assert.deepEqual(
     [report.pretrained, report.missingSamples],
@@ -83,7 +83,7 @@ it('the report names the files of a pretrained model, and the first 200 of the m
 });
 
 it('the best state is exported, with how samples are prepared and all that the job knows of its data', async (context) => {
-  const { state } = new Play(aPlan()).gather(2).playOn([8, 5]);
+  const { state } = new JobDriver(aPlan()).gather(2).runToEnd([8, 5]);
   const best = state.stages[0]?.best?.stored?.digest;
   const blobs = await storeOf(context, (digest) => digest === best);
   const nearDuplicates = {
@@ -122,7 +122,7 @@ it('the best state is exported, with how samples are prepared and all that the j
 });
 
 it('a model that outputs probabilities is exported with the fitted temperature', async (context) => {
-  const { state } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
+  const { state } = new JobDriver(aPlan({ calibrate: 'temperature' })).gather(2).runToEnd();
   const graph = tinyGraph({
     head: [{ kind: 'globalAveragePooling' }, { ...tinyOutput, units: 2 } as typeof tinyOutput],
   });

@@ -7,7 +7,7 @@ import { resampling } from '@thaw/common/modalities/resampling.ts';
 import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
-import { withOneText } from '@thaw/common/model/texts-apart.ts';
+import { withoutPackedAttention } from '@thaw/common/model/texts-apart.ts';
 import {
   type StoredCalibration,
   storedCalibrationVersion,
@@ -17,11 +17,11 @@ import { storedQuestionsVersion } from '@thaw/common/results/held-out-questions.
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
-import { writeFileWhole, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/search-beside.ts';
-import type { FinishedNetwork } from '@thaw/models/finished-network.ts';
+import type { ExportableModel } from '@thaw/models/finished-network.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
 import { writeModel } from '@thaw/models/write-model.ts';
@@ -34,7 +34,7 @@ import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
 import { chosenWeights } from '../core/state/standing.ts';
 import type { JobState } from '../core/state/state.ts';
-import { keepTrained } from '../repeat/served-model.ts';
+import { saveTrainedTensors } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
 import { finalWeights, weightsDigest } from './final-weights.ts';
@@ -56,7 +56,7 @@ function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'
 
 async function writeQuestions(file: string, { questions = [] }: PreparedJob): Promise<void> {
   if (questions.length === 0) return;
-  await writeJsonWhole(file, { version: storedQuestionsVersion, questions }, 'writing the held-out questions');
+  await writeJsonAtomic(file, { version: storedQuestionsVersion, questions }, 'writing the held-out questions');
 }
 
 export function resultExporter(options: ExportOptions): ResultExporter {
@@ -84,62 +84,62 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     ...(prepared.pretrained && { pretrained: prepared.pretrained }),
     seed: prepared.job.train.seed,
     loss: prepared.job.train.loss,
-    ...factsOfSets(prepared.manifest),
+    ...splitFacts(prepared.manifest),
     ...(nearDuplicates && { nearDuplicates }),
     ...missingSamples(prepared),
     ...(await readCompletions(state, prepared)),
     endedAt: clock.wall(),
   };
-  const figures = buildReport(state, facts);
-  const advice = adviceFor(prepared.job, figures);
+  const baseReport = buildReport(state, facts);
+  const advice = adviceFor(prepared.job, baseReport);
   const { columns, testViews } = prepared.job.data;
   const { labelForm } = prepared;
   const ofData = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
-  const report = { ...figures, ...(testViews && { testViews }), ...ofData, ...(advice && { advice }) };
-  const plain = withOneText(withoutAdapters(prepared.graph));
+  const report = { ...baseReport, ...(testViews && { testViews }), ...ofData, ...(advice && { advice }) };
+  const plain = withoutPackedAttention(withoutAdapters(prepared.graph));
   const { job, manifest, tokenizer, transformersConfig } = prepared;
-  const network: FinishedNetwork = {
+  const model: ExportableModel = {
     ...{ graph: plain, weights, weightsDigest: facts.weightsDigest, classes: manifest.classes },
     ...{ task: job.task, preprocessing: job.model.preprocessing, tokenizer, transformersConfig },
     temperature: state.calibration?.temperature ?? 1,
   };
-  await writeModel(out, network, { formats: withReadable(job.output.formats), endedAt: facts.endedAt });
+  await writeModel(out, model, { formats: withReadable(job.output.formats), endedAt: facts.endedAt });
   const isForPeft = await writeForPeft(out, prepared, plain, trained);
   const files = resultFiles(out);
-  await writeJsonWhole(files.labels, prepared.manifest.classes, 'writing the labels');
+  await writeJsonAtomic(files.labels, prepared.manifest.classes, 'writing the labels');
   const preprocessing = { ...prepared.job.model.preprocessing, ...resampling };
-  await writeJsonWhole(files.preprocessing, preprocessing, 'writing the preprocessing');
+  await writeJsonAtomic(files.preprocessing, preprocessing, 'writing the preprocessing');
   if (state.calibration) {
     const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
-    await writeJsonWhole(files.calibration, fitted, 'writing the calibration');
+    await writeJsonAtomic(files.calibration, fitted, 'writing the calibration');
   }
   if (state.thresholds) {
     const chosen = storedThresholds(state.thresholds, manifest.classes);
-    await writeJsonWhole(files.thresholds, chosen, 'writing the thresholds');
+    await writeJsonAtomic(files.thresholds, chosen, 'writing the thresholds');
   }
   await writeQuestions(files.questions, prepared);
-  if (report.serving?.isServed) await keepTrained(out, await blobs.read(chosenWeights(state).stored.digest));
-  await writeFileWhole(
+  if (report.serving?.isServed) await saveTrainedTensors(out, await blobs.read(chosenWeights(state).stored.digest));
+  await writeFileAtomic(
     files.card,
     modelCard(job, report, {
       origin: prepared.origin,
       isForPeft,
-      possible: possibleFormats(network, shownFormats),
+      possible: possibleFormats(model, shownFormats),
     }),
     'writing the model card',
   );
   if (job.data.split.kind === 'hash' && job.data.split.fold)
-    await writeJsonWhole(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
+    await writeJsonAtomic(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
   const page = await makeReportPage({
     ...{ report, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
     kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
   });
-  await writeFileWhole(files.page, page, 'writing the HTML report');
-  await writeJsonWhole(files.report, report, 'writing the report');
+  await writeFileAtomic(files.page, page, 'writing the HTML report');
+  await writeJsonAtomic(files.report, report, 'writing the report');
   return { weightsDigest: facts.weightsDigest };
 }
 
-function factsOfSets(manifest: DataManifest) {
+function splitFacts(manifest: DataManifest) {
   const { classes, skeleton, sets } = manifest;
   const { ids: testIds, regions: testRegions } = sets.test;
   return { testIds, ...(testRegions && { testRegions }), classes, skeleton, classSamples: countsByClass(manifest) };

@@ -2,13 +2,13 @@
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
-import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
+import { memoizeByWeights } from '@thaw/common/tensors/weight-findings.ts';
 
 /**
  * Combines the pretrained weights with the tensors of a trained `state`. Throws ModelInvalid if they do not fit the
@@ -49,8 +49,8 @@ export function trainedTensors<T>(state: ReadonlyMap<string, T>): Map<string, T>
 }
 
 /** The sha256 over the tensors in byte order of their names: name, shape, then float32 little-endian values. */
-export function weightsDigest(weights: Weights, findings: KeptFindings | null = null): Digest {
-  return foundOnce({ findings, weights, asked: 'result' }, () => digestOfValues(weights));
+export function weightsDigest(weights: Weights, findings: DigestCache | null = null): Digest {
+  return memoizeByWeights({ findings, weights, asked: 'result' }, () => digestOfValues(weights));
 }
 
 function digestOfValues(weights: Weights): Digest {

@@ -8,7 +8,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aStage } from '../testing/builders.ts';
-import { firstDifference, readGivenJob, requireSameJob, writeGivenJob } from './given-job.ts';
+import { firstDifference, readSavedJob, requireSameJob, writeSavedJob } from './given-job.ts';
 
 const prepared = aPreparedJob({ stages: [aStage()] });
 const text = { jobText: 'kind: FineTuneJob', fileName: 'job.yaml', baseDir: '/jobs' };
@@ -17,8 +17,8 @@ const text = { jobText: 'kind: FineTuneJob', fileName: 'job.yaml', baseDir: '/jo
 async function against(now: PreparedJob): Promise<void> {
   const out = await mkdtemp(path.join(tmpdir(), 'thaw-given-'));
   try {
-    await writeGivenJob(out, text, prepared);
-    const given = await readGivenJob(out);
+    await writeSavedJob(out, text, prepared);
+    const given = await readSavedJob(out);
     assert.deepEqual([given.jobText, given.fileName, given.baseDir], Object.values(text));
     requireSameJob(given, now);
   } finally {
@@ -96,17 +96,17 @@ it('names a group of fields that only one of the jobs has', () => {
 });
 
 it('rejects a folder in which no run was started', async () => {
-  await assert.rejects(readGivenJob('/nowhere'), { code: 'OutputConflict', message: /no run .*given-job\.json/ });
+  await assert.rejects(readSavedJob('/nowhere'), { code: 'OutputConflict', message: /no run .*given-job\.json/ });
 });
 
 it("keeps the model's commit and the fields that were set, and refuses a later version", async (context) => {
   const out = await temporaryFolder(context);
   const pinned = { ...prepared, pretrained: { commit: 'abc' } } as PreparedJob;
-  await writeGivenJob(out, { ...text, set: ['train.seed=8'] }, pinned);
-  const given = await readGivenJob(out);
+  await writeSavedJob(out, { ...text, set: ['train.seed=8'] }, pinned);
+  const given = await readSavedJob(out);
   assert.deepEqual([given.modelCommit, given.set], ['abc', ['train.seed=8']]);
   await writeFile(resultFiles(out).givenJob, JSON.stringify({ ...given, version: 2 }));
-  await assert.rejects(readGivenJob(out), {
+  await assert.rejects(readSavedJob(out), {
     code: 'VersionUnknown',
     message: /version 2;.*version 1/,
   });

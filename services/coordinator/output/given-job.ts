@@ -6,10 +6,10 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decisiveFields } from '@thaw/common/job/job-digest.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 
-const givenJobVersion = 1;
+const savedJobVersion = 1;
 
 export interface JobText {
   readonly jobText: string;
@@ -21,8 +21,8 @@ export interface JobText {
   readonly baseDir: string;
 }
 
-export interface GivenJob extends JobText {
-  readonly version: typeof givenJobVersion;
+export interface SavedJob extends JobText {
+  readonly version: typeof savedJobVersion;
   readonly jobDigest: string;
   readonly resolved: ResolvedJob;
   readonly modelDigest: string;
@@ -31,7 +31,7 @@ export interface GivenJob extends JobText {
   readonly dataDigest: string;
 }
 
-export async function writeGivenJob(out: string, text: JobText, prepared: PreparedJob): Promise<void> {
+export async function writeSavedJob(out: string, text: JobText, prepared: PreparedJob): Promise<void> {
   const { jobText, fileName, baseDir, set } = text;
   const { jobDigest, job, modelDigest, manifest } = prepared;
   const commit = prepared.pretrained?.commit;
@@ -42,26 +42,26 @@ export async function writeGivenJob(out: string, text: JobText, prepared: Prepar
     dataDigest: manifest.digest,
   };
   const file = { jobText, fileName, baseDir, ...(set && { set }) };
-  const given: GivenJob = { version: givenJobVersion, ...file, resolved: job, ...digests };
-  await writeJsonWhole(resultFiles(out).givenJob, given, 'saving the job file in the output folder');
+  const given: SavedJob = { version: savedJobVersion, ...file, resolved: job, ...digests };
+  await writeJsonAtomic(resultFiles(out).givenJob, given, 'saving the job file in the output folder');
 }
 
 /** Reads the job file of an earlier run. Throws OutputConflict when the folder holds none that could be resumed. */
-export async function readGivenJob(out: string): Promise<GivenJob> {
+export async function readSavedJob(out: string): Promise<SavedJob> {
   const file = resultFiles(out).givenJob;
   const text = await readFile(file, 'utf8').catch((cause: unknown) => {
     throw new ThawError('OutputConflict', `${out} contains no run to resume: ${file} does not exist`, { cause });
   });
-  const given = JSON.parse(text) as GivenJob;
-  if (given.version === givenJobVersion) return given;
+  const given = JSON.parse(text) as SavedJob;
+  if (given.version === savedJobVersion) return given;
   throw new ThawError(
     'VersionUnknown',
-    `${file} has version ${given.version}; this Thaw supports version ${givenJobVersion}`,
+    `${file} has version ${given.version}; this Thaw supports version ${savedJobVersion}`,
   );
 }
 
 /** Throws OutputConflict, naming what has changed, unless the job is the same as before. */
-export function requireSameJob(given: GivenJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): void {
+export function requireSameJob(given: SavedJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): void {
   if (jobDigest === given.jobDigest) return;
   const refuse = (message: string): never => {
     throw new ThawError('OutputConflict', `${message}; a run can be resumed only with its original job`, {
@@ -72,7 +72,7 @@ export function requireSameJob(given: GivenJob, { job, jobDigest, modelDigest, m
   if (changed) {
     const { path, before, now } = changed;
     refuse(
-      `the job has changed: found ${placesInFile[path] ?? path} ${JSON.stringify(now)}; expected ${JSON.stringify(before)}`,
+      `the job has changed: found ${jobFilePaths[path] ?? path} ${JSON.stringify(now)}; expected ${JSON.stringify(before)}`,
     );
   }
   if (modelDigest !== given.modelDigest) {
@@ -82,7 +82,7 @@ export function requireSameJob(given: GivenJob, { job, jobDigest, modelDigest, m
 }
 
 /** Job file paths of the digest fields whose names differ from their paths. */
-const placesInFile: Readonly<Record<string, string>> = {
+const jobFilePaths: Readonly<Record<string, string>> = {
   threads: 'trainers.threads',
   engine: 'trainers.engine',
   products: 'trainers.products',

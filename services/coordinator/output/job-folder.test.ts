@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { jobFolder, orMoved } from './job-folder.ts';
+import { jobFolder, withMovedHint } from './job-folder.ts';
 
 test('the sources of a run are found where its project was moved to', async (context) => {
   const folder = await temporaryFolder(context);
@@ -25,10 +25,11 @@ test('the sources of a run are found where its project was moved to', async (con
 });
 
 test('only a missing source adds the advice to update its path', () => {
-  const { code, message } = orMoved(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
+  const { code, message } = withMovedHint(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);
-  for (const other of [new ThawError('JobInvalid', 'no'), new Error('no')]) assert.equal(orMoved(other, '/out'), other);
+  for (const other of [new ThawError('JobInvalid', 'no'), new Error('no')])
+    assert.equal(withMovedHint(other, '/out'), other);
 });
 
 test('a project is the nearest folder that has all sources, also those that were set on the command line', async (context) => {

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { writtenSources } from '@thaw/common/cluster/job-sources.ts';
+import { uncheckedFileSources } from '@thaw/common/cluster/job-sources.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
@@ -10,11 +10,11 @@ import type { JobText } from './given-job.ts';
 
 /** Returns the base folder of the run whose output folder is now at `out`. */
 export function jobFolder({ jobText, fileName, set, baseDir }: JobText, out: string): string {
-  const locations = writtenSources(parseJobFile(jobText, fileName, set)).map(({ location }) => location);
+  const locations = uncheckedFileSources(parseJobFile(jobText, fileName, set)).map(({ location }) => location);
   return folderWith(locations, { baseDir, out });
 }
 
-interface RunPlace {
+interface RunLocation {
   /** The base folder when the run started. */
   readonly baseDir: string;
   readonly out: string;
@@ -24,7 +24,7 @@ interface RunPlace {
  * Returns the original base folder or, if a file is missing there, the nearest ancestor of the output folder that has
  * all files. Digests verify later that the files are unchanged.
  */
-export function folderWith(locations: readonly string[], { baseDir, out }: RunPlace): string {
+export function folderWith(locations: readonly string[], { baseDir, out }: RunLocation): string {
   const holdsAll = (folder: string): boolean => locations.every((one) => existsSync(path.resolve(folder, one)));
   if (holdsAll(baseDir)) return baseDir;
   for (let folder = path.dirname(out); folder !== path.dirname(folder); folder = path.dirname(folder))
@@ -33,7 +33,7 @@ export function folderWith(locations: readonly string[], { baseDir, out }: RunPl
 }
 
 /** Adds advice for a moved model or dataset to a SourceNotFound error. */
-export function orMoved(thrown: unknown, out: string): unknown {
+export function withMovedHint(thrown: unknown, out: string): unknown {
   if (!(thrown instanceof ThawError) || thrown.code !== 'SourceNotFound') return thrown;
   const remedy = `if it was moved, update the path in the job file and run \`thaw run JOB --resume ${shellWord(out)}\``;
   return new ThawError(thrown.code, `${thrown.message}; ${remedy}`, { cause: thrown });

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileBy } from '@thaw/common/system/write-file.ts';
+import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
 
 const tokenBytes = 32;
 const secretMode = 0o600;
@@ -18,7 +18,7 @@ export async function openToken(out: string, given: string | null = null): Promi
   const held = await readToken(out);
   if (held !== null && (given === null || given === held)) return held;
   const token = given ?? randomBytes(tokenBytes).toString('base64url');
-  await writeFileBy(resultFiles(out).token, "saving the job's token", async (temporary) => {
+  await writeAtomicWith(resultFiles(out).token, "saving the job's token", async (temporary) => {
     await writeFile(temporary, `${token}\n`, { flag: 'wx', mode: secretMode });
     await chmod(temporary, secretMode);
   });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { ownSweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { claimOutput, readMark, reclaimOutput, removeStates, stateOf, writeMark } from './output-folder.ts';
+import { claimOutput, readJobMarker, reclaimOutput, removeStates, stateOf, writeJobMarker } from './output-folder.ts';
 import { readRunAddress, writeRunAddress } from './run-address.ts';
 
 let folder = '';
@@ -20,7 +20,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 it('makes a folder that is not there, and marks it', async () => {
   await claimOutput(out, claim);
-  const mark = await readMark(resultFiles(out).jobMark);
+  const mark = await readJobMarker(resultFiles(out).jobMark);
   assert.deepEqual([mark?.jobDigest, mark?.pid, mark?.state], ['sha256:a', process.pid, 'Running']);
 });
 
@@ -44,7 +44,7 @@ it('reports a changed job file as such', async () => {
 
 it('rejects the finished run of the same job', async () => {
   await claimOutput(out, claim);
-  await writeMark(out, { ...claim, pid: null, state: 'Succeeded' });
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Succeeded' });
   await assert.rejects(claimOutput(out, claim), {
     code: 'OutputConflict',
     message: /\bfinished run/,
@@ -53,7 +53,7 @@ it('rejects the finished run of the same job', async () => {
 
 it('rejects an unfinished run of the same job, and suggests --resume and --overwrite', async () => {
   await claimOutput(out, claim);
-  await writeMark(out, { ...claim, pid: null, state: 'Failed' });
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });
   await writeFile(resultFiles(out).events, 'old\n');
   await assert.rejects(claimOutput(out, { ...claim, uid: '01B' }), {
     code: 'OutputConflict',
@@ -79,7 +79,7 @@ it('leaves no file of a run that is overwritten', async () => {
 it('ignores and removes the address file of a killed run', async () => {
   await claimOutput(out, claim);
   await writeRunAddress(out, { address: '127.0.0.1:1', pid: 1, uid: claim.uid });
-  await writeMark(out, { ...claim, pid: null, state: 'Failed' });
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });
   assert.equal((await reclaimOutput(out)).uid, claim.uid);
   await claimOutput(out, { ...claim, uid: '01B' });
   assert.equal(await readRunAddress(out), null);
@@ -87,27 +87,27 @@ it('ignores and removes the address file of a killed run', async () => {
 
 it('takes a folder whose run never came to its job', async () => {
   await claimOutput(out, claim);
-  await writeMark(out, { ...claim, pid: null, state: 'Failed' });
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });
   await writeFile(resultFiles(out).events, '');
   await claimOutput(out, { ...claim, uid: '01B' });
-  assert.equal((await readMark(resultFiles(out).jobMark))?.uid, '01B');
+  assert.equal((await readJobMarker(resultFiles(out).jobMark))?.uid, '01B');
 });
 
 it('reclaims a stopped run with all its files except temporary ones', async () => {
   await claimOutput(out, claim);
   const { events, blobs, jobMark } = resultFiles(out);
-  await writeMark(out, { ...claim, pid: null, state: 'Cancelled' });
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Cancelled' });
   await writeFile(events, 'old\n');
   for (const name of ['sha256-a', 'incoming.1.part']) await writeFile(path.join(blobs, name), 'x');
   assert.equal((await reclaimOutput(out)).uid, claim.uid);
   assert.deepEqual(await readdir(blobs), ['sha256-a']);
   assert.equal(await readFile(events, 'utf8'), 'old\n');
-  assert.deepEqual(await readMark(jobMark).then((mark) => [mark?.pid, mark?.state]), [process.pid, 'Running']);
+  assert.deepEqual(await readJobMarker(jobMark).then((mark) => [mark?.pid, mark?.state]), [process.pid, 'Running']);
 });
 
 it('reclaims a run whose pid has been reused', async () => {
   await claimOutput(out, claim);
-  await writeMark(out, { ...claim, pid: process.ppid, process: 'an earlier boot 17', state: 'Running' });
+  await writeJobMarker(out, { ...claim, pid: process.ppid, process: 'an earlier boot 17', state: 'Running' });
   assert.equal((await reclaimOutput(out)).uid, claim.uid);
 });
 
@@ -119,7 +119,7 @@ for (const { what, mark, message } of [
   it(`reclaims no run from ${what}`, async () => {
     if (mark) {
       await claimOutput(out, claim);
-      await writeMark(out, { ...claim, ...mark });
+      await writeJobMarker(out, { ...claim, ...mark });
     }
     await assert.rejects(reclaimOutput(out), { code: 'OutputConflict', message });
   });
@@ -127,7 +127,7 @@ for (const { what, mark, message } of [
 
 it('refuses one that a living process works in, even to overwrite', async () => {
   await claimOutput(out, claim);
-  await writeMark(out, { ...claim, pid: process.ppid, state: 'Running' });
+  await writeJobMarker(out, { ...claim, pid: process.ppid, state: 'Running' });
   const message = new RegExp(`in use.*"digits" \\(process ${process.ppid}\\)`);
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'OutputConflict', message });
 });
@@ -142,7 +142,7 @@ it('is given to one of two runs that are started together', async () => {
   assert.deepEqual(results.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   const refusal = results.find((result) => result.status === 'rejected');
   assert.equal(refusal?.reason.code, 'OutputConflict');
-  assert.equal((await readMark(resultFiles(out).jobMark))?.uid, claims[winner]?.uid);
+  assert.equal((await readJobMarker(resultFiles(out).jobMark))?.uid, claims[winner]?.uid);
 });
 
 it("writes nothing into somebody else's folder", async () => {
@@ -160,7 +160,7 @@ it('reports the path when the folder cannot be made', async () => {
 
 it('reports a run as stopped if its process exited without an outcome', async () => {
   await claimOutput(out, claim);
-  const mark = await readMark(resultFiles(out).jobMark);
+  const mark = await readJobMarker(resultFiles(out).jobMark);
   assert.ok(mark);
   assert.equal(stateOf(mark), 'Running');
   assert.equal(stateOf({ ...mark, process: 'an earlier process with this number' }), 'Stopped');
@@ -181,7 +181,7 @@ it('refuses a mark of another version, and finds no mark and no address below a 
   await writeFile(jobMark, '{"version":2}');
   const message = new RegExp(`^${jobMark} .*version 2;.*version 1$`);
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'VersionUnknown', message });
-  assert.deepEqual([await readMark(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
+  assert.deepEqual([await readJobMarker(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
 });
 
 it('keeps the blobs of a run that the same job overwrites, and not those of another job', async () => {

@@ -8,13 +8,13 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { ownSweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
-import { makeFolder, temporarySuffix, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, temporarySuffix, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { withLockFile } from '../adapters/lock-file.ts';
 
 const markVersion = 1;
 
-export interface JobMark {
+export interface JobMarker {
   readonly version: typeof markVersion;
   readonly uid: string;
   readonly name: string;
@@ -42,7 +42,7 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
   const { jobMark } = resultFiles(out);
   const folder = path.dirname(jobMark);
   // Check before writing anything: not even a lock file belongs in an unrelated folder.
-  if ((await readMark(jobMark)) === null) await refuseForeign(out, path.basename(folder));
+  if ((await readJobMarker(jobMark)) === null) await refuseForeign(out, path.basename(folder));
   await makeFolder(folder).catch((thrown: unknown) => {
     throw storageFailed(thrown, out, 'preparing the output folder');
   });
@@ -50,11 +50,11 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
 }
 
 /** Claims a stopped run's folder to resume it, keeping its checkpoints. Throws OutputConflict or StorageFailed. */
-export async function reclaimOutput(out: string): Promise<JobMark> {
+export async function reclaimOutput(out: string): Promise<JobMarker> {
   const files = resultFiles(out);
-  const held = await runningMark(out);
+  const held = await requireJobMarker(out);
   return withLockFile(path.join(path.dirname(files.jobMark), 'claim'), async () => {
-    const mark = (await readMark(files.jobMark)) ?? held;
+    const mark = (await readJobMarker(files.jobMark)) ?? held;
     refuseRunning(out, mark);
     if (mark.state === 'Succeeded') {
       const { name, jobDigest } = mark;
@@ -67,14 +67,14 @@ export async function reclaimOutput(out: string): Promise<JobMark> {
       throw storageFailed(thrown, out, 'preparing the output folder');
     });
     const { uid, name, jobDigest } = mark;
-    await writeMark(out, { uid, name, jobDigest, pid: process.pid, state: 'Running' });
+    await writeJobMarker(out, { uid, name, jobDigest, pid: process.pid, state: 'Running' });
     return mark;
   });
 }
 
 /** Reads the marker of the run in a folder. Throws OutputConflict if there is none. */
-export async function runningMark(out: string): Promise<JobMark> {
-  const held = await readMark(resultFiles(out).jobMark);
+export async function requireJobMarker(out: string): Promise<JobMarker> {
+  const held = await readJobMarker(resultFiles(out).jobMark);
   if (held) return held;
   throw conflict(out, `${out} contains no run to resume; expected the output folder of an earlier run`);
 }
@@ -89,7 +89,7 @@ async function removeTemporary(folder: string): Promise<void> {
 /** Claims the folder while holding its lock, so that the marker cannot change between reading and writing it. */
 async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   const files = resultFiles(out);
-  const held = await readMark(files.jobMark);
+  const held = await readJobMarker(files.jobMark);
   if (held) await refuseConflict(out, held, claim);
   try {
     if (held) await removeEarlier(out);
@@ -98,22 +98,22 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   } catch (thrown) {
     throw storageFailed(thrown, out, 'preparing the output folder');
   }
-  await writeMark(out, { ...claim, pid: process.pid, state: 'Running' });
+  await writeJobMarker(out, { ...claim, pid: process.pid, state: 'Running' });
 }
 
 /** Removes an earlier run's files so that they are not mistaken for this run's. Content-addressed blobs stay. */
 async function removeEarlier(out: string): Promise<void> {
-  await withdrawResult(out);
+  await removeExport(out);
   const { events, logs, broker, givenJob, coordinator, token } = resultFiles(out);
   for (const left of [events, logs, broker, givenJob, coordinator, token, ...ownSweepFiles(out)])
     await rm(left, { recursive: true, force: true });
 }
 
 /** Removes the exported files. The report goes first, because its presence marks the export as complete. */
-export async function withdrawResult(out: string): Promise<void> {
+export async function removeExport(out: string): Promise<void> {
   const { report, page, card, labels, preprocessing, calibration, thresholds, questions, ...more } = resultFiles(out);
-  const beside = [page, card, labels, preprocessing, calibration, thresholds, questions];
-  for (const left of [report, ...beside, more.modelFolder, more.testedFold, more.trained]) {
+  const sidecars = [page, card, labels, preprocessing, calibration, thresholds, questions];
+  for (const left of [report, ...sidecars, more.modelFolder, more.testedFold, more.trained]) {
     await rm(left, { recursive: true, force: true });
   }
 }
@@ -123,15 +123,15 @@ export async function removeStates(out: string): Promise<void> {
   await rm(resultFiles(out).blobs, { recursive: true, force: true });
 }
 
-export async function writeMark(out: string, mark: Omit<JobMark, 'version'>): Promise<void> {
+export async function writeJobMarker(out: string, mark: Omit<JobMarker, 'version'>): Promise<void> {
   const { uid, name, jobDigest, pid, state } = mark;
   const identity = mark.process ?? (pid === null ? null : processIdentity(pid));
   const who = { pid, ...(identity !== null && { process: identity }) };
-  const versioned: JobMark = { version: markVersion, uid, name, jobDigest, ...who, state };
-  await writeJsonWhole(resultFiles(out).jobMark, versioned, 'claiming the output folder');
+  const versioned: JobMarker = { version: markVersion, uid, name, jobDigest, ...who, state };
+  await writeJsonAtomic(resultFiles(out).jobMark, versioned, 'claiming the output folder');
 }
 
-export async function readMark(file: string): Promise<JobMark | null> {
+export async function readJobMarker(file: string): Promise<JobMarker | null> {
   let text: string;
   try {
     text = await readFile(file, 'utf8');
@@ -140,7 +140,7 @@ export async function readMark(file: string): Promise<JobMark | null> {
     if (code === 'ENOENT' || code === 'ENOTDIR') return null;
     throw storageFailed(thrown, file, "reading the output folder's job marker");
   }
-  const mark = JSON.parse(text) as JobMark;
+  const mark = JSON.parse(text) as JobMarker;
   if (mark.version === markVersion) return mark;
   throw new ThawError(
     'VersionUnknown',
@@ -171,25 +171,25 @@ function conflict(out: string, message: string, data: Readonly<Record<string, un
 /**
  * The state of a run: Running, Succeeded, Failed, Cancelled, or Stopped if its process exited without recording one.
  */
-export function stateOf(mark: JobMark): string {
-  return mark.state === 'Running' && !isUnderWay(mark) ? 'Stopped' : mark.state;
+export function stateOf(mark: JobMarker): string {
+  return mark.state === 'Running' && !isRunAlive(mark) ? 'Stopped' : mark.state;
 }
 
 /** Whether the process that wrote the marker still runs. */
-export function isUnderWay({ pid, process: identity }: Pick<JobMark, 'pid' | 'process'>): boolean {
+export function isRunAlive({ pid, process: identity }: Pick<JobMarker, 'pid' | 'process'>): boolean {
   return pid !== null && isRunning(pid, identity);
 }
 
-function refuseRunning(out: string, mark: JobMark): void {
+function refuseRunning(out: string, mark: JobMarker): void {
   const { name, pid } = mark;
-  if (pid === process.pid || !isUnderWay(mark)) return;
+  if (pid === process.pid || !isRunAlive(mark)) return;
   throw conflict(
     out,
     `${out} is in use by another run of "${name}" (process ${pid}); wait for it, or choose another output folder`,
   );
 }
 
-async function refuseConflict(out: string, held: JobMark, claim: ClaimOptions): Promise<void> {
+async function refuseConflict(out: string, held: JobMarker, claim: ClaimOptions): Promise<void> {
   const data = { held: held.jobDigest, wanted: claim.jobDigest };
   refuseRunning(out, held);
   if (claim.overwrite) return;
@@ -211,7 +211,7 @@ async function refuseConflict(out: string, held: JobMark, claim: ClaimOptions): 
       data,
     );
   }
-  if (await isBegun(out)) {
+  if (await hasStarted(out)) {
     throw conflict(
       out,
       `${out} contains an unfinished run of this job (last state: ${held.state}); ` +
@@ -222,7 +222,7 @@ async function refuseConflict(out: string, held: JobMark, claim: ClaimOptions): 
 }
 
 /** Whether a run has logged any event; one that has not has nothing that could be lost. */
-async function isBegun(out: string): Promise<boolean> {
+async function hasStarted(out: string): Promise<boolean> {
   const { events } = resultFiles(out);
   return stat(events).then(
     ({ size }) => size > 0,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
-import { openSpeaker } from '@thaw/common/modalities/texts/tokenize.ts';
+import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-texts.ts';
@@ -13,7 +13,7 @@ it('quotes a question without its template, and an answer up to its end, or wher
   await writeTinyChat(folder);
   const [file, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'llama', name));
   const tokenizer = { tokenizer: file as string, config: config as string };
-  const { template, encodePart, end = -1 } = await openSpeaker(tokenizer);
+  const { template, encodePart, end = -1 } = await openChatTokenizer(tokenizer);
   const user = { role: 'user', content: 'Is it so?' };
   const system = 'Be kind, will you?';
   const told = { role: 'system', content: system };

@@ -1,13 +1,13 @@
 // Decodes the completions that a language model generated before and after training.
 
-import { turnsBefore } from '@thaw/common/modalities/texts/conversation.ts';
+import { promptTurns } from '@thaw/common/modalities/texts/conversation.ts';
 import {
-  answerEnds,
   type ChatSettings,
   quotedTokens,
+  stopTokensOf,
   type TextSettings,
 } from '@thaw/common/modalities/texts/text-settings.ts';
-import { openSpeaker, openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import { openChatTokenizer, openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { JobState } from '../core/state/state.ts';
@@ -21,7 +21,7 @@ export async function readCompletions(
   const { decode, end: endOfText } = await openTokenizer(tokenizer);
   const settings = job.model.preprocessing as TextSettings;
   const { chat } = settings;
-  const ends = chat ? answerEnds(chat) : [endOfText];
+  const ends = chat ? stopTokensOf(chat) : [endOfText];
   const most = quotedTokens(settings);
   const textOf = (tokens: readonly number[] = []): string => {
     const ended = tokens.findIndex((token) => ends.includes(token));
@@ -43,14 +43,14 @@ async function questionReader(
   tokenizer: NonNullable<PreparedJob['tokenizer']>,
   chat: ChatSettings,
 ): Promise<(text: string) => string> {
-  const { template, encodePart, decode } = await openSpeaker(tokenizer);
+  const { template, encodePart, decode } = await openChatTokenizer(tokenizer);
   const mark = '?';
-  const framed = decode(encodePart(template(turnsBefore(mark, chat), true)));
-  const place = framed.lastIndexOf(mark);
-  const [before, behind] = [framed.slice(0, place), framed.slice(place + mark.length)];
+  const framed = decode(encodePart(template(promptTurns(mark, chat), true)));
+  const offset = framed.lastIndexOf(mark);
+  const [before, after] = [framed.slice(0, offset), framed.slice(offset + mark.length)];
   return (text) => {
     const from = text.startsWith(before) ? before.length : 0;
-    const to = text.length - (text.endsWith(behind) ? behind.length : 0);
+    const to = text.length - (text.endsWith(after) ? after.length : 0);
     return `${text.slice(from, to)}\n`;
   };
 }

@@ -5,7 +5,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 
 const addressVersion = 1;
 
@@ -26,7 +26,7 @@ export interface RunAddress {
 /** Writes the address into the output folder. Throws StorageFailed. */
 export async function writeRunAddress(out: string, where: Omit<RunAddress, 'version'>): Promise<void> {
   const versioned: RunAddress = { version: addressVersion, ...where };
-  await writeJsonWhole(resultFiles(out).coordinator, versioned, "recording the coordinator's address");
+  await writeJsonAtomic(resultFiles(out).coordinator, versioned, "recording the coordinator's address");
 }
 
 /** Reads the address; null if there is none. Throws StorageFailed or VersionUnknown. */

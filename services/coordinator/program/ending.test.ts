@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
 import { reportEnd, reportError } from './ending.ts';
 
 test('the end of a job is reported without the rest of its state, and decides the exit status', async () => {
@@ -10,7 +10,7 @@ test('the end of a job is reported without the rest of its state, and decides th
     ['Cancelled', null, 130, []],
     ['Failed', { code: 'BrokerLost', message: 'away' }, 1, [['stderr', 'error [BrokerLost] away\n']]],
   ] as const) {
-    const { own, happened } = playedProcess();
+    const { own, happened } = fakeProcess();
     const state = { phase, failure, step: 7 };
     assert.equal(reportEnd(own, state), status);
     assert.deepEqual(await happened(), [
@@ -26,7 +26,7 @@ test('an error is reported to the launcher and to the user', async () => {
     [new ThawError('Cancelled', 'why'), 'Cancelled', 130],
     [new TypeError('why'), 'Internal', 1],
   ] as const) {
-    const { own, happened } = playedProcess();
+    const { own, happened } = fakeProcess();
     assert.equal(reportError(own, thrown), status);
     assert.deepEqual(await happened(), [
       ['stdout', `{"ready":false,"code":"${code}","message":"why"}\n`],

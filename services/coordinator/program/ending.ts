@@ -2,7 +2,7 @@
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
-import { say } from './launcher.ts';
+import { notifyLauncher } from './launcher.ts';
 
 export const exitStatus = { succeeded: 0, failed: 1, cancelled: 130 } as const;
 
@@ -10,7 +10,7 @@ type Outputs = Pick<NodeJS.Process, 'stdout' | 'stderr'>;
 
 /** Reports the job's outcome and returns the exit status. */
 export function reportEnd(own: Outputs, { phase, failure }: JobEnd): number {
-  say(own, { ended: { phase, failure } satisfies JobEnd });
+  notifyLauncher(own, { ended: { phase, failure } satisfies JobEnd });
   if (phase === 'Succeeded') return exitStatus.succeeded;
   if (failure) own.stderr.write(`error [${failure.code}] ${failure.message}\n`);
   return phase === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
@@ -19,7 +19,7 @@ export function reportEnd(own: Outputs, { phase, failure }: JobEnd): number {
 /** Reports why the job could not run and returns the exit status. */
 export function reportError(own: Outputs, thrown: unknown): number {
   const { code, message } = toThawError(thrown);
-  say(own, { ready: false, code, message });
+  notifyLauncher(own, { ready: false, code, message });
   own.stderr.write(`error [${code}] ${message}\n`);
   return code === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -35,7 +35,7 @@ test('every variable is read, and paths start at the current folder', () => {
     ...{ certificates: path.resolve('certs'), cacheDirectory: '/cache' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://b' }, overrides: { trainers: 3 } },
     ...{ logFile: 'log.jsonl', logLevel: 'warn', stageBytes: 0, trainerPlaces: 10 },
-    ...{ listen: everyAddress('[::]:1'), metricsListen: 'b:2', viewListen: 'c:3', pageListen: 'd:4' },
+    ...{ listen: withIpv4Fallback('[::]:1'), metricsListen: 'b:2', viewListen: 'c:3', pageListen: 'd:4' },
     ...{ isPlaintextAllowed: true, isReplaced: true, uid: 'uid', token: 'token' },
     ...{ s3: s3Environment(all), hub: hubEnvironment(all), mlflow: mlflowEnvironment(all) },
   });

@@ -2,11 +2,11 @@
 
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { type HubEnvironment, hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { type MlflowEnvironment, mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { bytesIn, requiredIn } from '@thaw/common/environment/variables.ts';
+import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
@@ -66,7 +66,7 @@ export interface Environment {
 
 /** Throws SettingInvalid and AccessDenied. `env`: the process environment, read by main.ts only. */
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
-  const required = (name: string, what: string): string => requiredIn(env, name, what);
+  const required = (name: string, what: string): string => requiredVariable(env, name, what);
   const overrides = JSON.parse(env.THAW_JOB_OVERRIDES || '{}') as Environment['overrides'];
   const isReplaced = env.THAW_REPLACED === '1';
   const isGiven = env.THAW_JOB_FILE || !(overrides.resume || overrides.takeOver);
@@ -82,8 +82,8 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     s3: s3Environment(env),
     hub: hubEnvironment(env),
     mlflow: mlflowEnvironment(env),
-    stageBytes: bytesIn(env, 'THAW_STAGE_BYTES') ?? stageBytesDefault,
-    listen: everyAddress(env.THAW_LISTEN || '127.0.0.1:0'),
+    stageBytes: bytesVariable(env, 'THAW_STAGE_BYTES') ?? stageBytesDefault,
+    listen: withIpv4Fallback(env.THAW_LISTEN || '127.0.0.1:0'),
     metricsListen: metricsListen(env),
     viewListen: env.THAW_VIEW_LISTEN || null,
     pageListen: pageListen(env),
@@ -94,7 +94,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     uid: isReplaced ? required('THAW_JOB_UID', "the job's uid, because THAW_REPLACED is 1") : env.THAW_JOB_UID || null,
     token: env.THAW_TOKEN?.trim() || null,
     sources: env.THAW_SOURCES ? path.resolve(env.THAW_SOURCES) : null,
-    trainerPlaces: trainerPlacesIn(env.THAW_TRAINER_PLACES),
+    trainerPlaces: parseTrainerSlots(env.THAW_TRAINER_PLACES),
   };
 }
 
@@ -102,7 +102,7 @@ function natsUrls(coordinator: string, { THAW_TRAINERS_NATS_URL }: NodeJS.Proces
   return { coordinator, trainer: THAW_TRAINERS_NATS_URL || coordinator };
 }
 
-function trainerPlacesIn(text = ''): number | undefined {
+function parseTrainerSlots(text = ''): number | undefined {
   if (text === '') return undefined;
   if (/^[1-9]\d*$/.test(text)) return Number(text);
   throw new ThawError('SettingInvalid', `THAW_TRAINER_PLACES: found "${text}"; expected a positive integer`);

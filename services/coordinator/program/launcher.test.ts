@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
-import { readLauncher, say } from './launcher.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { notifyLauncher, readLauncher } from './launcher.ts';
 
 test('a notification is one line of JSON', async () => {
-  const { own, happened } = playedProcess();
-  say(own, { warning: 'two\nlines' });
+  const { own, happened } = fakeProcess();
+  notifyLauncher(own, { warning: 'two\nlines' });
   assert.deepEqual(await happened(), [['stdout', '{"warning":"two\\nlines"}\n']]);
 });
 
 test('the first line names the broker, and the end of the input reports that the launcher is gone', async () => {
-  const { stdin, note, happened } = playedProcess();
+  const { stdin, note, happened } = fakeProcess();
   const { natsUrls, gone } = readLauncher(stdin);
   void natsUrls.then(note);
   void gone.then(() => note('gone'));

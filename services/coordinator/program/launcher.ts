@@ -4,7 +4,7 @@
 import { createInterface } from 'node:readline';
 import type { NatsUrls } from '../run-job.ts';
 
-export function say({ stdout }: Pick<NodeJS.Process, 'stdout'>, line: object): void {
+export function notifyLauncher({ stdout }: Pick<NodeJS.Process, 'stdout'>, line: object): void {
   stdout.write(`${JSON.stringify(line)}\n`);
 }
 

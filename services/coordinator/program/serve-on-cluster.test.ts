@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -17,7 +17,7 @@ const final = { phase: 'Succeeded' } as JobState;
 /** Serves a job whose data is uploaded as soon as it reports that it waits. Serving fails with each of `errors` first. */
 async function served(context: TestContext, takeOver: boolean, errors: Error[] = []) {
   const baseDir = await temporaryFolder(context);
-  const { own, note, happened } = playedProcess();
+  const { own, note, happened } = fakeProcess();
   context.mock.method(own.stdout, 'write', (line: string) => {
     note(JSON.parse(line).waiting.split(';')[0]);
     mkdirSync(path.join(baseDir, 'images'), { recursive: true });

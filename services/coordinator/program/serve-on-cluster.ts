@@ -3,9 +3,9 @@
 import type { JobState } from '../core/state/state.ts';
 import { orNotUploaded, requireUploads } from '../require-uploads.ts';
 import { type ServeOptions, serveJob } from '../serve-job.ts';
-import { untilUploaded, waitingAt } from '../waiting.ts';
-import { say } from './launcher.ts';
-import { leaveToNextOne } from './signals.ts';
+import { createWaitReporter, untilUploaded } from '../waiting.ts';
+import { notifyLauncher } from './launcher.ts';
+import { exitOnSignal } from './signals.ts';
 
 interface Serving {
   readonly serve: typeof serveJob;
@@ -15,19 +15,23 @@ interface Serving {
   readonly askMilliseconds: number;
 }
 
-const usual: Serving = { serve: serveJob, lookMilliseconds: 2000, askMilliseconds: 30_000 };
+const defaults: Serving = { serve: serveJob, lookMilliseconds: 2000, askMilliseconds: 30_000 };
 
 /** Serves the job once all of its sources are available. */
 export async function serveOnCluster(
   own: NodeJS.Process,
   options: ServeOptions,
   uid: string,
-  { serve, lookMilliseconds, askMilliseconds } = usual,
+  { serve, lookMilliseconds, askMilliseconds } = defaults,
 ): Promise<JobState> {
   const { given, takeOver, cacheDirectory, listen, token, secured } = options;
-  leaveToNextOne(own);
+  exitOnSignal(own);
   const access = { job: uid, token, certificates: secured?.certificates ?? null };
-  const waiting = waitingAt({ ...access, listen, say: (wait) => say(own, { waiting: wait.message }) });
+  const waiting = createWaitReporter({
+    ...access,
+    listen,
+    onWait: (wait) => notifyLauncher(own, { waiting: wait.message }),
+  });
   if (given && !takeOver) await untilUploaded(waiting, lookMilliseconds, () => requireUploads(given, cacheDirectory));
   await waiting.over();
   return untilUploaded(waiting, askMilliseconds, () =>

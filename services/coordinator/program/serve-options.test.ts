@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { writeMark } from '../output/output-folder.ts';
+import { writeJobMarker } from '../output/output-folder.ts';
 import type { ServeOptions } from '../serve-job.ts';
 import { readEnvironment } from './environment.ts';
 import { serveOptions } from './serve-options.ts';
@@ -19,7 +19,7 @@ async function aCoordinator(context: TestContext) {
   const root = await temporaryFolder(context);
   const at = (name: string): string => path.join(root, name);
   await writeFiles(root, { 'here/jobs/a.yaml': 'a', 'here/..data/b.yaml': 'b', 'c.yaml': 'c' });
-  const played = playedProcess({ cwd: () => at('here') });
+  const played = fakeProcess({ cwd: () => at('here') });
   const least = { THAW_JOB_FILE: at('here/jobs/a.yaml'), THAW_OUT: at('out'), THAW_NATS_URL: 'nats://a' };
   const optionsWith = (env: NodeJS.ProcessEnv = {}) => serveOptions(played.own, readEnvironment({ ...least, ...env }));
   const ways = { stop: (why: string) => played.note('stop', why), cancel: (why: string) => played.note('cancel', why) };
@@ -139,7 +139,7 @@ test('on a cluster the job keeps its uid, waits ten minutes for a broker, and ou
 test('only on a cluster is a job taken over that has started in the output folder', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   await writeFiles(root, { [path.relative(root, resultFiles(at('out')).givenJob)]: '{}' });
-  await writeMark(at('out'), { uid: 'uid' } as never);
+  await writeJobMarker(at('out'), { uid: 'uid' } as never);
   assert.equal((await optionsWith({ THAW_JOB_UID: 'uid' })).takeOver, false);
   assert.equal((await optionsWith(onCluster)).takeOver, true);
 });

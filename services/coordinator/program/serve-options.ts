@@ -8,16 +8,16 @@ import { readCertificates } from '@thaw/common/certificates/read-certificates.ts
 import { requireSafeListening } from '@thaw/common/environment/listening.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { leadsOut } from '@thaw/common/system/leads-out.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { ulid } from 'ulid';
 import { adoptFolder } from '../output/adopt-folder.ts';
 import type { JobText } from '../output/given-job.ts';
-import type { Secured } from '../run-job.ts';
+import type { TlsSettings } from '../run-job.ts';
 import type { ServeOptions } from '../serve-job.ts';
 import type { Environment } from './environment.ts';
-import { readLauncher, say } from './launcher.ts';
-import { endWhenAsked } from './signals.ts';
+import { notifyLauncher, readLauncher } from './launcher.ts';
+import { handleShutdown } from './signals.ts';
 
 /**
  * How long to wait for the broker's pod to get a node, volume and image. After that, the next coordinator keeps
@@ -53,27 +53,28 @@ export async function serveOptions(own: NodeJS.Process, found: Environment): Pro
     newUid: () => uid ?? ulid(),
     runToken: randomBytes(8).toString('hex'),
     reign: randomBytes(8).toString('hex'),
-    fetching: (what) => say(own, { fetching: what }),
-    cutting: (how) => say(own, { cutting: how }),
-    warn: (message) => say(own, { warning: message }),
-    openLog: () => createLogger({ name: 'coordinator', file: logFile, copy: keptLog(environment), level: logLevel }),
+    fetching: (what) => notifyLauncher(own, { fetching: what }),
+    cutting: (how) => notifyLauncher(own, { cutting: how }),
+    warn: (message) => notifyLauncher(own, { warning: message }),
+    openLog: () =>
+      createLogger({ name: 'coordinator', file: logFile, copy: logCopyPath(environment), level: logLevel }),
     async openNats() {
-      say(own, { claimed: true });
+      notifyLauncher(own, { claimed: true });
       const urls = launcher ? await launcher.natsUrls : environment.natsUrls;
       invariant(urls !== null, 'the environment or a launcher must provide the nats-server URL');
       return urls;
     },
-    ready: (announcement) => say(own, { ready: true, ...announcement }),
-    onEndable: (ways) => (isReplaced ? undefined : endWhenAsked(own, ways, launcher)),
+    ready: (announcement) => notifyLauncher(own, { ready: true, ...announcement }),
+    onEndable: (ways) => (isReplaced ? undefined : handleShutdown(own, ways, launcher)),
   };
 }
 
 /** Path for a copy of the log, because a pod's log is deleted with the pod. */
-function keptLog({ isReplaced, out }: Pick<Environment, 'isReplaced' | 'out'>): string | undefined {
+function logCopyPath({ isReplaced, out }: Pick<Environment, 'isReplaced' | 'out'>): string | undefined {
   return isReplaced ? path.join(resultFiles(out).logs, 'coordinator.jsonl') : undefined;
 }
 
-async function readSecured(folder: string | null): Promise<Secured | null> {
+async function readSecured(folder: string | null): Promise<TlsSettings | null> {
   const certificates = await readCertificates(folder, 'coordinator');
   return folder !== null && certificates ? { folder, certificates } : null;
 }
@@ -89,14 +90,14 @@ async function readJobFile(
   });
   return {
     jobText,
-    fileName: asTyped(jobFile, own.cwd()),
+    fileName: displayPath(jobFile, own.cwd()),
     baseDir: sources ?? path.dirname(jobFile),
     ...(set && { set }),
   };
 }
 
 /** The job file's path for messages: relative if the file is inside the working directory. */
-function asTyped(file: string, cwd: string): string {
+function displayPath(file: string, cwd: string): string {
   const relative = path.relative(cwd, file);
-  return leadsOut(relative) ? file : relative;
+  return escapesFolder(relative) ? file : relative;
 }

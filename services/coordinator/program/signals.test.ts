@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
-import { endWhenAsked, leaveToNextOne } from './signals.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { exitOnSignal, handleShutdown } from './signals.ts';
 
 test('the first signal stops the job gracefully, and a second one exits the process', async () => {
   for (const [first, second] of [
@@ -9,8 +9,8 @@ test('the first signal stops the job gracefully, and a second one exits the proc
     ['SIGINT', 'SIGINT'],
     ['SIGINT', 'SIGTERM'],
   ] as const) {
-    const { own, note, happened } = playedProcess();
-    endWhenAsked(own, { stop: (reason) => note('stop', reason), cancel: assert.fail }, null);
+    const { own, note, happened } = fakeProcess();
+    handleShutdown(own, { stop: (reason) => note('stop', reason), cancel: assert.fail }, null);
     own.emit(first);
     assert.deepEqual(await happened(), [['stop', first]]);
     own.emit(second);
@@ -20,8 +20,8 @@ test('the first signal stops the job gracefully, and a second one exits the proc
 
 test('on a cluster a signal leaves the job to the next coordinator', async () => {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    const { own, happened } = playedProcess();
-    leaveToNextOne(own);
+    const { own, happened } = fakeProcess();
+    exitOnSignal(own);
     assert.deepEqual(await happened(), []);
     own.emit(signal);
     assert.deepEqual(await happened(), [['exit', 0]]);

@@ -1,16 +1,16 @@
 // Handles signals and the exit of the launcher.
 
-import type { WaysToEnd } from '../run-job.ts';
+import type { ShutdownHandle } from '../run-job.ts';
 import { exitStatus } from './ending.ts';
 import type { Launcher } from './launcher.ts';
 
-type Signalled = Pick<NodeJS.Process, 'on' | 'exit'>;
+type SignalSource = Pick<NodeJS.Process, 'on' | 'exit'>;
 
 /**
  * Shuts down gracefully on SIGTERM or SIGINT, and immediately on a second signal. If the launcher exits, its trainers
  * are gone too and cannot save a checkpoint, so the job is cancelled.
  */
-export function endWhenAsked(own: Signalled, { stop, cancel }: WaysToEnd, launcher: Launcher | null): void {
+export function handleShutdown(own: SignalSource, { stop, cancel }: ShutdownHandle, launcher: Launcher | null): void {
   let signals = 0;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     own.on(signal, () => {
@@ -25,6 +25,6 @@ export function endWhenAsked(own: Signalled, { stop, cancel }: WaysToEnd, launch
 /**
  * Exits immediately on a signal. No cleanup is needed, because all decisions are stored and the trainers keep running.
  */
-export function leaveToNextOne(own: Signalled): void {
+export function exitOnSignal(own: SignalSource): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) own.on(signal, () => own.exit(exitStatus.succeeded));
 }

@@ -8,8 +8,8 @@ import { jobOfRun, runsToRemove } from '@thaw/common/repeat/run-names.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { readGivenJob } from '../output/given-job.ts';
-import { isUnderWay, readMark } from '../output/output-folder.ts';
+import { readSavedJob } from '../output/given-job.ts';
+import { isRunAlive, readJobMarker } from '../output/output-folder.ts';
 import { servedRun, serveRun } from './served-link.ts';
 
 export interface EndedRun {
@@ -40,16 +40,16 @@ export async function concludeRun(out: string, { job: { repeat }, hasSucceeded, 
 export async function runsOf(link: string): Promise<string[]> {
   const folder = path.dirname(link);
   const named = (await readdir(folder).catch(() => [])).filter((name) => jobOfRun(name) === path.basename(link));
-  const jobs = await Promise.all(named.map((name) => readGivenJob(path.join(folder, name)).catch(() => null)));
+  const jobs = await Promise.all(named.map((name) => readSavedJob(path.join(folder, name)).catch(() => null)));
   return named.filter((_, i) => jobs[i]?.resolved.repeat !== undefined);
 }
 
 async function removeOldRuns(link: string, keep: number, own: string): Promise<void> {
   const folder = path.dirname(link);
   for (const run of runsToRemove(await runsOf(link), keep, await servedRun(link))) {
-    const place = path.join(folder, run);
-    const mark = await readMark(resultFiles(place).jobMark);
-    if (place !== own && !(mark && isUnderWay(mark))) await rename(place, `${place}${removedSuffix}`);
+    const runFolder = path.join(folder, run);
+    const mark = await readJobMarker(resultFiles(runFolder).jobMark);
+    if (runFolder !== own && !(mark && isRunAlive(mark))) await rename(runFolder, `${runFolder}${removedSuffix}`);
   }
   for (const name of await readdir(folder)) {
     const isRemoved =

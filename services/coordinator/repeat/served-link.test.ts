@@ -3,7 +3,7 @@ import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { requireLinkPlace, servedRun, serveRun } from './served-link.ts';
+import { requireLinkPath, servedRun, serveRun } from './served-link.ts';
 import { once, runOf, writeRun } from './testing/some-runs.ts';
 
 it('the link leads to the run that was served last, as long as that is there and of this job', async (context) => {
@@ -21,14 +21,14 @@ it('the link leads to the run that was served last, as long as that is there and
   }
   await rm(path.join(folder, runOf(2)), { recursive: true });
   assert.equal(await servedRun(link), null);
-  await requireLinkPlace(link);
+  await requireLinkPath(link);
   assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
 });
 
 it('the result of a job that did not repeat is set aside when a run is served, and no sooner', async (context) => {
   const folder = await temporaryFolder(context);
   const link = await writeRun(path.join(folder, 'films'), once);
-  await requireLinkPlace(link);
+  await requireLinkPath(link);
   assert.deepEqual(await readdir(folder), ['films']);
   await writeRun(path.join(folder, runOf(1)));
   await serveRun(link, runOf(1));
@@ -39,12 +39,12 @@ it('the result of a job that did not repeat is set aside when a run is served, a
 it('a symlink path that is an unrelated folder or not writable is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'films/holiday.mp4': '', file: '' });
-  await assert.rejects(requireLinkPlace(path.join(folder, 'films')), { code: 'OutputConflict' });
-  await assert.rejects(requireLinkPlace(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
+  await assert.rejects(requireLinkPath(path.join(folder, 'films')), { code: 'OutputConflict' });
+  await assert.rejects(requireLinkPath(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
 });
 
 it('the folder of a first run is made for its link, and holds nothing yet', async (context) => {
   const out = path.join(await temporaryFolder(context), 'out');
-  await requireLinkPlace(path.join(out, 'films'));
+  await requireLinkPath(path.join(out, 'films'));
   assert.deepEqual(await readdir(out), []);
 });

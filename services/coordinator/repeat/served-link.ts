@@ -10,20 +10,20 @@ import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder, temporaryName } from '@thaw/common/system/write-file.ts';
 import { setAside } from '../output/adopt-folder.ts';
-import { readMark } from '../output/output-folder.ts';
+import { readJobMarker } from '../output/output-folder.ts';
 
 /** The name of the served run; null if the link is not there yet, or its run has been removed. */
 export async function servedRun(link: string): Promise<string | null> {
   const run = await readlink(link).catch(() => null);
   if (run === null || jobOfRun(run) !== path.basename(link)) return null;
-  return (await readMark(resultFiles(link).jobMark)) === null ? null : run;
+  return (await readJobMarker(resultFiles(link).jobMark)) === null ? null : run;
 }
 
 /**
  * Fails early, rather than after training, if the symlink cannot be created. Throws OutputConflict or StorageFailed.
  */
-export async function requireLinkPlace(link: string): Promise<void> {
-  if ((await isTaken(link)) && (await readMark(resultFiles(link).jobMark)) === null) {
+export async function requireLinkPath(link: string): Promise<void> {
+  if ((await isTaken(link)) && (await readJobMarker(resultFiles(link).jobMark)) === null) {
     const expected =
       'a recurring job needs this path for the symlink to its served run: move it, or choose another --out';
     throw new ThawError('OutputConflict', `${link} exists and is not a Thaw output folder; ${expected}`);

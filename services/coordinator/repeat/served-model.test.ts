@@ -9,7 +9,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveRun } from './served-link.ts';
-import { keepTrained, withServed } from './served-model.ts';
+import { saveTrainedTensors, withServed } from './served-model.ts';
 import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
 
 const [kernel, bias] = ['head/output/kernel', 'head/output/bias'];
@@ -33,7 +33,7 @@ function valuesIn(state: Uint8Array = new Uint8Array()) {
 async function afterFirstRun(context: TestContext, first = nightly) {
   const folder = await temporaryFolder(context);
   const out = await writeRun(path.join(folder, runOf(1)), first);
-  await keepTrained(out, aState({ [kernel]: 6, [bias]: 7, [`average/${bias}`]: 2, [`slot/m/${bias}`]: 9 }));
+  await saveTrainedTensors(out, aState({ [kernel]: 6, [bias]: 7, [`average/${bias}`]: 2, [`slot/m/${bias}`]: 9 }));
   await serveRun(path.join(folder, 'films'), runOf(1));
   return { out, second: (prepared: PreparedJob) => withServed(prepared, path.join(folder, runOf(2))) };
 }
@@ -95,7 +95,7 @@ it('a served model that cannot be tested reports why', async (context) => {
   ] as const) {
     assertMatches(await whyNot(prepared), why);
   }
-  await keepTrained(out, aState({ 'head/other/bias': 1 }));
+  await saveTrainedTensors(out, aState({ 'head/other/bias': 1 }));
   assert.match(await whyNot(nightly), /found head\/other\/bias \[2\]; expected no such tensor/);
   await rm(resultFiles(out).trained);
   assert.match(await whyNot(nightly), /tensors cannot be read/);
@@ -112,7 +112,7 @@ it('a served regression model makes the same predictions at the scale of the new
   ] as const) {
     assert.deepEqual(valuesIn((await second(scaledBy(scale, offset))).servedState), values);
   }
-  await keepTrained(out, aState({ [bias]: 2 }));
+  await saveTrainedTensors(out, aState({ [bias]: 2 }));
   assert.deepEqual(valuesIn((await second(scaledBy(2, 9))).servedState), { [bias]: 2 });
   const { plan } = await second(scaledBy(4, 1));
   assertMatches(plan.repeat?.served?.unlike, new RegExp(`scale.* ${kernel}$`));
@@ -127,7 +127,7 @@ it('a served model is tested with its own thresholds, and with a half where it h
 
 it("the saved tensors have the state's kind and version, and are marked as served", async (context) => {
   const out = await temporaryFolder(context);
-  await keepTrained(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
+  await saveTrainedTensors(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
   const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');
   assert.deepEqual(metadata, { kind: 'thaw-state', version: '3', of: 'served' });
 });

@@ -8,28 +8,28 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ServedRun } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
-import { networkOutput, outputLayer } from '@thaw/common/model/network-output.ts';
+import { modelOutput, outputLayer } from '@thaw/common/model/network-output.ts';
 import { storedThresholdsSchema } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
 import type { OutputScale } from '@thaw/common/objectives/objective.ts';
 import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import { readJsonFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { floatsOf, readFloatTensors, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { z } from 'zod';
 import { finalWeights, trainedTensors } from '../output/final-weights.ts';
-import { firstDifference, readGivenJob } from '../output/given-job.ts';
-import { requireLinkPlace, servedRun } from './served-link.ts';
+import { firstDifference, readSavedJob } from '../output/given-job.ts';
+import { requireLinkPath, servedRun } from './served-link.ts';
 
 /** Saves the trained tensors of the selected `state`, which later runs need to test this model. */
-export async function keepTrained(out: string, state: Uint8Array): Promise<void> {
+export async function saveTrainedTensors(out: string, state: Uint8Array): Promise<void> {
   const { tensors, metadata } = readSafetensors(state, 'the chosen state');
   // The `of` metadata also gives these bytes a digest that differs from every state that a run stores and later
   // deletes.
   const { kind = '', version = '' } = metadata;
   const bytes = writeSafetensors(trainedTensors(tensors), { kind, version, of: 'served' });
-  await writeFileWhole(resultFiles(out).trained, bytes, 'saving the trained tensors');
+  await writeFileAtomic(resultFiles(out).trained, bytes, 'saving the trained tensors');
 }
 
 /** Adds the served model to a run of a recurring job. Other jobs stay as they are. */
@@ -37,7 +37,7 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
   const { repeat, output } = prepared.job;
   const link = jobOfRun(out);
   if (!repeat || link === null) return prepared;
-  await requireLinkPlace(link);
+  await requireLinkPath(link);
   const rules = { serve: repeat.serve, metric: output.metric };
   const run = await servedRun(link);
   if (run === null) return { ...prepared, plan: { ...prepared.plan, repeat: rules } };
@@ -58,32 +58,32 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
 async function openServed(folder: string, prepared: PreparedJob) {
   const { graph, weights, manifest, plan } = prepared;
   const files = resultFiles(folder);
-  const given = await readGivenJob(folder);
+  const given = await readSavedJob(folder);
   const classes = await readJsonFile(files.labels, z.array(z.string()));
-  const changed = firstDifference(networkOf(given.resolved), networkOf(prepared.job));
+  const changed = firstDifference(architectureOf(given.resolved), architectureOf(prepared.job));
   const unlike = (how: string): ThawError => new ThawError('ModelInvalid', how);
-  if (!isDeepStrictEqual(classes, [...manifest.classes])) throw unlike(otherClasses(classes, manifest.classes));
+  if (!isDeepStrictEqual(classes, [...manifest.classes])) throw unlike(describeClassChange(classes, manifest.classes));
   if (given.modelDigest !== prepared.modelDigest) throw unlike('it was trained from a different pretrained model');
   if (changed)
     throw unlike(`its ${changed.path} is ${JSON.stringify(changed.before)}, not ${JSON.stringify(changed.now)}`);
-  const kept = await readFile(files.trained).catch((cause: unknown) => {
+  const saved = await readFile(files.trained).catch((cause: unknown) => {
     throw unlike(`its trained tensors cannot be read: ${cause}`);
   });
   // Rejects tensors that the model does not have.
-  finalWeights(graph, weights, readFloatTensors(kept, files.trained), files.trained);
+  finalWeights(graph, weights, readFloatTensors(saved, files.trained), files.trained);
   const scale = given.resolved.model.head.find((layer) => layer.kind === 'rescaling');
-  const state = scale ? atScaleOf(graph, kept, scale) : kept;
+  const state = scale ? rescaleOutput(graph, saved, scale) : saved;
   if (plan.calibrate !== 'thresholds') return { state };
   const { thresholds } = await readJsonFile(files.thresholds, storedThresholdsSchema);
   return { state, thresholds: classes.map((name) => thresholds[name] ?? 0.5) };
 }
 
 /** The settings that must match for the tensors of two runs to be interchangeable. */
-function networkOf({ task, model: { source: _source, weights: _weights, head, ...model } }: ResolvedJob): object {
+function architectureOf({ task, model: { source: _source, weights: _weights, head, ...model } }: ResolvedJob): object {
   return { task, model: { ...model, head: head.filter(({ kind }) => kind !== 'rescaling') } };
 }
 
-function otherClasses(before: readonly string[], now: readonly string[]): string {
+function describeClassChange(before: readonly string[], now: readonly string[]): string {
   const [known, wanted] = [new Set(before), new Set(now)];
   const [added, gone] = [now.find((name) => !known.has(name)), before.find((name) => !wanted.has(name))];
   if (added !== undefined) return `it was not trained on the class "${added}"`;
@@ -96,8 +96,8 @@ function otherClasses(before: readonly string[], now: readonly string[]): string
  * A regression model predicts targets standardized by its own training labels, which differ between runs. Folds the
  * difference into the layer before the rescaling, so that the predictions stay the same.
  */
-function atScaleOf(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Array {
-  const { scale: to } = networkOutput(graph);
+function rescaleOutput(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Array {
+  const { scale: to } = modelOutput(graph);
   if (from.scale === to.scale && from.offset === to.offset) return state;
   const { tensors: stored, metadata } = readSafetensors(state, 'the served state');
   const tensors = new Map<string, Tensor>(floatsOf(stored, 'the served state'));

@@ -13,11 +13,11 @@ export interface Holder {
 
 export interface BlobHolders {
   /** Returns the peer to download a blob from, or null for the coordinator. The caller then counts as a holder too. */
-  locate(digest: string, asker: Holder, asked: Asked): Holder | null;
-  hold(holder: Holder, said: Said): void;
+  locate(digest: string, asker: Holder, query: LocateQuery): Holder | null;
+  hold(holder: Holder, report: HoldReport): void;
 }
 
-export interface Asked {
+export interface LocateQuery {
   /** Incarnations of the peers that have already failed. */
   readonly failed: readonly string[];
   /** Time of the request in milliseconds. */
@@ -26,7 +26,7 @@ export interface Asked {
   readonly isLocal: boolean;
 }
 
-export interface Said {
+export interface HoldReport {
   readonly held: readonly string[];
   readonly fetching: readonly string[];
   readonly now: number;
@@ -41,10 +41,10 @@ const holdersMax = 1024;
 
 interface Entry {
   readonly holder: Holder;
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   /** Incarnation of the peer that the trainer downloads from. Null for the coordinator or a finished download. */
   readonly source: string | null;
-  readonly saidAt: number;
+  readonly reportedAt: number;
 }
 
 /** Holders of one blob by incarnation, in the order in which they came. */
@@ -55,7 +55,7 @@ export function createBlobHolders(): BlobHolders {
   const entriesOf = (digest: string, now: number): Entries => {
     const entries: Entries = blobs.get(digest) ?? new Map<string, Entry>();
     blobs.set(digest, entries);
-    for (const [incarnation, { saidAt }] of entries) {
+    for (const [incarnation, { reportedAt: saidAt }] of entries) {
       if (now - saidAt > holdMilliseconds) entries.delete(incarnation);
     }
     return entries;
@@ -71,16 +71,17 @@ export function createBlobHolders(): BlobHolders {
         ({ holder }) => !failed.includes(holder.incarnation) && (isLocal || !holder.isLoopback),
       );
       const source = choose(entries, usable, asker.incarnation);
-      put(entries, { holder: asker, isWhole: false, source: source?.incarnation ?? null, saidAt: now });
+      put(entries, { holder: asker, isComplete: false, source: source?.incarnation ?? null, reportedAt: now });
       return source;
     },
     hold(holder, { held, fetching, now }) {
-      for (const digest of held) put(entriesOf(digest, now), { holder, isWhole: true, source: null, saidAt: now });
+      for (const digest of held)
+        put(entriesOf(digest, now), { holder, isComplete: true, source: null, reportedAt: now });
       // An untracked trainer's source is unknown, so it serves no peer until it calls `locate`.
       for (const digest of fetching) {
         const entries = entriesOf(digest, now);
         const entry = entries.get(holder.incarnation);
-        if (entry && !entry.isWhole) put(entries, { ...entry, holder, saidAt: now });
+        if (entry && !entry.isComplete) put(entries, { ...entry, holder, reportedAt: now });
       }
     },
   };
@@ -95,7 +96,7 @@ function choose(entries: Entries, usable: readonly Entry[], asker: string): Hold
   const childrenOf = ({ holder }: Entry): number => children.get(holder.incarnation) ?? 0;
   const [chosen] = usable
     .filter((entry) => childrenOf(entry) < childrenMax && !dependsOn(entries, entry, asker))
-    .sort((a, b) => childrenOf(a) - childrenOf(b) || Number(b.isWhole) - Number(a.isWhole));
+    .sort((a, b) => childrenOf(a) - childrenOf(b) || Number(b.isComplete) - Number(a.isComplete));
   return chosen?.holder ?? null;
 }
 

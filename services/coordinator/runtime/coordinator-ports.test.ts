@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
-import { aHello, aPlan, aReady, aStage, aTaken, incarnationOf, Play } from '../testing/builders.ts';
+import { aCheckpointReport, aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { training } from '../testing/moves.ts';
 import type { Coordinator, CoordinatorPorts } from './coordinator.ts';
 import { aWorld, settled } from './testing/a-world.ts';
@@ -27,14 +27,14 @@ async function afterMessages(coordinator: Coordinator, ...messages: readonly obj
 it('training continues after the stages and epochs that are found by their keys, whose bad samples count once', async () => {
   const planOf = (steps: number) =>
     aPlan({ replicas: 1, stages: [aStage(), aStage({ facts: `${steps} steps`, epochFacts: 'epochs', steps })] });
-  const [first, shorter] = new Play(planOf(8)).gather(1).playOn().kept();
+  const [first, shorter] = new JobDriver(planOf(8)).gather(1).runToEnd().cachedStages();
   assert.ok(first && shorter);
   const find: CoordinatorPorts['stages']['find'] = async ({ next, nextEpochs }) => ({
     results: next([]) === first.key ? [first] : [],
     ...(nextEpochs([first]) === shorter.record.epochsKey && { shorter }),
     badSamples: [bad('a'), bad('b')],
   });
-  const { coordinator } = aWorld(new Play(planOf(16)).state, { stages: { find, keep: async () => undefined } });
+  const { coordinator } = aWorld(new JobDriver(planOf(16)).state, { stages: { find, keep: async () => undefined } });
   const said = [{ hello: aHello(0) }, { ready: aReady() }, { badSamples: { samples: [bad('a')] } }];
   const { directive, badSamples } = await afterMessages(coordinator, ...said);
   assert.deepEqual(
@@ -52,7 +52,7 @@ it('a checkpoint is stored with the unreadable samples', async () => {
   await afterMessages(
     coordinator,
     { badSamples: { samples: [bad('a')] } },
-    { snapshotTaken: aTaken(state, { step: 2, member: 0 }) },
+    { snapshotTaken: aCheckpointReport(state, { step: 2, member: 0 }) },
   );
   assert.deepEqual(kept, [[2, [bad('a')]]]);
 });
@@ -79,7 +79,7 @@ it('writes of the state are counted with their time, and none is made before it 
   const save = async (): Promise<void> => {
     now += 250;
   };
-  const { coordinator } = aWorld(new Play(aPlan()).state, {
+  const { coordinator } = aWorld(new JobDriver(aPlan()).state, {
     clock: { monotonic: () => now, wall: () => 0 },
     store: { save },
   });
@@ -89,6 +89,6 @@ it('writes of the state are counted with their time, and none is made before it 
 
 it('a broker that takes no state ends the job with that reason, where no other process follows', async () => {
   const store = { save: () => Promise.reject(new ThawError('BrokerLost', 'no answer')) };
-  const { failure } = await aWorld(new Play(aPlan()).state, { store }).coordinator.run();
+  const { failure } = await aWorld(new JobDriver(aPlan()).state, { store }).coordinator.run();
   assert.deepEqual([failure?.code, failure?.message], ['BrokerLost', 'no answer']);
 });

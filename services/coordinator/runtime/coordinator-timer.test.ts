@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aTaken, incarnationOf, Play } from '../testing/builders.ts';
+import { aCheckpointReport, aPlan, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
 /** A coordinator that has just taken over two trainers, on a clock that has run for a while. */
@@ -12,7 +12,7 @@ async function takenOver(context: TestContext, plan = aPlan()) {
   context.mock.timers.enable({ apis: ['setInterval'] });
   let now = 100_000;
   const clock = { monotonic: () => now, wall: () => 5_000_000 + now };
-  const world = aWorld({ ...new Play(plan).gather(2).state, outbox: [] }, { clock }, { kind: 'tookOver' });
+  const world = aWorld({ ...new JobDriver(plan).gather(2).state, outbox: [] }, { clock }, { kind: 'tookOver' });
   const run = world.coordinator.run();
   context.after(() => {
     world.coordinator.post({ kind: 'cancel', reason: 'seen enough' });
@@ -83,7 +83,7 @@ it('sessions are closed when the last trainer has left, or after a second and a 
     };
     const quiet = { send: () => undefined, disconnect: () => undefined, refuse: () => undefined };
     const sessions = { ...quiet, open, closeAll: () => void closedAt.push(now) };
-    const { coordinator } = aWorld(new Play(aPlan()).state, {
+    const { coordinator } = aWorld(new JobDriver(aPlan()).state, {
       sessions,
       clock: { monotonic: () => now, wall: () => 0 },
     });
@@ -111,7 +111,8 @@ it('a trainer whose session has closed is lost after a second, and counted among
 it('the time until the next checkpoint counts from the last one, even if nobody had asked for that', async (context) => {
   const { coordinator, pass, says } = await takenOver(context, aPlan({ snapshotSeconds: 1 }));
   await pass(500);
-  for (const member of [0, 1]) says(member, { snapshotTaken: aTaken(coordinator.state, { step: 2, member }) });
+  for (const member of [0, 1])
+    says(member, { snapshotTaken: aCheckpointReport(coordinator.state, { step: 2, member }) });
   await settled();
   await pass(750);
   assert.equal(coordinator.state.plansIssued, 0);

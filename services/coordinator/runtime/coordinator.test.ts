@@ -9,7 +9,7 @@ import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMess
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import type { JobState } from '../core/state/state.ts';
-import { aHello, aPlan, aStage, aTaken, incarnationOf, Play } from '../testing/builders.ts';
+import { aCheckpointReport, aHello, aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import type { CoordinatorPorts, FirstEvent } from './coordinator.ts';
 import { inboxEventsMax } from './inbox.ts';
 import { hungMilliseconds } from './liveness.ts';
@@ -34,13 +34,13 @@ function aSlowExport(journal: () => string[]) {
 
 /** A job whose members are about to report on the test set, and those reports. */
 function aJobNearItsEnd(): { readonly state: JobState; readonly last: readonly CoreEvent[] } {
-  const play = new Play(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
-  while (!(play.kind() === 'evaluate' && play.work('evaluate').split === 'test')) play.answer();
+  const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
+  while (!(play.kind() === 'evaluate' && play.work('evaluate').split === 'test')) play.reportAll();
   const last = [...play.reports()].map(([from, report]) => ({ kind: 'report', from, report }) as const);
   return { state: { ...play.state, outbox: [] }, last };
 }
 
-const freshState = (): JobState => new Play(aPlan()).state;
+const freshState = (): JobState => new JobDriver(aPlan()).state;
 const diskFull = { kind: 'broken', code: 'StorageFailed', message: 'disk full' } as const;
 
 describe('a turn', () => {
@@ -102,7 +102,7 @@ describe('a turn', () => {
   });
 
   it('resumes a stopped job before any other event, even a signal', async () => {
-    const { state } = new Play(aPlan()).gather(2);
+    const { state } = new JobDriver(aPlan()).gather(2);
     const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
     const firstEvent: FirstEvent = {
       kind: 'resumed',
@@ -159,14 +159,14 @@ describe('a job without a broker', () => {
   });
 
   it('removes nothing that the stored state may name', async () => {
-    const play = new Play(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
+    const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const kept = (step: number): CoreEvent => {
-      const taken = aTaken(play.state, { step, member: 0 });
-      const [keep] = play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+      const taken = aCheckpointReport(play.state, { step, member: 0 });
+      const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
       assert.ok(keep?.kind === 'keepSnapshot');
       return { kind: 'snapshotKept', digest: `sha256:${String(step).padStart(64, '0')}`, snapshot: keep.snapshot };
     };
-    for (const step of [10, 20]) play.tell(kept(step));
+    for (const step of [10, 20]) play.dispatch(kept(step));
     const late = [30, 40].map(kept);
     for (const isLost of [false, true]) {
       const discarded: string[] = [];
@@ -275,7 +275,10 @@ describe('checkpoints', () => {
     let now = 0;
     const clock = { monotonic: () => now, wall: () => 5_000_000 + now };
     const plan = aPlan({ replicas: 1, snapshotSeconds: 2, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] });
-    const world = aWorld({ ...new Play(plan).gather(1).state, outbox: [] }, { clock, snapshots: { keep }, ...changes });
+    const world = aWorld(
+      { ...new JobDriver(plan).gather(1).state, outbox: [] },
+      { clock, snapshots: { keep }, ...changes },
+    );
     const run = world.coordinator.run();
     // The test looks at a rejection later, which would end the process if nobody handled it here.
     run.catch(() => undefined);
@@ -283,7 +286,7 @@ describe('checkpoints', () => {
     assert.ok(!world.journal.some((line) => line.startsWith('plan')));
     mock.timers.tick(250);
     await settled();
-    const taken = aTaken(world.coordinator.state, { step: 40, member: 0, plan: 1 });
+    const taken = aCheckpointReport(world.coordinator.state, { step: 40, member: 0, plan: 1 });
     world.coordinator.post({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
     await settled();
     return { ...world, run };
@@ -322,9 +325,9 @@ describe('checkpoints', () => {
 
 describe('training progress', () => {
   it('is cached at the end of a stage, with the unreadable samples', async () => {
-    const play = new Play(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
+    const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
     let [before, reports] = [play.state, play.reports()];
-    for (; play.kept().length === 0; play.answer()) [before, reports] = [play.state, play.reports()];
+    for (; play.cachedStages().length === 0; play.reportAll()) [before, reports] = [play.state, play.reports()];
     const kept: unknown[] = [];
     const stages: CoordinatorPorts['stages'] = {
       find: async () => ({ results: [], badSamples: [] }),
@@ -340,13 +343,13 @@ describe('training progress', () => {
   });
 
   it('is resumed only when the checkpoint that is being written counts', async () => {
-    const play = new Play(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
-    const taken = aTaken(play.state, { step: 10, member: 0 });
-    const [keep] = play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
+    const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
+    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
     assert.ok(keep?.kind === 'keepSnapshot');
     const takeUp = ({ restorePoints }: JobState) =>
       Promise.reject(new ThawError('StorageFailed', `asked for [${restorePoints.map(({ step }) => step)}]`));
-    const { coordinator } = aWorld({ ...play.state, outbox: [] }, { takeUp });
+    const { coordinator } = aWorld({ ...play.state, outbox: [] }, { loadCheckpoint: takeUp });
     const run = coordinator.run();
     coordinator.post({ kind: 'exited', name: 'trainer-0', pid: 100, reason: 'killed' });
     await settled();
@@ -385,7 +388,7 @@ describe('a trainer that hangs', () => {
 
 describe('trainers that come and go', () => {
   it('are released when the job scales down, within its limits', async () => {
-    const play = new Play(aPlan()).gather(2);
+    const play = new JobDriver(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
     assert.match(coordinator.scale(0) ?? '', /^found 0 trainers; expected 1 to 8/);
@@ -400,7 +403,7 @@ describe('trainers that come and go', () => {
   });
 
   it('have the job resumed from the newest checkpoint once nobody is left', async () => {
-    const play = new Play(aPlan()).gather(2);
+    const play = new JobDriver(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
     for (const index of [0, 1]) {
@@ -444,8 +447,8 @@ describe('a job that waits', () => {
 
   it('for a checkpoint that cannot be read fails with the reason', async () => {
     const takeUp = () => Promise.reject(new ThawError('StorageFailed', 'no permission'));
-    const { state } = new Play(aPlan({ replicas: 1 })).gather(1);
-    const { coordinator } = aWorld({ ...state, outbox: [] }, { takeUp });
+    const { state } = new JobDriver(aPlan({ replicas: 1 })).gather(1);
+    const { coordinator } = aWorld({ ...state, outbox: [] }, { loadCheckpoint: takeUp });
     coordinator.post({ kind: 'exited', name: 'trainer-0', pid: 100, reason: 'killed' });
     const { failure } = await coordinator.run();
     assert.deepEqual([failure?.code, failure?.message], ['StorageFailed', 'no permission']);

@@ -12,15 +12,15 @@ import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMess
 import { decide } from '../core/decide.ts';
 import { scaleProblem } from '../core/membership/members.ts';
 import { welcomeMessage } from '../core/membership/welcome.ts';
-import { asSeen } from '../core/pauses/pause-point.ts';
+import { displayedState } from '../core/pauses/pause-point.ts';
 import { resumeProblem, suspendProblem } from '../core/pauses/suspending.ts';
 import { nextEpochsKey } from '../core/stages/longer-stage.ts';
-import { jobStatus, type LearnedFigures, learnedFigures } from '../core/stages/progress.ts';
+import { jobStatus, type MetricsBySplit, metricsBySplit } from '../core/stages/progress.ts';
 import { nextKey } from '../core/stages/stage-reuse.ts';
 import { outboxEventsMax } from '../core/state/event-log.ts';
 import type { CoreEvent, Effect } from '../core/state/events.ts';
 import { referenced } from '../core/state/references.ts';
-import type { SeenSamples, Snapshot, StageResult } from '../core/state/state.ts';
+import type { Checkpoint, SeenBadSamples, StageResult } from '../core/state/state.ts';
 import { isTerminal, type JobState } from '../core/state/state.ts';
 import { sameStored } from '../core/state/stored-form.ts';
 import { createDepartures, type Departure, type Departures } from './departures.ts';
@@ -30,13 +30,13 @@ import { createInbox } from './inbox.ts';
 import { coreEvent } from './incoming.ts';
 import { createLiveness } from './liveness.ts';
 import type {
+  CheckpointStore,
   EventStream,
+  LoadedCheckpoint,
   ResultExporter,
   Sessions,
-  SnapshotStore,
-  StageResults,
+  StageCache,
   StateStore,
-  TakenUp,
 } from './ports.ts';
 import { createPublisher, type Publisher, type PublisherHandlers } from './publisher.ts';
 import { scaleAdvisor } from './scale-advisor.ts';
@@ -52,12 +52,12 @@ export interface CoordinatorPorts {
   /** Removes the exported files. */
   withdraw(): Promise<void>;
   /** The stage cache. */
-  readonly stages: StageResults;
-  readonly snapshots: SnapshotStore;
+  readonly stages: StageCache;
+  readonly snapshots: CheckpointStore;
   /** Returns a function that deletes an unreferenced state, unless the state has been stored again in the meantime. */
   discard(digest: string): () => Promise<void>;
   /** Loads the checkpoint to resume from when no trainer holds the state, and deletes all unneeded blobs. */
-  takeUp(state: JobState): Promise<TakenUp>;
+  loadCheckpoint(state: JobState): Promise<LoadedCheckpoint>;
   readonly natsUrl: string;
   /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
   readonly trainerPlaces?: number | undefined;
@@ -69,20 +69,20 @@ export interface CoordinatorPorts {
 export type FirstEvent = Extract<CoreEvent, { readonly kind: 'started' | 'resumed' | 'tookOver' }>;
 
 /** Data inherited from an earlier coordinator process of this job. */
-export interface Before {
-  readonly badSamples: SeenSamples;
+export interface Inherited {
+  readonly badSamples: SeenBadSamples;
   /** The last lines of the event log, for watchers. */
   readonly lines: readonly string[];
 }
 
-const nothingBefore: Before = { badSamples: [], lines: [] };
+const nothingInherited: Inherited = { badSamples: [], lines: [] };
 
 const tickMilliseconds = 250;
 const renewMilliseconds = 1000;
 const resendMilliseconds = 1000;
 /** How long trainers get to take their last directive and leave. */
-const farewellMilliseconds = 1500;
-const farewellPollMilliseconds = 20;
+const drainMilliseconds = 1500;
+const drainPollMilliseconds = 20;
 const turnPollMilliseconds = 10;
 
 export class Coordinator {
@@ -120,7 +120,7 @@ export class Coordinator {
     taken: JobState,
     ports: CoordinatorPorts,
     firstEvent: FirstEvent = { kind: 'started' },
-    before: Before = nothingBefore,
+    before: Inherited = nothingInherited,
   ) {
     this.#ports = ports;
     this.#state = taken;
@@ -234,7 +234,10 @@ export class Coordinator {
   }
 
   status(): JobStatus__Output {
-    return { ...jobStatus(asSeen(this.#state), this.#beats(), this.#ports.clock.wall()), advice: this.#advisor.advice };
+    return {
+      ...jobStatus(displayedState(this.#state), this.#beats(), this.#ports.clock.wall()),
+      advice: this.#advisor.advice,
+    };
   }
 
   /** The last heartbeat of a trainer; null before its first one. */
@@ -243,8 +246,8 @@ export class Coordinator {
   }
 
   /** The latest training and evaluation metrics, by split and name. */
-  figures(): LearnedFigures {
-    return learnedFigures(asSeen(this.#state), this.#beats());
+  metrics(): MetricsBySplit {
+    return metricsBySplit(displayedState(this.#state), this.#beats());
   }
 
   get departures(): readonly Departure[] {
@@ -389,7 +392,7 @@ export class Coordinator {
       while (this.#state.pending.writing.length > 0 && !this.#over) await delay(turnPollMilliseconds);
       await this.#housekeeping;
       const { plan, runToken } = this.#state;
-      const taken = await this.#ports.takeUp(this.#state);
+      const taken = await this.#ports.loadCheckpoint(this.#state);
       const badSamples = this.#seenSamples.all();
       this.post({ kind: 'resumed', plan, runToken, isSameReign: true, ...taken, badSamples });
     } catch (thrown) {
@@ -413,7 +416,7 @@ export class Coordinator {
     this.#housekeeping = this.#housekeeping.then(() => this.#ports.stages.keep(result, badSamples));
   }
 
-  async #storeCheckpoint(snapshot: Snapshot): Promise<void> {
+  async #storeCheckpoint(snapshot: Checkpoint): Promise<void> {
     this.#checkpointAt = this.#ports.clock.monotonic();
     try {
       const digest = await this.#ports.snapshots.keep(snapshot, this.#seenSamples.all());
@@ -491,8 +494,8 @@ export class Coordinator {
   /** Waits briefly for the trainers to disconnect, then closes the remaining sessions. */
   async #drainSessions(): Promise<void> {
     const { clock, sessions } = this.#ports;
-    const until = clock.monotonic() + farewellMilliseconds;
-    while (sessions.open() > 0 && clock.monotonic() < until) await delay(farewellPollMilliseconds);
+    const until = clock.monotonic() + drainMilliseconds;
+    while (sessions.open() > 0 && clock.monotonic() < until) await delay(drainPollMilliseconds);
     sessions.closeAll();
   }
 }

@@ -38,18 +38,18 @@ export function createDepartures(before: readonly LogEntry[]): Departures {
 }
 
 function departureOf(entry: LogEntry): Omit<Departure, 'count'> | null {
-  const said = (how: Departure['how'], trainer: string, reason: string) => ({
+  const departure = (how: Departure['how'], trainer: string, reason: string) => ({
     trainer,
     how,
     reason: shownReason(reason),
   });
   switch (entry.kind) {
     case 'trainerLost':
-      return said('lost', entry.trainer, entry.reason);
+      return departure('lost', entry.trainer, entry.reason);
     case 'trainerLeft':
-      return said('left', entry.trainer, entry.reason);
+      return departure('left', entry.trainer, entry.reason);
     case 'trainerRefused':
-      return said('refused', entry.trainer, entry.code);
+      return departure('refused', entry.trainer, entry.code);
     default:
       return null;
   }

@@ -3,7 +3,7 @@
 // again.
 
 import { planMessage } from '../core/checkpoints/snapshots.ts';
-import { directedMembers, directiveFor, revisionsToTell } from '../core/membership/directive.ts';
+import { directedMembers, directiveFor, revisionsToSend } from '../core/membership/directive.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { Sessions } from './ports.ts';
 
@@ -48,7 +48,7 @@ export function createDirectives(sessions: Sessions): Directives {
       revisions.set(from, Math.max(revisions.get(from) ?? 0, revision));
     },
     resend(state) {
-      for (const [incarnation, wanted] of revisionsToTell(state)) {
+      for (const [incarnation, wanted] of revisionsToSend(state)) {
         if ((revisions.get(incarnation) ?? 0) >= wanted) {
           sendPlan(state, incarnation);
           continue;

@@ -36,7 +36,7 @@ export interface Liveness {
   check(now: number, late: number): readonly { readonly incarnation: string; readonly reason: string }[];
 }
 
-interface Signs {
+interface Activity {
   heardAt: number;
   closedAt: number | null;
   work: Work | null;
@@ -48,32 +48,32 @@ interface Signs {
 }
 
 export function createLiveness(): Liveness {
-  const signs = new Map<string, Signs>();
+  const activities = new Map<string, Activity>();
   return {
     heard(incarnation, now, work) {
-      const sign = signs.get(incarnation) ?? newSigns(now);
-      sign.heardAt = now;
-      sign.closedAt = null;
-      if (work) noteWork(sign, work, now);
-      signs.set(incarnation, sign);
+      const activity = activities.get(incarnation) ?? newActivity(now);
+      activity.heardAt = now;
+      activity.closedAt = null;
+      if (work) noteWork(activity, work, now);
+      activities.set(incarnation, activity);
     },
     closed(incarnation, now) {
-      const known = signs.get(incarnation);
+      const known = activities.get(incarnation);
       if (known) known.closedAt ??= now;
     },
     expect(incarnation, now) {
-      signs.set(incarnation, newSigns(now + returnMilliseconds - silenceMilliseconds));
+      activities.set(incarnation, newActivity(now + returnMilliseconds - silenceMilliseconds));
     },
     forget(incarnation) {
-      signs.delete(incarnation);
+      activities.delete(incarnation);
     },
     check(now, late) {
       const lost: { incarnation: string; reason: string }[] = [];
-      for (const [incarnation, sign] of signs) {
-        if (late > 0) giveBack(sign, late);
-        const reason = reasonOf(sign, now);
+      for (const [incarnation, activity] of activities) {
+        if (late > 0) extendDeadlines(activity, late);
+        const reason = reasonOf(activity, now);
         if (reason === null) continue;
-        signs.delete(incarnation);
+        activities.delete(incarnation);
         lost.push({ incarnation, reason });
       }
       return lost;
@@ -81,49 +81,49 @@ export function createLiveness(): Liveness {
   };
 }
 
-function newSigns(now: number): Signs {
+function newActivity(now: number): Activity {
   return { heardAt: now, closedAt: null, work: null, movedAt: now, tickedAt: null, slowestTickMilliseconds: 0 };
 }
 
-function giveBack(sign: Signs, late: number): void {
-  sign.heardAt += late;
-  sign.movedAt += late;
-  if (sign.tickedAt !== null) sign.tickedAt += late;
-  if (sign.closedAt !== null) sign.closedAt += late;
+function extendDeadlines(activity: Activity, late: number): void {
+  activity.heardAt += late;
+  activity.movedAt += late;
+  if (activity.tickedAt !== null) activity.tickedAt += late;
+  if (activity.closedAt !== null) activity.closedAt += late;
 }
 
-function noteWork(sign: Signs, work: Work, now: number): void {
-  const before = sign.work;
-  sign.work = work;
-  noteTicks(sign, { before, work, now });
+function noteWork(activity: Activity, work: Work, now: number): void {
+  const before = activity.work;
+  activity.work = work;
+  noteTicks(activity, { before, work, now });
   const samePhase = before !== null && before.phase === work.phase && isExpectedToTick(before);
   if (samePhase && isExpectedToTick(work) && before.ticks === work.ticks) return;
-  if (samePhase && before.ticks !== work.ticks) noteTick(sign, now - sign.movedAt);
-  sign.movedAt = now;
+  if (samePhase && before.ticks !== work.ticks) noteTick(activity, now - activity.movedAt);
+  activity.movedAt = now;
 }
 
 /** Records the time between two ticks of one phase, which is that of one block, whatever the phase. */
 function noteTicks(
-  sign: Signs,
+  activity: Activity,
   { before, work, now }: { readonly before: Work | null; readonly work: Work; readonly now: number },
 ): void {
-  if (before?.phase !== work.phase) sign.tickedAt = null;
+  if (before?.phase !== work.phase) activity.tickedAt = null;
   else if (before.ticks !== work.ticks) {
-    if (sign.tickedAt !== null && !isExpectedToTick(before)) noteTick(sign, now - sign.tickedAt);
-    sign.tickedAt = now;
+    if (activity.tickedAt !== null && !isExpectedToTick(before)) noteTick(activity, now - activity.tickedAt);
+    activity.tickedAt = now;
   }
 }
 
-function noteTick(sign: Signs, milliseconds: number): void {
-  sign.slowestTickMilliseconds = Math.max(sign.slowestTickMilliseconds, milliseconds);
+function noteTick(activity: Activity, milliseconds: number): void {
+  activity.slowestTickMilliseconds = Math.max(activity.slowestTickMilliseconds, milliseconds);
 }
 
 function isExpectedToTick({ phase, waitingFor }: Work): boolean {
   return waitingFor === '' && tickingPhases.includes(phase);
 }
 
-function reasonOf(sign: Signs, now: number): string | null {
-  const { heardAt, closedAt, work, movedAt, slowestTickMilliseconds } = sign;
+function reasonOf(activity: Activity, now: number): string | null {
+  const { heardAt, closedAt, work, movedAt, slowestTickMilliseconds } = activity;
   if (closedAt !== null && now - closedAt >= reconnectMilliseconds) {
     return `its session closed and it did not reconnect within ${reconnectMilliseconds / 1000} s`;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
-import { aHello, aPlan, incarnationOf, Play } from '../testing/builders.ts';
+import { aHello, aPlan, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { createDirectives } from './directives.ts';
 import { createHeartbeats } from './heartbeats.ts';
 import { coreEvent } from './incoming.ts';
@@ -40,14 +40,14 @@ test('a message becomes an event where a decision depends on it', () => {
 });
 
 test('heartbeats are those of who trains, or of all before training', () => {
-  const play = new Play(aPlan({ replicas: 2 }), null);
+  const play = new JobDriver(aPlan({ replicas: 2 }), null);
   play.gather(2);
   const beats = createHeartbeats();
   for (const i of [0, 1, 2]) beats.heard(incarnationOf(i), { step: i } as Heartbeat__Output);
   beats.heard(incarnationOf(1), { step: 7 } as Heartbeat__Output);
   const steps = () => beats.training(play.state).map(({ step }) => step);
   assert.deepEqual(steps(), [0, 7]);
-  const trained = new Play(aPlan({ replicas: 1 })).gather(1);
+  const trained = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   trained.join(1, 2);
   assert.deepEqual(
     beats.training(trained.state).map(({ step }) => step),
@@ -58,7 +58,7 @@ test('heartbeats are those of who trains, or of all before training', () => {
 });
 
 test('a directive is repeated to those who have not acknowledged it', () => {
-  const { state } = new Play(aPlan({ replicas: 2 })).gather(2);
+  const { state } = new JobDriver(aPlan({ replicas: 2 })).gather(2);
   const sent: string[] = [];
   const directives = createDirectives({ send: (to: string) => sent.push(to) } as never);
   const revision = state.directive?.revision ?? 0;
@@ -73,8 +73,8 @@ test('a directive is repeated to those who have not acknowledged it', () => {
 });
 
 test('an open plan goes to members alone, and is repeated also to those who have their directive', () => {
-  const play = new Play(aPlan({ replicas: 1 })).gather(1);
-  play.tell({ kind: 'snapshotDue' });
+  const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
+  play.dispatch({ kind: 'snapshotDue' });
   const sent: string[] = [];
   const send = (to: string, message: object) => sent.push(`${Object.keys(message)} to ${Number(to)}`);
   const directives = createDirectives({ send } as never);
@@ -87,7 +87,7 @@ test('an open plan goes to members alone, and is repeated also to those who have
 });
 
 test('a number of trainers is advised once all of them work, and never while the job is suspended', () => {
-  const { state } = new Play(aPlan({ replicas: 2, shards: 64, trainersMax: 64 })).gather(2);
+  const { state } = new JobDriver(aPlan({ replicas: 2, shards: 64, trainersMax: 64 })).gather(2);
   const beat = (given: Partial<Heartbeat__Output> = {}) =>
     ({
       phase: 'features',

@@ -4,7 +4,14 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
-import type { JobState, OutboxEvent, RestorePoint, SeenSamples, Snapshot, StageResult } from '../core/state/state.ts';
+import type {
+  Checkpoint,
+  JobState,
+  OutboxEvent,
+  RestorePoint,
+  SeenBadSamples,
+  StageResult,
+} from '../core/state/state.ts';
 
 /** The job's key, written by compare-and-set. */
 export interface StateStore {
@@ -37,7 +44,7 @@ export interface ResultExporter {
 }
 
 /** The stage cache, shared by all jobs. Failures are logged, never thrown. */
-export interface StageResults {
+export interface StageCache {
   /** Returns the job's leading cached stages in order, after copying the required states into the job's blob store. */
   find(keys: StageKeys): Promise<FoundStages>;
   /** Stores the result of a stage. `badSamples`: all unreadable samples that the job has encountered so far. */
@@ -52,21 +59,21 @@ export interface StageKeys {
   nextEpochs(found: readonly StageResult[]): string | null;
 }
 
-export interface SnapshotStore {
+export interface CheckpointStore {
   /**
    * Stores a checkpoint. Resolves once its file is on disk and the state that it refers to was read back. Throws
    * StorageFailed or BlobCorrupt.
    */
-  keep(snapshot: Snapshot, badSamples: SeenSamples): Promise<Digest>;
+  keep(snapshot: Checkpoint, badSamples: SeenBadSamples): Promise<Digest>;
 }
 
 /** The newest intact restore point, and what was read from it. */
-export interface TakenUp {
+export interface LoadedCheckpoint {
   /** The checkpoint to resume from, or null. */
-  readonly snapshot: Snapshot | null;
+  readonly snapshot: Checkpoint | null;
   readonly restorePoints: readonly RestorePoint[];
   /** All unreadable samples that were encountered up to the checkpoint. */
-  readonly badSamples: SeenSamples;
+  readonly badSamples: SeenBadSamples;
   /** Why newer restore points cannot be used, one sentence each. */
   readonly damaged: readonly string[];
 }

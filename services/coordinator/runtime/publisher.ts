@@ -29,33 +29,33 @@ const attemptsMax = 200;
 const retryMilliseconds = 250;
 
 /**
- * `before`: lines that an earlier process has published, oldest first. `isPatient`: attempts are unlimited, and only
+ * `before`: lines that an earlier process has published, oldest first. `retriesForever`: attempts are unlimited, and only
  * the broker's own deadline counts.
  */
 export function createPublisher(
   stream: EventStream,
   handlers: PublisherHandlers,
   before: readonly string[] = [],
-  isPatient = false,
+  retriesForever = false,
 ): Publisher {
-  const attempts = isPatient ? Number.POSITIVE_INFINITY : attemptsMax;
-  const kept: string[] = before.slice(-linesMax);
+  const attempts = retriesForever ? Number.POSITIVE_INFINITY : attemptsMax;
+  const recent: string[] = before.slice(-linesMax);
   let dropped = 0;
   let offered = 0;
   let work: Promise<void> = Promise.resolve();
-  let takes: 'stream' | 'file' | 'none' = 'stream';
+  let destination: 'stream' | 'file' | 'none' = 'stream';
 
   /** Publishes an event, and returns whether the stream has it. */
   const append = async (event: OutboxEvent): Promise<boolean> => {
-    for (let attempt = 1; takes === 'stream'; attempt++) {
+    for (let attempt = 1; destination === 'stream'; attempt++) {
       try {
         await stream.append(event);
         return true;
       } catch (thrown) {
         const error = toThawError(thrown, 'BrokerLost');
         if (error.code === 'BrokerLost' && attempt < attempts) await delay(retryMilliseconds);
-        else if (takes === 'stream') {
-          takes = 'file';
+        else if (destination === 'stream') {
+          destination = 'file';
           handlers.failed(error);
         }
       }
@@ -65,14 +65,14 @@ export function createPublisher(
 
   const publish = async (event: OutboxEvent): Promise<void> => {
     const isPublished = await append(event);
-    if (!isPublished && takes === 'file') {
+    if (!isPublished && destination === 'file') {
       // Stop writing so that the file has no gap. The job's failure has already been reported.
       await stream.project(event).catch(() => {
-        takes = 'none';
+        destination = 'none';
       });
     }
-    kept.push(eventLine(event));
-    if (kept.length > linesMax) dropped += kept.splice(0, kept.length - linesMax).length;
+    recent.push(eventLine(event));
+    if (recent.length > linesMax) dropped += recent.splice(0, recent.length - linesMax).length;
     if (isPublished) handlers.published(event);
   };
 
@@ -85,14 +85,14 @@ export function createPublisher(
       }
     },
     streamGone() {
-      if (takes === 'stream') takes = 'file';
+      if (destination === 'stream') destination = 'file';
     },
     async idle() {
       await work;
     },
     lines(from) {
       const start = Math.max(0, from - dropped);
-      return { lines: kept.slice(start), next: dropped + kept.length };
+      return { lines: recent.slice(start), next: dropped + recent.length };
     },
   };
 }

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
-import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { scaleAdvisor } from './scale-advisor.ts';
 
 const sharing = { artifacts: { ...aPlan().artifacts, sharedFolder: '/features' } };
 
 /** A job of 1000 steps on 8 shards, whose two trainers took 4 s to start. */
-function aJob(plan: Partial<JobPlan> = {}): Play {
-  return new Play(aPlan({ stages: [aStage({ stepsPerEpoch: 500, steps: 1000 })], ...plan })).gather(2);
+function aJob(plan: Partial<JobPlan> = {}): JobDriver {
+  return new JobDriver(aPlan({ stages: [aStage({ stepsPerEpoch: 500, steps: 1000 })], ...plan })).gather(2);
 }
 
 /** The heartbeats of both at step 100, where a shard takes a second and the exchange nothing. */
@@ -18,7 +18,7 @@ function beats(changes: Partial<Heartbeat__Output> = {}): Heartbeat__Output[] {
   return new Array(2).fill({ ...usual, total: 0, ...changes });
 }
 
-function adviceOn({ state }: Pick<Play, 'state'>, heard: readonly Heartbeat__Output[], places?: number) {
+function adviceOn({ state }: Pick<JobDriver, 'state'>, heard: readonly Heartbeat__Output[], places?: number) {
   const advisor = scaleAdvisor(places);
   advisor.observe(state, heard);
   return advisor.advice;
@@ -40,7 +40,7 @@ it('nothing is advised before all who are wanted have timed a step of their gene
 it('fewer are advised only if trainers share their features', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
   assert.equal(adviceOn(aJob(), slow), null);
-  assert.equal(adviceOn(aJob(sharing).answer(), slow)?.trainers, 1);
+  assert.equal(adviceOn(aJob(sharing).reportAll(), slow)?.trainers, 1);
 });
 
 it('a pass is advised on after three seconds, and that advice ends with it', () => {
@@ -53,7 +53,7 @@ it('a pass is advised on after three seconds, and that advice ends with it', () 
   advisor.observe(play.state, passing(3));
   // Each has 100 s left, of which eight would need a quarter once they have started.
   assert.deepEqual(advisor.advice, { trainers: 8, savedSeconds: 0.75 * (100 - 4), limit: 'frozen layers' });
-  advisor.observe(play.answer().state, []);
+  advisor.observe(play.reportAll().state, []);
   assert.equal(advisor.advice, null);
 });
 
@@ -61,7 +61,7 @@ it('advice holds through an evaluation, and not through a suspension', () => {
   const play = aJob();
   const advisor = scaleAdvisor();
   advisor.observe(play.state, beats());
-  advisor.observe(play.answer().state, beats({ phase: 'evaluate' }));
+  advisor.observe(play.reportAll().state, beats({ phase: 'evaluate' }));
   assert.equal(advisor.advice?.trainers, 8);
   advisor.observe({ ...play.state, suspended: 'asked for' }, beats());
   assert.equal(advisor.advice, null);
@@ -92,8 +92,8 @@ it('a pass is in progress as long as one trainer is in it', () => {
 
 it('a number of trainers that was faster before is advised again', () => {
   const advisor = scaleAdvisor(4);
-  advisor.observe(aJob(sharing).answer().state, beats());
-  const four = new Play({ ...aJob(sharing).state.plan, replicas: 4 }).gather(4).answer();
+  advisor.observe(aJob(sharing).reportAll().state, beats());
+  const four = new JobDriver({ ...aJob(sharing).state.plan, replicas: 4 }).gather(4).reportAll();
   advisor.observe(four.state, [...beats({ ownSeconds: 8 }), ...beats({ ownSeconds: 8 })]);
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
@@ -108,6 +108,6 @@ it('advice ends with its stage, and counts the steps that are left from the firs
     return advisor.advice?.savedSeconds;
   };
   assert.equal(after(beats()), 400 * (4 - 1) - 4);
-  while (play.kind() !== 'train' || play.state.cursor.epoch < 2) play.answer();
+  while (play.kind() !== 'train' || play.state.cursor.epoch < 2) play.reportAll();
   assert.deepEqual([after([]), after(beats({ step: 1100 }))], [undefined, 900 * (4 - 1) - 4]);
 });

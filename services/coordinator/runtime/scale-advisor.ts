@@ -3,8 +3,14 @@
 
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { wantedNow } from '../core/membership/choose-members.ts';
-import { trainersUsed } from '../core/membership/first-pass.ts';
-import { adviseOnPass, adviseOnSteps, partsOf, type Room, type ScaleAdvice } from '../core/membership/scale-advice.ts';
+import { usableTrainers } from '../core/membership/first-pass.ts';
+import {
+  adviseOnPass,
+  adviseOnSteps,
+  type ScaleAdvice,
+  type ScalingLimits,
+  stepTimeParts,
+} from '../core/membership/scale-advice.ts';
 import type { JobState, TrainWork } from '../core/state/state.ts';
 
 export interface ScaleAdvisor {
@@ -19,26 +25,26 @@ const settledSeconds = 3;
 const startSecondsMin = 2;
 const startSecondsMax = 600;
 
-/** `places` is the number of trainer slots on this machine. Absent if trainers run elsewhere. */
-export function scaleAdvisor(places?: number): ScaleAdvisor {
+/** `slots` is the number of trainer slots on this machine. Absent if trainers run elsewhere. */
+export function scaleAdvisor(slots?: number): ScaleAdvisor {
   let advice: ScaleAdvice | null = null;
   /** The work and stage that the advice and the times of steps belong to. */
   let subject = '';
   let tried = new Map<number, number>();
 
   const adviseNow = (state: JobState, train: TrainWork, beats: readonly Heartbeat__Output[]): ScaleAdvice | null => {
-    const room = roomOf(state, places);
+    const limits = scalingLimits(state, slots);
     const isPassing = beats.some(({ phase, total }) => phase === 'features' && total > 0);
     if (isPassing)
-      return beats.every(({ phaseSeconds }) => phaseSeconds >= settledSeconds) ? adviseOnPass(beats, room) : advice;
+      return beats.every(({ phaseSeconds }) => phaseSeconds >= settledSeconds) ? adviseOnPass(beats, limits) : advice;
     const number = state.generation?.number;
     if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return advice;
-    const [own, exchange] = partsOf(beats);
+    const [own, exchange] = stepTimeParts(beats);
     tried.set(beats.length, own + exchange);
     const { shards, stages } = state.plan;
     const reached = Math.max(...beats.map(({ step }) => step));
     const left = (stages[train.stage]?.steps ?? 0) - (reached - train.stageFirstStep + 1);
-    const advised = adviseOnSteps(beats, room, { shards, left, tried });
+    const advised = adviseOnSteps(beats, limits, { shards, left, tried });
     // Scaling down forces feature recomputation unless the feature cache is shared.
     const isFewer = advised !== null && advised.trainers < beats.length;
     return isFewer && state.plan.artifacts.sharedFolder === undefined ? null : advised;
@@ -67,14 +73,14 @@ export function scaleAdvisor(places?: number): ScaleAdvisor {
   };
 }
 
-function roomOf(state: JobState, here: number | undefined): Room {
-  const places = here ?? Number.POSITIVE_INFINITY;
+function scalingLimits(state: JobState, here: number | undefined): ScalingLimits {
+  const slots = here ?? Number.POSITIVE_INFINITY;
   const { plan, startedAt, stages } = state;
   const begun = stages.find(({ reused }) => reused === null)?.startedAt ?? startedAt;
   const started = (begun - startedAt) / 1000;
   return {
     min: plan.trainersMin,
-    max: Math.min(trainersUsed(state), Math.max(places, plan.trainersMin)),
+    max: Math.min(usableTrainers(state), Math.max(slots, plan.trainersMin)),
     isOneMachine: here !== undefined,
     startSeconds: Math.min(startSecondsMax, Math.max(startSecondsMin, started)),
   };

@@ -111,7 +111,7 @@ export function sumsAfter(step: number): EpochSums__Output {
 }
 
 /** A member's checkpoint report in the current epoch. Member 0 stores the state. */
-export function aTaken(
+export function aCheckpointReport(
   { term, directive }: JobState,
   { step, member, ...changes }: Partial<SnapshotTaken__Output> & { readonly step: number; readonly member: number },
 ): SnapshotTaken__Output {
@@ -180,21 +180,21 @@ function atTemperatures(temperatures: readonly number[], evaluated: Evaluated__O
 export type Script = readonly number[];
 
 /** A job in progress, in which the real core makes every decision. */
-export class Play {
+export class JobDriver {
   state: JobState;
   readonly effects: Effect[] = [];
   now = 1_000_000;
   readonly #cached: readonly StageResult[] | null;
   /** The positions that halted members report, by incarnation. By default they hold no state. */
-  readonly places = new Map<string, Halted>();
+  readonly positions = new Map<string, Halted>();
 
   /** `kept` is the content of the stage cache, or null for a lookup that never finishes. */
-  constructor(plan: JobPlan, kept: readonly StageResult[] | null = []) {
-    this.#cached = kept;
+  constructor(plan: JobPlan, cached: readonly StageResult[] | null = []) {
+    this.#cached = cached;
     this.state = initialState(plan, { uid: '01TEST', runToken: 'f'.repeat(16), reign: 'e'.repeat(16), term: 1 });
   }
 
-  tell(event: CoreEvent): readonly Effect[] {
+  dispatch(event: CoreEvent): readonly Effect[] {
     this.now += 1000;
     const effects = [...this.#decide(event)];
     const searches = effects.some(({ kind }) => kind === 'findStages');
@@ -209,15 +209,15 @@ export class Play {
     return effects;
   }
 
-  #found(kept: readonly StageResult[]) {
+  #found(cached: readonly StageResult[]) {
     const results: StageResult[] = [];
     for (;;) {
       const key = nextKey(this.state, results);
       // A stage is cached a second time when blocks are ranked after it.
-      const result = kept.findLast((one) => one.key === key);
+      const result = cached.findLast((one) => one.key === key);
       if (!result) {
         const same = nextEpochsKey(this.state, results);
-        const shorter = same === null ? undefined : kept.findLast(({ record }) => record.epochsKey === same);
+        const shorter = same === null ? undefined : cached.findLast(({ record }) => record.epochsKey === same);
         return { results, ...(shorter && { shorter }), badSamples: [] };
       }
       results.push(result);
@@ -225,20 +225,20 @@ export class Play {
   }
 
   /** The stages that this job has cached so far. */
-  kept(): StageResult[] {
+  cachedStages(): StageResult[] {
     return this.effects.flatMap((effect) => (effect.kind === 'keepStage' ? [effect.result] : []));
   }
 
   gather(trainers: number): this {
-    this.tell({ kind: 'started' });
+    this.dispatch({ kind: 'started' });
     return this.join(trainers);
   }
 
   /** Lets this many trainers join, numbered from `first`. */
   join(trainers: number, first = 0): this {
     const indices = Array.from({ length: trainers }, (_, i) => first + i);
-    for (const i of indices) this.tell({ kind: 'hello', hello: aHello(i) });
-    for (const i of indices) this.tell({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
+    for (const i of indices) this.dispatch({ kind: 'hello', hello: aHello(i) });
+    for (const i of indices) this.dispatch({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
     return this;
   }
 
@@ -248,10 +248,10 @@ export class Play {
     if (!directive || !generation) return new Map();
     return new Map(
       generation.members.map(({ incarnation }, member) => {
-        const place = this.places.get(incarnation) ?? { appliedStep: 0, sums: null };
+        const position = this.positions.get(incarnation) ?? { appliedStep: 0, sums: null };
         const result =
           directive.work.kind === 'halt'
-            ? { result: 'halted' as const, halted: place }
+            ? { result: 'halted' as const, halted: position }
             : resultOf(directive.work, member, { script, epoch: this.state.cursor.epoch });
         return [incarnation, { term, revision: directive.revision, ...result } as Report__Output];
       }),
@@ -259,8 +259,8 @@ export class Play {
   }
 
   /** Lets every member report on the current directive as it should. */
-  answer(script?: Script): this {
-    for (const [from, report] of this.reports(script)) this.tell({ kind: 'report', from, report });
+  reportAll(script?: Script): this {
+    for (const [from, report] of this.reports(script)) this.dispatch({ kind: 'report', from, report });
     return this;
   }
 
@@ -269,7 +269,7 @@ export class Play {
     const { preparation, term } = this.state;
     const { joining = [], revision = 0 } = preparation ?? {};
     const report = { term, revision, result: 'prepared', prepared: {} } as Report__Output;
-    for (const from of who.length > 0 ? who : joining) this.tell({ kind: 'report', from, report });
+    for (const from of who.length > 0 ? who : joining) this.dispatch({ kind: 'report', from, report });
     return this;
   }
 
@@ -277,13 +277,13 @@ export class Play {
   handedOver(...indices: number[]): this {
     const { directive, term } = this.state;
     const report = { term, revision: directive?.revision ?? 0, result: 'handedOver', handedOver: {} } as Report__Output;
-    for (const index of indices) this.tell({ kind: 'report', from: incarnationOf(index), report });
+    for (const index of indices) this.dispatch({ kind: 'report', from: incarnationOf(index), report });
     return this;
   }
 
   /** Answers all directives until the job needs no work of trainers any more. */
-  playOn(script?: Script): this {
-    for (let turns = 0; turns < 1000 && this.state.directive?.work.kind !== 'finish'; turns++) this.answer(script);
+  runToEnd(script?: Script): this {
+    for (let turns = 0; turns < 1000 && this.state.directive?.work.kind !== 'finish'; turns++) this.reportAll(script);
     return this;
   }
 

@@ -11,7 +11,7 @@ import { loggedEpochs, runHistory } from '@thaw/pages/run-history.ts';
 import { eventLine } from '../core/state/event-log.ts';
 import { buildReport } from '../output/build-report.ts';
 import { aPreparedJob } from './a-prepared-job.ts';
-import { aPlan, aStage, Play, type Script } from './builders.ts';
+import { aPlan, aStage, JobDriver, type Script } from './builders.ts';
 
 export interface SomeRun {
   readonly report: Report;
@@ -23,7 +23,7 @@ const twoStages: readonly StagePlan[] = [aStage(), aStage({ name: 'block' })];
 
 /** Plays a run to its end. `script`: right predictions of ten, by epoch; each stage has two epochs. */
 export function someRun(stages = twoStages, script: Script = [5, 8, 7, 9]): SomeRun {
-  const play = new Play(aPlan({ stages })).gather(2).playOn(script);
+  const play = new JobDriver(aPlan({ stages })).gather(2).runToEnd(script);
   const report = buildReport(play.state, {
     weightsDigest: `sha256:${'9'.repeat(64)}`,
     dataDigest: `sha256:${'8'.repeat(64)}`,
@@ -53,7 +53,7 @@ export function someData(changes: SomeChanges = {}): PageData {
     endedAt: Date.UTC(2026, 0, 5, 12),
     history: runHistory(changed.stages, loggedEpochs(log)),
     thumbnails: changed.test.worstMistakes.map(() => ({ kind: 'none', reason: 'its file is no longer there' })),
-    lookAlikes: [],
+    nearDuplicatePairs: [],
   };
 }
 
@@ -63,12 +63,12 @@ export function someTest(names: readonly string[], hits = 9): Partial<TestReport
   const confusion = names.map((_, row) =>
     names.map((_other, column) => (row === column ? hits : column === (row + 1) % size ? 1 : 0)),
   );
-  const figures = { precision: 0.9, recall: 0.9, f1: 0.9, support: hits + 1 };
+  const metrics = { precision: 0.9, recall: 0.9, f1: 0.9, support: hits + 1 };
   return {
     classes: names,
     ...confusionOf(sparseOf(confusion.flat()), names),
     count: size * (hits + 1),
     accuracy: hits / (hits + 1),
-    perClass: names.map((name) => ({ class: name, ...figures })),
+    perClass: names.map((name) => ({ class: name, ...metrics })),
   };
 }

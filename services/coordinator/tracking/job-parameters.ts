@@ -19,13 +19,13 @@ export function jobParameters(job: ResolvedJob): Parameters {
 }
 
 /** Strips the user name, password and query from a URL, since they can contain credentials. */
-export function withoutAccess(text: string): string {
+export function withoutCredentials(text: string): string {
   return text.replace(/^([a-z][a-z0-9+.-]*:\/\/)[^/@]*@/i, '$1').replace(/^(https?:\/\/[^?#]*)[?#].*$/i, '$1');
 }
 
 function flat(path: string, value: unknown): readonly (readonly [path: string, value: ParameterValue])[] {
   if (value === null || value === undefined || (Array.isArray(value) && value.length === 0)) return [];
-  if (typeof value === 'string') return [[path, withoutAccess(value)]];
+  if (typeof value === 'string') return [[path, withoutCredentials(value)]];
   if (typeof value !== 'object') return [[path, value as ParameterValue]];
   const named = Array.isArray(value) ? byName(value) : Object.entries(value);
   if (named === null) return [[path, JSON.stringify(value)]];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { entitiesMax, figuresOf, joined } from './mlflow/run-figures.ts';
+import { entitiesMax, mergeUpdates, mlflowUpdates } from './mlflow/run-figures.ts';
 import { pointsOf } from './run-points.ts';
 
 const validation = { loss: 0.5, accuracy: 0.75, count: 8 };
@@ -33,7 +33,7 @@ test('MLflow gets metrics by the names that it knows, and how the run has ended'
     news(3, { kind: 'jobSucceeded', weightsDigest: 'w' }),
   ];
   const losses = [{ loss: 0.125, at: 7, step: 8 }];
-  assert.deepEqual(figuresOf({ events, losses } as never, 1), [
+  assert.deepEqual(mlflowUpdates({ events, losses } as never, 1), [
     {
       metrics: [
         { key: 'val_loss', value: 0.5, timestamp: 2000, step: 3 },
@@ -48,8 +48,8 @@ test('MLflow gets metrics by the names that it knows, and how the run has ended'
       sequence: 3,
     },
   ]);
-  assert.deepEqual(figuresOf({ events, losses: [] } as never, 3), []);
-  const statusOf = (event: object) => figuresOf({ events: [news(1, event)], losses: [] } as never, 0)[0]?.status;
+  assert.deepEqual(mlflowUpdates({ events, losses: [] } as never, 3), []);
+  const statusOf = (event: object) => mlflowUpdates({ events: [news(1, event)], losses: [] } as never, 0)[0]?.status;
   assert.equal(statusOf({ kind: 'jobFailed', code: 'A', message: 'b' })?.name, 'FAILED');
   assert.equal(statusOf({ kind: 'jobCancelled', reason: 'b' })?.name, 'KILLED');
   assert.deepEqual(statusOf({ kind: 'jobResumed' }), { name: 'RUNNING', endTime: null });
@@ -58,7 +58,7 @@ test('MLflow gets metrics by the names that it knows, and how the run has ended'
 test('only the last of several requests advances the sequence number', () => {
   const losses = Array.from({ length: entitiesMax + 1 }, (_, step) => ({ loss: 1, at: 0, step }));
   const events = [news(4, { kind: 'jobCancelled', reason: 'a' })];
-  const requests = figuresOf({ events, losses } as never, 0);
+  const requests = mlflowUpdates({ events, losses } as never, 0);
   assert.deepEqual(
     requests.map(({ metrics, sequence, status }) => [metrics.length, sequence, status?.name]),
     [
@@ -67,15 +67,15 @@ test('only the last of several requests advances the sequence number', () => {
     ],
   );
   const [first, last] = requests as [(typeof requests)[0], (typeof requests)[0]];
-  assert.equal(joined(first, last), null);
+  assert.equal(mergeUpdates(first, last), null);
   // A request holds so many metrics and tags together.
   const small = { ...first, metrics: first.metrics.slice(1 + last.tags.length), sequence: 9 };
-  const both = joined(small, last);
+  const both = mergeUpdates(small, last);
   assert.deepEqual(
     [both?.metrics.length, both?.sequence, both?.status?.name],
     [entitiesMax - last.tags.length, 9, 'KILLED'],
   );
-  assert.equal(joined(last, small), null);
+  assert.equal(mergeUpdates(last, small), null);
 });
 
 test('the newest outcome sets the status, and each split has its own prefix', () => {
@@ -85,7 +85,7 @@ test('the newest outcome sets the status, and each split has its own prefix', ()
     news(2, { kind: 'jobResumed' }),
     news(3, { kind: 'tested' }, points),
   ];
-  const [request] = figuresOf({ events, losses: [] } as never, 0);
+  const [request] = mlflowUpdates({ events, losses: [] } as never, 0);
   assert.deepEqual(
     [request?.status?.name, request?.tags, request?.metrics.map(({ key }) => key)],
     ['RUNNING', [{ key: 'thaw.ended', value: '[A] b' }], ['test_loss', 'retention_loss']],

@@ -3,14 +3,14 @@
 
 import type { EpochRecord } from '@thaw/common/results/figures.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { figuresIn } from '@thaw/common/results/metric-text.ts';
+import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { StageRecord } from '../core/state/state.ts';
 
-export const measuredSets = ['train', 'validation', 'test', 'retention'] as const;
-export type MeasuredSet = (typeof measuredSets)[number];
+export const trackedSplits = ['train', 'validation', 'test', 'retention'] as const;
+export type TrackedSplit = (typeof trackedSplits)[number];
 
 export interface RunPoint {
-  readonly set: MeasuredSet;
+  readonly set: TrackedSplit;
   readonly epoch: number;
   /** Values by metric name, such as `loss`, `accuracy` and the conventional `learning_rate`. */
   readonly figures: Readonly<Record<string, number>>;
@@ -47,5 +47,5 @@ function evaluated({ epoch, validation, retention }: Pick<EpochRecord, 'epoch' |
 }
 
 function valuesIn(figures: object): Readonly<Record<string, number>> {
-  return Object.fromEntries(figuresIn(figures).map(({ name, value }) => [name, value]));
+  return Object.fromEntries(namedMetricsIn(figures).map(({ name, value }) => [name, value]));
 }

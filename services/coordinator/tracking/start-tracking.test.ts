@@ -30,7 +30,7 @@ async function tracked(
 ) {
   const out = await temporaryFolder(context);
   const { job, play, write } = showRun(resultFiles(out).events);
-  play.gather(2).playOn().tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  play.gather(2).runToEnd().dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
   await write();
   await mkdir(path.dirname(resultFiles(out).mlflow));
   const warnings: string[] = [];

@@ -10,11 +10,11 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { jobParameters, withoutAccess } from './job-parameters.ts';
+import { jobParameters, withoutCredentials } from './job-parameters.ts';
 import { mlflowFolder } from './mlflow/mlflow-folder.ts';
 import { mlflowServer } from './mlflow/mlflow-server.ts';
 import type { MlflowStore } from './mlflow/mlflow-store.ts';
-import { showInMlflow } from './mlflow/show-in-mlflow.ts';
+import { openMlflowTracker } from './mlflow/show-in-mlflow.ts';
 import { openTensorboard } from './tensorboard/tensorboard-folder.ts';
 import { type TrackedJob, type TrackedRun, trackRun } from './track-run.ts';
 
@@ -30,36 +30,36 @@ export interface TrackingOptions {
   readonly warn: (message: string) => void;
 }
 
-const tellMilliseconds = 1000;
+const flushMilliseconds = 1000;
 
 export function startTracking(options: TrackingOptions): Pick<TrackedRun, 'close'> {
   const { job, prepared, out, uid, mlflow, clock, log, warn } = options;
   const files = resultFiles(out);
   const parameters = jobParameters(prepared.job);
   const now = clock.wall();
-  const say = (message: string, error?: unknown): void => {
+  const logWarning = (message: string, error?: unknown): void => {
     log.warn({ err: error }, message);
     warn(error === undefined ? message : `${message}: ${reasonOf(error)}`);
   };
   const tracked = trackRun({
-    ...{ job, clock, eventsFile: files.events, warn: say },
+    ...{ job, clock, eventsFile: files.events, warn: logWarning },
     trackers: {
       TensorBoard: () => openTensorboard({ folder: files.tensorboard, uid, now, parameters }),
       ...(mlflow && {
         MLflow: () =>
-          showInMlflow({
+          openMlflowTracker({
             ...{ out, parameters, user: userName(), startedAt: now, record: files.mlflow },
             open: () => openStore(mlflow, clock),
-            place: withoutAccess(mlflow.trackingUri),
+            place: withoutCredentials(mlflow.trackingUri),
             runId: mlflow.runId,
             experiment: { id: mlflow.experimentId, name: mlflow.experimentName },
             job: { uid, name: prepared.job.name, digest: prepared.jobDigest },
-            warn: say,
+            warn: logWarning,
           }),
       }),
     },
   });
-  const timer = setInterval(() => void tracked.tell(), tellMilliseconds).unref();
+  const timer = setInterval(() => void tracked.flush(), flushMilliseconds).unref();
   return {
     close() {
       clearInterval(timer);
@@ -78,7 +78,7 @@ export async function openStore(mlflow: MlflowEnvironment, { wall }: Clock): Pro
   if (isFolder) return mlflowFolder(path.resolve(trackingUri), wall);
   throw new ThawError(
     'SettingInvalid',
-    `MLFLOW_TRACKING_URI: found ${withoutAccess(trackingUri)}; expected a server URL (http:, https:) or a folder. ` +
+    `MLFLOW_TRACKING_URI: found ${withoutCredentials(trackingUri)}; expected a server URL (http:, https:) or a folder. ` +
       'To use a database, start a server: mlflow server --backend-store-uri …',
   );
 }

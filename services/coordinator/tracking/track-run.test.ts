@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { type TrackedJob, trackRun } from './track-run.ts';
-import type { RunNews, Tracker } from './tracker.ts';
+import type { RunUpdate, Tracker } from './tracker.ts';
 
 let folder = '';
 before(async () => {
@@ -36,8 +36,8 @@ function aRun(trackers: Readonly<Record<string, Tracker>>) {
   return { run, job, progress, warnings, write };
 }
 
-function listener(): Tracker & { readonly heard: RunNews[] } {
-  const heard: RunNews[] = [];
+function listener(): Tracker & { readonly heard: RunUpdate[] } {
+  const heard: RunUpdate[] = [];
   return { heard, add: async (news) => void heard.push(news), close: async () => undefined };
 }
 
@@ -46,8 +46,8 @@ for (const kind of ['stageReused', 'stageContinued']) {
     const tool = listener();
     const { run, write } = aRun({ [kind]: tool });
     await write({ kind, stage: 0 });
-    await run.tell();
-    await run.tell();
+    await run.flush();
+    await run.flush();
     await write({ kind: 'epochTrained', epoch: 1, loss: 1, learningRate: 0.1 });
     await write({ kind: 'tested', epoch: 1, test: { loss: 3, accuracy: 0.5, count: 5 } });
     await run.close();
@@ -65,7 +65,7 @@ for (const kind of ['stageReused', 'stageContinued']) {
 test('records the losses of steps, and of a long run only some', async () => {
   const tool = listener();
   const { run, progress } = aRun({ tool });
-  for (progress.step = 1; progress.step <= 5000; progress.step++) await run.tell();
+  for (progress.step = 1; progress.step <= 5000; progress.step++) await run.flush();
   const steps = tool.heard.flatMap(({ losses }) => losses.map(({ step }) => step));
   assert.deepEqual(steps.slice(0, 4), [1, 2, 3, 4]);
   assert.ok(steps.length < 3000, `${steps.length} points`);
@@ -83,7 +83,7 @@ test('records no invalid loss, and none while the job is not training', async ()
   ] as const) {
     Object.assign(job.state, { phase });
     Object.assign(progress, { step: progress.step + 1, loss });
-    await run.tell();
+    await run.flush();
   }
   assert.deepEqual(tool.heard, [{ events: [], losses: [{ at: 0, step: 4, loss: 3 }] }]);
 });
@@ -94,7 +94,7 @@ test('a failing tracker is disabled, and the others continue', async () => {
   const { run, write, warnings } = aRun({ good, failing });
   for (let i = 0; i < 3; i++) {
     await write({ kind: 'jobSuspended' });
-    await run.tell();
+    await run.flush();
   }
   await run.close();
   assert.equal(good.heard.length, 3);
@@ -104,7 +104,7 @@ test('a failing tracker is disabled, and the others continue', async () => {
 test('a log that cannot be read is one warning', async () => {
   const { run, warnings } = aRun({ unread: listener() });
   await mkdir(path.join(folder, 'unread.jsonl'));
-  await run.tell();
+  await run.flush();
   await run.close();
   assertMatches(warnings, [/event log/]);
 });
@@ -131,7 +131,7 @@ test('a tracker receives events logged during a flush, with their time, and is c
     },
   });
   await write({ kind: 'jobSuspended' });
-  await Promise.all([run.tell(), run.close()]);
+  await Promise.all([run.flush(), run.close()]);
   await run.close();
   const at = Date.UTC(2026, 0, 4, 10);
   assert.deepEqual(heard, [['jobSuspended', at], ['jobCancelled', at], 'closed']);

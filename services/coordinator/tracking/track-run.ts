@@ -6,7 +6,7 @@ import type { Clock } from '@thaw/common/system/clock.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobState } from '../core/state/state.ts';
 import { openEventFile } from '../live/event-file.ts';
-import { type MeasuredSet, pointsOf } from './run-points.ts';
+import { pointsOf, type TrackedSplit } from './run-points.ts';
 import type { StepLoss, TrackedEvent, Tracker } from './tracker.ts';
 
 export interface TrackedJob {
@@ -25,7 +25,7 @@ export interface TrackOptions {
 
 export interface TrackedRun {
   /** Sends new events and losses to the trackers. */
-  tell(): Promise<void>;
+  flush(): Promise<void>;
   /** Flushes and closes the trackers. Idempotent. */
   close(): Promise<void>;
 }
@@ -40,7 +40,7 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
   const tracked = trackedOnce(job);
   let lastStep = 0;
   let isUnread = false;
-  let telling: Promise<void> | null = null;
+  let flushing: Promise<void> | null = null;
 
   const orFailed = async (name: string, work: () => Promise<void>): Promise<void> => {
     try {
@@ -56,7 +56,7 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
     lastStep = step;
     return [{ at: clock.wall(), step, loss }];
   };
-  const tellNow = async (): Promise<void> => {
+  const flushNow = async (): Promise<void> => {
     for (const [name, start] of opening.splice(0)) {
       await orFailed(name, async () => void open.set(name, await start()));
     }
@@ -71,19 +71,19 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
     if (!isUnread) warn('the event log could not be read', error);
     isUnread = true;
   };
-  const tell = (): Promise<void> => {
-    telling ??= tellNow()
+  const flush = (): Promise<void> => {
+    flushing ??= flushNow()
       .catch(unread)
       .finally(() => {
-        telling = null;
+        flushing = null;
       });
-    return telling;
+    return flushing;
   };
   return {
-    tell,
+    flush,
     async close() {
-      await telling;
-      await tell();
+      await flushing;
+      await flush();
       const left = [...open];
       open.clear();
       await Promise.all(left.map(([name, tracker]) => orFailed(name, () => tracker.close())));
@@ -96,7 +96,7 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
  * again, so duplicate points are dropped.
  */
 function trackedOnce(job: TrackedJob): (event: JobEvent) => TrackedEvent {
-  const last = new Map<MeasuredSet, number>();
+  const last = new Map<TrackedSplit, number>();
   return (event) => {
     const points = pointsOf(event, job.state.stages).filter(({ set, epoch }) => epoch > (last.get(set) ?? -1));
     for (const { set, epoch } of points) last.set(set, epoch);

@@ -17,7 +17,7 @@ export interface StepLoss {
   readonly loss: number;
 }
 
-export interface RunNews {
+export interface RunUpdate {
   /** New events, oldest first. Each process first replays all earlier events of the run. */
   readonly events: readonly TrackedEvent[];
   readonly losses: readonly StepLoss[];
@@ -25,7 +25,7 @@ export interface RunNews {
 
 export interface Tracker {
   /** Logs an update. Never called concurrently, or again after it has thrown. */
-  add(news: RunNews): Promise<void>;
+  add(update: RunUpdate): Promise<void>;
   /** Called once, after the last update. */
   close(): Promise<void>;
 }

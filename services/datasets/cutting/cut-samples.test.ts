@@ -6,8 +6,8 @@ import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
-import type { Cutter, CutWishes } from '@thaw/common/modalities/modality.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import type { Chunker, ChunkerOptions } from '@thaw/common/modalities/modality.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -15,7 +15,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import { type CutOptions, cutSamples, type UncutData } from './cut-samples.ts';
+import { type ChunkingOptions, chunkSamples, type UnchunkedData } from './cut-samples.ts';
 
 async function aFolder(context: TestContext): Promise<string> {
   const folder = await temporaryFolder(context);
@@ -105,7 +105,7 @@ test('three skipped texts are named, and a split that fills no sequence is rejec
 function cutOfServer(
   cacheDirectory: string,
   looksDigest: string,
-  changes: Partial<Cutter> = {},
+  changes: Partial<Chunker> = {},
   { task = 'languageModeling', ...more }: Fields = {},
 ) {
   const setOf = (...ids: string[]) => ({
@@ -121,23 +121,23 @@ function cutOfServer(
     return Buffer.from(`${name}${look} `);
   };
   const data = { manifest: { classes: [], sets, digest: 'd', looksDigest }, root: '/', warnings: [], remote: { read } };
-  const cutter: Cutter = {
+  const cutter: Chunker = {
     settings: {},
     key: 'k',
     begin: () => (id, bytes) => [{ id, bytes }],
-    said: () => [],
+    warnings: () => [],
     ...changes,
   };
   const { spec } = parseJobFile(aTinyJob({ spec: { ...textChanges, data: { maxBadSamples: 0.25 } } }), 'job.yaml').job;
-  const modality = { ...texts, openCutter: async () => cutter };
+  const modality = { ...textModality, openCutter: async () => cutter };
   const options = {
     modality,
     spec: { ...spec, task },
     source: { tokenizer: {} },
     cacheDirectory,
     ...more,
-  } as unknown as CutOptions;
-  return cutSamples({ data, samples: { settings: {} } } as unknown as UncutData, options);
+  } as unknown as ChunkingOptions;
+  return chunkSamples({ data, samples: { settings: {} } } as unknown as UnchunkedData, options);
 }
 
 test('remote texts are tokenized locally, again if their stamps change, up to the bad sample limit', async (context) => {
@@ -159,7 +159,7 @@ test('prompts are spread over the test set, skipping texts without a prompt or q
 });
 
 test("a split without sequences is rejected with the chunker's reason", async (context) => {
-  const cutting = cutOfServer(await temporaryFolder(context), '1', { begin: () => () => [], lacking: 'no answer' });
+  const cutting = cutOfServer(await temporaryFolder(context), '1', { begin: () => () => [], emptyReason: 'no answer' });
   await assert.rejects(cutting, { message: /^spec\.data\.source: .*train set.*: no answer$/ });
 });
 
@@ -167,7 +167,7 @@ test('sequences keep their labels, and the chunker adds final sequences, classes
   const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
   const { data, samples, ...others } = await cutOfServer(await temporaryFolder(context), '1', {
     begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
-    ...{ classesOf: () => ['O'], settings: { tokens: 8 }, said: () => ['one is long'] },
+    ...{ classesOf: () => ['O'], settings: { tokens: 8 }, warnings: () => ['one is long'] },
   });
   const { ids, labels } = data.manifest.sets.train;
   assert.deepEqual([[...ids].join(), [...labels].join()], ['a1,a2,b1,b2,c1,c2,end of train', '0,0,1,1,3,3,0']);
@@ -187,12 +187,17 @@ test('the cache key covers the chunker, the texts, their stamps, the limit and r
 
 test('the chunker receives the readable training texts and the data rules', async (context) => {
   const seen: unknown[] = [];
-  const openCutter = async ({ some, labels, input, dataRules }: CutWishes) => {
+  const openCutter = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));
     seen.push(labels, input, dataRules);
     return null;
   };
-  await cutOfServer(await temporaryFolder(context), '1', {}, { modality: { ...texts, openCutter }, dataRules: 3 });
+  await cutOfServer(
+    await temporaryFolder(context),
+    '1',
+    {},
+    { modality: { ...textModality, openCutter }, dataRules: 3 },
+  );
   assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
 });
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PieceList } from '@thaw/common/data/columns.ts';
-import { type SampleColumns, stretchOf } from '@thaw/common/data/manifest.ts';
-import { packRegions, unpackRegions } from '@thaw/common/data/regions.ts';
-import { cutVideos, partsIn, windowCounts } from './cut-videos.ts';
+import { type SampleColumns, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { chunksIn, chunkVideos, windowCounts } from './cut-videos.ts';
 
 const windowing = { seconds: 2, count: 4, settings: {} };
 
@@ -21,7 +21,7 @@ function videosOf(
       isIgnored,
       edges: [start, 0, end, 1] as const,
     }));
-    regions.push(packRegions({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes }));
+    regions.push(packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes }));
   }
   const names = videos.map((_, i) => `${i}.mp4`);
   const stretches = videos.flatMap(({ seconds }) => [0, 1000 * seconds]);
@@ -37,21 +37,21 @@ function videosOf(
 
 function partsOf(columns: SampleColumns) {
   return [...columns.ids].map((id, row) => {
-    const regions = unpackRegions(columns.regions?.at(row) as Uint8Array);
+    const regions = unpackAnnotations(columns.regions?.at(row) as Uint8Array);
     const boxes = regions.kind === 'boxes' ? regions.boxes : [];
     const reported = boxes.map(({ isIgnored, edges: [start, , end] }) => [
       start,
       end,
       ...(isIgnored ? ['ignored'] : []),
     ]);
-    return [id, stretchOf(columns, row), reported];
+    return [id, timeRangeOf(columns, row), reported];
   });
 }
 
 const videos = videosOf({ seconds: 15, moments: [[1, 3], [7, 9]] }, { seconds: 5, moments: [] }); // biome-ignore format: one video after the other
 
 test('training chunks overlap, so that each segment is complete in one of them', () => {
-  assert.deepEqual(partsOf(partsIn(videos, 'train', windowing)), [
+  assert.deepEqual(partsOf(chunksIn(videos, 'train', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5]]],
     ['0.mp4 from 00:00:04', { start: 4, end: 12 }, [[1.5, 2.5]]],
     ['0.mp4 from 00:00:08', { start: 8, end: 16 }, [[-0.5, 0.5]]],
@@ -60,7 +60,7 @@ test('training chunks overlap, so that each segment is complete in one of them',
 });
 
 test('evaluation chunks do not overlap, and segments that cross a boundary are ignored', () => {
-  assert.deepEqual(partsOf(partsIn(videos, 'test', windowing)), [
+  assert.deepEqual(partsOf(chunksIn(videos, 'test', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5, 'ignored']]],
     ['0.mp4 from 00:00:08', { start: 8, end: 16 }, [[-0.5, 0.5, 'ignored']]],
     ['1.mp4 from 00:00:00', { start: 0, end: 6 }, [[3, 4, 'ignored']]],
@@ -69,7 +69,7 @@ test('evaluation chunks do not overlap, and segments that cross a boundary are i
 
 test('a window that two chunks share is counted once', () => {
   const sets = { train: videos, validation: videosOf({ seconds: 15, moments: [] }), test: videosOf() };
-  const counts = windowCounts(cutVideos({ classes: [], sets, digest: '' }, windowing), windowing);
+  const counts = windowCounts(chunkVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
 });
 
@@ -82,7 +82,7 @@ test('a chunk has the size and digest of its video, and a timestamp in its id', 
     byteLengths,
     contents = [],
     looks = [],
-  } = partsIn(known, 'test', { ...windowing, seconds: 1, count: 3725 });
+  } = chunksIn(known, 'test', { ...windowing, seconds: 1, count: 3725 });
   assert.deepEqual([...ids], ['a from 00:00:00', 'a from 01:02:05', 'b from 00:00:00']);
   assert.deepEqual(
     [paths, byteLengths, contents, looks].map((column) => [...column].join()),
@@ -92,7 +92,7 @@ test('a chunk has the size and digest of its video, and a timestamp in its id', 
 
 test('a segment that ends at a chunk boundary is only in that chunk, and ignored segments stay ignored', () => {
   const video = videosOf({ seconds: 7.5, moments: [[0, 4.5], [4.5, 6], [6, 7.5, true]] }); // biome-ignore format: one video
-  assert.deepEqual(partsOf(partsIn(video, 'test', { ...windowing, seconds: 1.5, count: 3 })), [
+  assert.deepEqual(partsOf(chunksIn(video, 'test', { ...windowing, seconds: 1.5, count: 3 })), [
     ['0.mp4 from 00:00:00', { start: 0, end: 4.5 }, [[0, 3]]],
     ['0.mp4 from 00:00:04', { start: 4.5, end: 7.5 }, [[0, 1], [1, 2, 'ignored'], [2, 3, 'ignored']]],
   ]); // biome-ignore format: a part in a line
@@ -100,7 +100,7 @@ test('a segment that ends at a chunk boundary is only in that chunk, and ignored
 
 test('chunks of an odd number of windows overlap by less than half, and every video has a chunk', () => {
   const two = videosOf({ seconds: 10, moments: [] }, { seconds: 0.5, moments: [] });
-  const { ids, byteLengths } = partsIn(two, 'train', { ...windowing, count: 3 });
+  const { ids, byteLengths } = chunksIn(two, 'train', { ...windowing, count: 3 });
   assert.deepEqual(
     [[...ids], byteLengths],
     [['0.mp4 from 00:00:00', '0.mp4 from 00:00:04', '1.mp4 from 00:00:00'], []],
@@ -109,7 +109,8 @@ test('chunks of an odd number of windows overlap by less than half, and every vi
 
 test('the digest depends on the videos and windows, which may last fractional milliseconds', () => {
   const sets = { train: videosOf({ seconds: 2, moments: [] }), validation: videosOf(), test: videosOf() };
-  const cut = (digest: string, changes = {}) => cutVideos({ classes: [], sets, digest }, { ...windowing, ...changes });
+  const cut = (digest: string, changes = {}) =>
+    chunkVideos({ classes: [], sets, digest }, { ...windowing, ...changes });
   const all = [cut('a'), cut('a'), cut('b'), cut('a', { seconds: 3 }), cut('a', { count: 5 })];
   assert.equal(new Set(all.map(({ digest }) => digest)).size, 4);
   const odd = { ...windowing, seconds: 16 / 15 };

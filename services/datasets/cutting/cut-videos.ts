@@ -8,20 +8,20 @@ import {
   type SampleColumns,
   type SplitName,
   splitNames,
-  stretchOf,
-  stretchTimes,
+  timeRangeMilliseconds,
+  timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
-import { packRegions, unpackRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/data/regions.ts';
 import type { WindowCounts } from '@thaw/common/job/job-plan.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { LabelledBox } from '@thaw/common/objectives/label.ts';
+import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 
 /** Version of the chunking rules. It is part of the manifest digest. */
 const rules = 'parts 1';
 
 /** A chunk of a video: the video's manifest row and a range of windows. */
-interface Part {
+interface Chunk {
   readonly id: string;
   readonly video: number;
   readonly first: number;
@@ -29,43 +29,43 @@ interface Part {
 }
 
 /** Returns a manifest with one row per chunk. Action segments are measured in windows from the start of their chunk. */
-export function cutVideos(manifest: DataManifest, windowing: Windowing): DataManifest {
+export function chunkVideos(manifest: DataManifest, windowing: Windowing): DataManifest {
   const { seconds, count } = windowing;
-  const cut = (set: SplitName) => partsIn(manifest.sets[set], set, windowing);
+  const cut = (set: SplitName) => chunksIn(manifest.sets[set], set, windowing);
   const sets = Object.fromEntries(splitNames.map((set) => [set, cut(set)])) as Record<SplitName, SampleColumns>;
   return { ...manifest, sets, digest: digestOfJson([rules, manifest.digest, seconds, count]) };
 }
 
 /** Returns the chunks of the videos of one split. */
-export function partsIn(videos: SampleColumns, set: SplitName, { seconds, count }: Windowing): SampleColumns {
-  const parts: Part[] = [];
+export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count }: Windowing): SampleColumns {
+  const chunks: Chunk[] = [];
   for (const [video, id] of [...videos.ids].entries()) {
-    const { end = 0 } = stretchOf(videos, video) ?? {};
+    const { end = 0 } = timeRangeOf(videos, video) ?? {};
     const all = Math.max(1, Math.round(end / seconds));
     // Training chunks overlap by half, so that each action is complete in one of them.
     const step = set === 'train' ? Math.ceil(count / 2) : count;
     for (let first = 0; first === 0 || first + count - step < all; first += step) {
       const windows = Math.min(count, all - first);
-      parts.push({ id: `${id} from ${clock(first * seconds)}`, video, first, windows });
+      chunks.push({ id: `${id} from ${clock(first * seconds)}`, video, first, windows });
     }
   }
-  parts.sort((one, other) => compareNames(one.id, other.id));
-  const rows = Uint32Array.from(parts.keys());
-  const partAt = (row: number): Part => parts[row] as Part;
-  const ofVideos = Uint32Array.from(parts, ({ video }) => video);
+  chunks.sort((one, other) => compareNames(one.id, other.id));
+  const rows = Uint32Array.from(chunks.keys());
+  const chunkAt = (row: number): Chunk => chunks[row] as Chunk;
+  const ofVideos = Uint32Array.from(chunks, ({ video }) => video);
   const regions = new PieceList();
-  for (const part of parts) regions.push(momentsOf(videos, part, { set, seconds, count }));
+  for (const chunk of chunks) regions.push(segmentsOf(videos, chunk, { set, seconds, count }));
   const { contents, looks, byteLengths } = videos;
   return {
-    ids: textColumn(rows, (row) => partAt(row).id),
-    paths: textColumn(rows, (row) => videos.paths.at(partAt(row).video) as string),
-    labels: new Float64Array(parts.length),
+    ids: textColumn(rows, (row) => chunkAt(row).id),
+    paths: textColumn(rows, (row) => videos.paths.at(chunkAt(row).video) as string),
+    labels: new Float64Array(chunks.length),
     byteLengths:
       Array.from(byteLengths).length === 0 ? [] : Float64Array.from(ofVideos, (row) => byteLengths[row] ?? 0),
     regions: regions.packed(),
     stretches: Uint32Array.from(
-      parts.flatMap(({ first, windows }) => {
-        return stretchTimes({ start: first * seconds, end: (first + windows) * seconds }).map(Math.round);
+      chunks.flatMap(({ first, windows }) => {
+        return timeRangeMilliseconds({ start: first * seconds, end: (first + windows) * seconds }).map(Math.round);
       }),
     ),
     ...(contents && { contents: textColumn(ofVideos, (row) => contents.at(row) as string) }),
@@ -75,10 +75,10 @@ export function partsIn(videos: SampleColumns, set: SplitName, { seconds, count 
 
 /** Counts the windows of a manifest whose rows are chunks. */
 export function windowCounts({ sets }: DataManifest, { seconds, count }: Windowing): WindowCounts {
-  const countOf = (parts: SampleColumns): number => {
+  const countOf = (chunks: SampleColumns): number => {
     const ofVideos = new Map<string, number>();
-    for (const [row, video] of [...parts.paths].entries()) {
-      const { end = 0 } = stretchOf(parts, row) ?? {};
+    for (const [row, video] of [...chunks.paths].entries()) {
+      const { end = 0 } = timeRangeOf(chunks, row) ?? {};
       ofVideos.set(video, Math.max(ofVideos.get(video) ?? 0, Math.round(end / seconds)));
     }
     return [...ofVideos.values()].reduce((sum, windows) => sum + windows, 0);
@@ -87,7 +87,7 @@ export function windowCounts({ sets }: DataManifest, { seconds, count }: Windowi
   return { train: countOf(train), validation: countOf(validation), test: countOf(test), ofSample: count, seconds };
 }
 
-interface Cut extends Pick<Windowing, 'seconds' | 'count'> {
+interface ChunkOptions extends Pick<Windowing, 'seconds' | 'count'> {
   readonly set: SplitName;
 }
 
@@ -95,13 +95,13 @@ interface Cut extends Pick<Windowing, 'seconds' | 'count'> {
  * Returns the action segments of a chunk. A segment that crosses the chunk's boundary keeps its start and end in
  * training, and is ignored in evaluation.
  */
-function momentsOf(
+function segmentsOf(
   { regions }: SampleColumns,
-  { video, first, windows }: Part,
-  { set, seconds, count }: Cut,
+  { video, first, windows }: Chunk,
+  { set, seconds, count }: ChunkOptions,
 ): Uint8Array {
-  const found = regions && unpackRegions(regions.at(video) as Uint8Array);
-  const boxes = (found?.kind === 'boxes' ? found.boxes : []).flatMap((box): LabelledBox[] => {
+  const found = regions && unpackAnnotations(regions.at(video) as Uint8Array);
+  const boxes = (found?.kind === 'boxes' ? found.boxes : []).flatMap((box): LabeledBox[] => {
     const [start, end] = [box.edges[0] / seconds - first, box.edges[2] / seconds - first];
     if (end <= 0 || start >= windows) return [];
     const isWhole = start >= 0 && end <= windows;
@@ -110,7 +110,7 @@ function momentsOf(
   });
   // The loss ignores the padding after the end of a short video.
   if (windows < count) boxes.push({ label: 0, isIgnored: true, edges: [windows, 0, count, 1] });
-  return packRegions({ kind: 'boxes', width: count, height: 1, boxes });
+  return packAnnotations({ kind: 'boxes', width: count, height: 1, boxes });
 }
 
 /** Formats a time so that it sorts lexicographically: `00:02:08`. */

@@ -4,9 +4,9 @@ import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 
-export interface KnownCut {
+export interface CachedChunks {
   readonly manifest: DataManifest;
   readonly warnings: readonly string[];
 }
@@ -25,12 +25,12 @@ function nameOf(digest: string): string {
 }
 
 /** Returns the cache entry; null if it is missing or incomplete. */
-export async function findKept(folder: string, digest: string): Promise<KnownCut | null> {
+export async function findCachedChunks(folder: string, digest: string): Promise<CachedChunks | null> {
   const file = path.join(folder, `${nameOf(digest)}.manifest`);
   try {
     const bytes = await readFile(file);
     const end = bytes.indexOf(newline);
-    const { warnings } = JSON.parse(bytes.subarray(0, end).toString()) as Pick<KnownCut, 'warnings'>;
+    const { warnings } = JSON.parse(bytes.subarray(0, end).toString()) as Pick<CachedChunks, 'warnings'>;
     const manifest = readManifest(bytes.subarray(end + 1));
     const rows = path.join(folder, rowsFile(digest));
     const wanted = splitNames.reduce((sum, set) => sum + totalOf(manifest.sets[set].byteLengths), 0);
@@ -49,9 +49,9 @@ function totalOf(lengths: Iterable<number>): number {
   return total;
 }
 
-export async function keepCut(folder: string, { manifest, warnings }: KnownCut): Promise<void> {
+export async function cacheChunks(folder: string, { manifest, warnings }: CachedChunks): Promise<void> {
   const bytes = Buffer.concat([Buffer.from(`${JSON.stringify({ warnings })}\n`), writeManifest(manifest)]);
-  await writeFileWhole(
+  await writeFileAtomic(
     path.join(folder, `${nameOf(manifest.digest)}.manifest`),
     bytes,
     'caching the tokenized dataset',

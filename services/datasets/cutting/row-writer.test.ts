@@ -4,13 +4,13 @@ import { appendFile, readdir, readFile, stat, utimes, writeFile } from 'node:fs/
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { findKept, keepCut, rowsFile } from './kept-cuts.ts';
-import { openRows } from './row-writer.ts';
+import { cacheChunks, findCachedChunks, rowsFile } from './kept-cuts.ts';
+import { openSequenceWriter } from './row-writer.ts';
 
 const digest = `sha256:${'0123456789abcdef'.repeat(4)}`;
 
 async function threeRows(folder: string) {
-  const rows = await openRows(folder, digest);
+  const rows = await openSequenceWriter(folder, digest);
   await rows.add('train', { id: 'a', label: 2, bytes: Buffer.from('first') });
   await rows.add('train', { id: 'b', label: 0, bytes: Buffer.from('2nd') });
   await rows.add('validation', { id: 'c', label: 1, bytes: Buffer.from('other') });
@@ -46,7 +46,7 @@ test('sequences are concatenated in one file, and each split records their offse
 });
 
 test('labels of a regression keep their fractions and signs', async (context) => {
-  const rows = await openRows(await temporaryFolder(context), digest);
+  const rows = await openSequenceWriter(await temporaryFolder(context), digest);
   const labels = [-0.9, 2.55, 2 ** 40];
   for (const label of labels) await rows.add('train', { id: String(label), label, bytes: Buffer.from('text') });
   const { train } = await rows.finish();
@@ -56,7 +56,7 @@ test('labels of a regression keep their fractions and signs', async (context) =>
 
 test('an unfinished writer leaves no file', async (context) => {
   const folder = await temporaryFolder(context);
-  const rows = await openRows(folder, digest);
+  const rows = await openSequenceWriter(folder, digest);
   await rows.add('test', { id: 'a', label: 0, bytes: Buffer.from('half') });
   await rows.close();
   assert.deepEqual(await readdir(folder), []);
@@ -65,9 +65,9 @@ test('an unfinished writer leaves no file', async (context) => {
 test('cached sequences are found with their warnings, unless the file size is wrong', async (context) => {
   const folder = await temporaryFolder(context);
   const manifest = { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest };
-  assert.equal(await findKept(folder, digest), null);
-  await keepCut(folder, { manifest, warnings: ['one text is long'] });
-  const cached = await findKept(folder, digest);
+  assert.equal(await findCachedChunks(folder, digest), null);
+  await cacheChunks(folder, { manifest, warnings: ['one text is long'] });
+  const cached = await findCachedChunks(folder, digest);
   assert.deepEqual(cached?.warnings, ['one text is long']);
   assert.deepEqual(
     [cached?.manifest.classes, [...(cached?.manifest.sets.train.ids ?? [])]],
@@ -77,15 +77,15 @@ test('cached sequences are found with their warnings, unless the file size is wr
     ],
   );
   // Only the beginning of a digest is in the file's name.
-  assert.equal(await findKept(folder, `${digest.slice(0, -1)}0`), null);
+  assert.equal(await findCachedChunks(folder, `${digest.slice(0, -1)}0`), null);
   await appendFile(path.join(folder, rowsFile(digest)), '.');
-  assert.equal(await findKept(folder, digest), null);
+  assert.equal(await findCachedChunks(folder, digest), null);
 });
 
 test('sequences larger than the write buffer are written once each', async (context) => {
   const folder = await temporaryFolder(context);
   const all = [Buffer.alloc(2 ** 20, 'a'), Buffer.from('last')];
-  const rows = await openRows(folder, digest);
+  const rows = await openSequenceWriter(folder, digest);
   for (const [label, bytes] of all.entries()) await rows.add('train', { id: String(label), label, bytes });
   const [unfinished = ''] = await readdir(folder);
   assert.equal((await stat(path.join(folder, unfinished))).size, 2 ** 20, 'a megabyte does not wait in memory');
@@ -97,7 +97,7 @@ test('sequences larger than the write buffer are written once each', async (cont
 test('an unwritable folder is reported with the failed operation', async (context) => {
   const file = path.join(await temporaryFolder(context), 'file');
   await writeFile(file, '');
-  await assert.rejects(openRows(path.join(file, 'cut'), digest), {
+  await assert.rejects(openSequenceWriter(path.join(file, 'cut'), digest), {
     code: 'StorageFailed',
     message: /writing token sequences/,
   });
@@ -105,12 +105,12 @@ test('an unwritable folder is reported with the failed operation', async (contex
 
 test('cache entries are named by digest, and their timestamps record the last use', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'cut');
-  await keepCut(folder, {
+  await cacheChunks(folder, {
     manifest: { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest },
     warnings: [],
   });
   const files = ['manifest', 'rows'].map((ending) => path.join(folder, `${'0123456789abcdef'.repeat(2)}.${ending}`));
   for (const file of files) await utimes(file, 1, 1);
-  await findKept(folder, digest);
+  await findCachedChunks(folder, digest);
   for (const file of files) assert.ok((await stat(file)).mtimeMs > 1000, file);
 });

@@ -9,8 +9,8 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, putInPlace, temporaryName } from '@thaw/common/system/write-file.ts';
 import { rowsFile } from './kept-cuts.ts';
 
-export interface RowWriter {
-  add(set: SplitName, row: NewRow): Promise<void>;
+export interface SequenceWriter {
+  add(set: SplitName, row: NewSequence): Promise<void>;
   count(set: SplitName): number;
   /** Renames the finished file to its final name, and returns the columns of each split. */
   finish(): Promise<Readonly<Record<SplitName, SampleColumns>>>;
@@ -18,7 +18,7 @@ export interface RowWriter {
   close(): Promise<void>;
 }
 
-interface NewRow {
+interface NewSequence {
   readonly id: string;
   readonly label: number;
   readonly bytes: Uint8Array;
@@ -26,19 +26,19 @@ interface NewRow {
 }
 
 /** Size of the write buffer. */
-const writtenBytes = 2 ** 20;
-const doing = 'writing token sequences';
+const writeBufferBytes = 2 ** 20;
+const operation = 'writing token sequences';
 
-export async function openRows(folder: string, digest: string): Promise<RowWriter> {
+export async function openSequenceWriter(folder: string, digest: string): Promise<SequenceWriter> {
   const name = rowsFile(digest);
   const file = path.join(folder, name);
   const temporary = temporaryName(file);
   const failed = (thrown: unknown): never => {
-    throw storageFailed(thrown, file, doing);
+    throw storageFailed(thrown, file, operation);
   };
   await makeFolder(folder).catch(failed);
   const handle = await open(temporary, 'wx').catch(failed);
-  const sets = Object.fromEntries(splitNames.map((set) => [set, new SetRows(name)])) as Record<SplitName, SetRows>;
+  const sets = Object.fromEntries(splitNames.map((set) => [set, new SplitRows(name)])) as Record<SplitName, SplitRows>;
   let [waiting, waitingBytes, offset]: [Uint8Array[], number, number] = [[], 0, 0];
   const flush = async (): Promise<void> => {
     await writeAll(handle, Buffer.concat(waiting)).catch(failed);
@@ -50,7 +50,7 @@ export async function openRows(folder: string, digest: string): Promise<RowWrite
       waiting.push(row.bytes);
       offset += row.bytes.length;
       waitingBytes += row.bytes.length;
-      if (waitingBytes >= writtenBytes) await flush();
+      if (waitingBytes >= writeBufferBytes) await flush();
     },
     count: (set) => sets[set].count,
     async finish() {
@@ -70,7 +70,7 @@ async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length; ) at += (await handle.write(bytes, at)).bytesWritten;
 }
 
-class SetRows {
+class SplitRows {
   readonly #file: string;
   readonly #ids = new TextList();
   readonly #paths = new TextList();
@@ -91,7 +91,7 @@ class SetRows {
     return this.#ids.length;
   }
 
-  push({ id, label, bytes, regions }: NewRow, offset: number): void {
+  push({ id, label, bytes, regions }: NewSequence, offset: number): void {
     if (regions) this.#regions.push(regions);
     if (this.count === 0) this.#first = offset;
     this.#ids.push(id);

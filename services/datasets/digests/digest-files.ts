@@ -6,9 +6,9 @@ import { utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type Column, DigestColumn, eachOf } from '@thaw/common/data/columns.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { digestBytes, lookLength, lookOf } from './file-looks.ts';
-import { readKept, writeKept } from './kept-digests.ts';
-import { openReaders, type Part, type PieceAt } from './read-beside.ts';
+import { digestBytes, stampFields, stampLength } from './file-looks.ts';
+import { readDigestCache, writeDigestCache } from './kept-digests.ts';
+import { type ByteRangeAt, type FileBatch, openReaders } from './read-beside.ts';
 
 /** Cache subfolder with one digest file per dataset. */
 export const digestFolder = 'digests';
@@ -19,7 +19,7 @@ export const digestFolder = 'digests';
  */
 export const settledMilliseconds = 2000;
 
-export interface FileFacts {
+export interface FileDigest {
   readonly bytes: number;
   /** The digest in hexadecimal. */
   readonly sha256: string;
@@ -32,13 +32,13 @@ export interface DigestOptions {
   /** Whether to write digests to the cache. Default: true. */
   readonly keepsDigests?: boolean | undefined;
   /** Offset and length of each sample, if samples are byte ranges of the files. */
-  readonly pieceAt?: PieceAt | undefined;
+  readonly pieceAt?: ByteRangeAt | undefined;
   /** Current time in milliseconds since 1970. */
   readonly now: number;
 }
 
 /** File sizes and digests, accessible per file or as separate columns. */
-export class FactColumn implements Column<FileFacts> {
+export class FileDigestColumn implements Column<FileDigest> {
   readonly bytes: Float64Array;
   readonly digests: DigestColumn;
 
@@ -51,31 +51,31 @@ export class FactColumn implements Column<FileFacts> {
     return this.bytes.length;
   }
 
-  at(index: number): FileFacts | undefined {
+  at(index: number): FileDigest | undefined {
     const sha256 = this.digests.at(index);
     return sha256 === undefined ? undefined : { bytes: this.bytes[index] as number, sha256 };
   }
 
-  [Symbol.iterator](): Iterator<FileFacts> {
+  [Symbol.iterator](): Iterator<FileDigest> {
     return eachOf(this);
   }
 }
 
 /** Metadata of files that were not read because they are too large or remote. */
-export interface LookedAt {
+export interface StampedFiles {
   /** File sizes; NaN if unknown. */
   readonly bytes: Float64Array;
   /** A 32-digit stamp per file, derived from its size and modification time or from the server's metadata. */
   readonly looks: DigestColumn;
   /** True if the stamps come from a server and so are the same on every machine. Local modification times are not. */
-  readonly isOfServer: boolean;
+  readonly isFromServer: boolean;
 }
 
 type Files = Pick<Column<string>, 'length' | 'at'>;
 
 /** Returns the digests of the files, in order. Throws SourceNotFound. */
-export async function digestFiles(files: Files, options: DigestOptions): Promise<FactColumn> {
-  return (await digestUpTo(Number.POSITIVE_INFINITY, files, options)) as FactColumn;
+export async function digestFiles(files: Files, options: DigestOptions): Promise<FileDigestColumn> {
+  return (await digestUpTo(Number.POSITIVE_INFINITY, files, options)) as FileDigestColumn;
 }
 
 /** Returns the digests of the files, or only their stamps if the total size exceeds `bytesMax`. */
@@ -83,107 +83,119 @@ export async function digestUpTo(
   bytesMax: number,
   files: Files,
   { source, cacheDirectory, keepsDigests, pieceAt, now }: DigestOptions,
-): Promise<FactColumn | LookedAt> {
-  const keptIn = path.join(cacheDirectory, digestFolder, `${path.basename(source)}-${digestOf(source).slice(-12)}`);
+): Promise<FileDigestColumn | StampedFiles> {
+  const cacheFile = path.join(cacheDirectory, digestFolder, `${path.basename(source)}-${digestOf(source).slice(-12)}`);
   const { length } = files;
-  const found: Found = { looks: new Float64Array(length * lookLength), digests: new Uint8Array(length * digestBytes) };
+  const found: ScanResult = {
+    looks: new Float64Array(length * stampLength),
+    digests: new Uint8Array(length * digestBytes),
+  };
   const fileAt = (index: number): string => files.at(index) as string;
   const readers = openReaders(length);
   try {
     await readers.each({ length, fileAt, pieceAt, digests: false }, ({ start, looks }) =>
-      found.looks.set(looks, start * lookLength),
+      found.looks.set(looks, start * stampLength),
     );
     const bytes = byteLengthsOf(found);
-    if (bytes.reduce((sum, one) => sum + one, 0) > bytesMax) return { bytes, looks: looksOf(found), isOfServer: false };
-    const kept = await readKept(keptIn);
-    const unread = takeKnown(found, kept);
+    if (bytes.reduce((sum, one) => sum + one, 0) > bytesMax)
+      return { bytes, looks: portableStamps(found), isFromServer: false };
+    const cached = await readDigestCache(cacheFile);
+    const unread = copyCachedDigests(found, cached);
     const unsettled = new Set<number>();
-    const places = {
+    const unreadFiles = {
       length: unread.length,
       fileAt: (i: number) => fileAt(unread[i] as number),
       pieceAt: pieceAt && ((i: number) => pieceAt(unread[i] as number)),
     };
-    await readers.each({ ...places, digests: true }, (part) => takeRead(found, part, { unread, unsettled }));
-    if (keepsDigests !== false) await keep(keptIn, found, { unread, unsettled, now, kept: kept.length });
+    await readers.each({ ...unreadFiles, digests: true }, (part) => storeBatch(found, part, { unread, unsettled }));
+    if (keepsDigests !== false) await cacheDigests(cacheFile, found, { unread, unsettled, now, cached: cached.length });
   } finally {
     await readers.close();
   }
-  return new FactColumn(byteLengthsOf(found), found.digests);
+  return new FileDigestColumn(byteLengthsOf(found), found.digests);
 }
 
 /** The stamps and digests of all files, concatenated. */
-interface Found {
+interface ScanResult {
   readonly looks: Float64Array;
   readonly digests: Uint8Array;
 }
 
-function byteLengthsOf({ looks }: Found): Float64Array {
-  return Float64Array.from({ length: looks.length / lookLength }, (_, i) => looks[i * lookLength + lookOf.bytes] ?? 0);
+function byteLengthsOf({ looks }: ScanResult): Float64Array {
+  return Float64Array.from(
+    { length: looks.length / stampLength },
+    (_, i) => looks[i * stampLength + stampFields.bytes] ?? 0,
+  );
 }
 
 /**
  * Reduces stamps to size and modification time, so that a copy with preserved timestamps has the same stamp at any
  * path.
  */
-function looksOf({ looks }: Found): DigestColumn {
-  const wanted = looks.filter((_, i) => i % lookLength === lookOf.bytes || i % lookLength === lookOf.modified);
+function portableStamps({ looks }: ScanResult): DigestColumn {
+  const wanted = looks.filter(
+    (_, i) => i % stampLength === stampFields.bytes || i % stampLength === stampFields.modified,
+  );
   return new DigestColumn(new Uint8Array(wanted.buffer), 2 * 2 * Float64Array.BYTES_PER_ELEMENT);
 }
 
 /** Copies the cached digests, and returns the indices of the files that must be read. */
-function takeKnown({ looks, digests }: Found, kept: { find(stamp: Float64Array): Uint8Array | null }): Uint32Array {
+function copyCachedDigests(
+  { looks, digests }: ScanResult,
+  cached: { find(stamp: Float64Array): Uint8Array | null },
+): Uint32Array {
   const unread: number[] = [];
-  for (let index = 0; index * lookLength < looks.length; index++) {
-    const known = kept.find(looks.subarray(index * lookLength, (index + 1) * lookLength));
+  for (let index = 0; index * stampLength < looks.length; index++) {
+    const known = cached.find(looks.subarray(index * stampLength, (index + 1) * stampLength));
     if (known) digests.set(known, index * digestBytes);
     else unread.push(index);
   }
   return Uint32Array.from(unread);
 }
 
-interface Reading {
+interface ReadState {
   readonly unread: Uint32Array;
   /** Indices of files that changed while they were being read. */
   readonly unsettled: Set<number>;
 }
 
-function takeRead(found: Found, { start, looks, digests }: Part, { unread, unsettled }: Reading): void {
-  for (let i = 0; i * lookLength < looks.length; i++) {
+function storeBatch(found: ScanResult, { start, looks, digests }: FileBatch, { unread, unsettled }: ReadState): void {
+  for (let i = 0; i * stampLength < looks.length; i++) {
     const index = unread[start + i] as number;
-    const stamp = looks.subarray(i * lookLength, (i + 1) * lookLength);
-    if (stamp.some((value, k) => value !== found.looks[index * lookLength + k])) unsettled.add(index);
-    found.looks.set(stamp, index * lookLength);
+    const stamp = looks.subarray(i * stampLength, (i + 1) * stampLength);
+    if (stamp.some((value, k) => value !== found.looks[index * stampLength + k])) unsettled.add(index);
+    found.looks.set(stamp, index * stampLength);
     found.digests.set(digests.subarray(i * digestBytes, (i + 1) * digestBytes), index * digestBytes);
   }
 }
 
-interface Before extends Reading {
+interface CacheState extends ReadState {
   readonly now: number;
   /** Number of digests already in the cache. */
-  readonly kept: number;
+  readonly cached: number;
 }
 
 /** Caches the digests. Write errors are ignored: they only make the next command slower. */
-async function keep(
-  keptIn: string,
-  { looks, digests }: Found,
-  { unread, unsettled, now, kept }: Before,
+async function cacheDigests(
+  cacheFile: string,
+  { looks, digests }: ScanResult,
+  { unread, unsettled, now, cached }: CacheState,
 ): Promise<void> {
   const isSettled = (index: number): boolean => {
-    const [modified = 0, changed = 0] = looks.subarray(index * lookLength + lookOf.modified);
+    const [modified = 0, changed = 0] = looks.subarray(index * stampLength + stampFields.modified);
     return now - Math.max(modified, changed) > settledMilliseconds && !unsettled.has(index);
   };
-  if (unread.every((index) => !isSettled(index)) && kept > 0) {
-    await utimes(keptIn, now / 1000, now / 1000).catch(() => undefined);
+  if (unread.every((index) => !isSettled(index)) && cached > 0) {
+    await utimes(cacheFile, now / 1000, now / 1000).catch(() => undefined);
     return;
   }
   const settled = Uint32Array.from({ length: digests.length / digestBytes }, (_, index) => index).filter(isSettled);
   if (settled.length === 0) return;
-  const keptLooks = new Float64Array(settled.length * lookLength);
-  const keptDigests = new Uint8Array(settled.length * digestBytes);
+  const cachedStamps = new Float64Array(settled.length * stampLength);
+  const cachedDigests = new Uint8Array(settled.length * digestBytes);
   for (const [i, index] of settled.entries()) {
-    keptLooks.set(looks.subarray(index * lookLength, (index + 1) * lookLength), i * lookLength);
-    keptDigests.set(digests.subarray(index * digestBytes, (index + 1) * digestBytes), i * digestBytes);
+    cachedStamps.set(looks.subarray(index * stampLength, (index + 1) * stampLength), i * stampLength);
+    cachedDigests.set(digests.subarray(index * digestBytes, (index + 1) * digestBytes), i * digestBytes);
   }
-  await writeKept(keptIn, keptLooks, keptDigests).catch(() => undefined);
+  await writeDigestCache(cacheFile, cachedStamps, cachedDigests).catch(() => undefined);
 }

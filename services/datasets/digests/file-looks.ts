@@ -10,8 +10,8 @@ import { textKey } from '@thaw/common/text/text-key.ts';
  * Number of values in a file stamp: metadata that changes with the file's content and does not depend on the device
  * number. The path is included because some file systems reuse inode numbers.
  */
-export const lookLength = 5;
-export const lookOf = { path: 0, inode: 1, bytes: 2, modified: 3, changed: 4 } as const;
+export const stampLength = 5;
+export const stampFields = { path: 0, inode: 1, bytes: 2, modified: 3, changed: 4 } as const;
 
 export const digestBytes = 32;
 
@@ -24,7 +24,7 @@ export interface ReadRequest {
 }
 
 export interface ReadFiles {
-  /** Stamps of shape [files, lookLength]. A file that is read is stamped after reading. */
+  /** Stamps of shape [files, stampLength]. A file that is read is stamped after reading. */
   readonly looks: Float64Array;
   /** Digests of shape [files, digestBytes]; empty if only stamps were requested. */
   readonly digests: Uint8Array;
@@ -34,7 +34,7 @@ const bufferBytes = 1024 * 1024;
 
 /** Reads the files. Throws SourceNotFound. */
 export function readFiles({ files, pieces, digests: isRead }: ReadRequest): ReadFiles {
-  const looks = new Float64Array(files.length * lookLength);
+  const looks = new Float64Array(files.length * stampLength);
   const digests = new Uint8Array(isRead ? files.length * digestBytes : 0);
   const buffer = Buffer.allocUnsafe(isRead ? bufferBytes : 0);
   for (const [i, file] of files.entries()) {
@@ -42,7 +42,7 @@ export function readFiles({ files, pieces, digests: isRead }: ReadRequest): Read
     const digest = digests.subarray(i * digestBytes, (i + 1) * digestBytes);
     try {
       const bytes = isRead ? digestInto(digest, { file, piece, buffer }) : null;
-      looks.set(lookAt(file, piece, bytes), i * lookLength);
+      looks.set(stampOf(file, piece, bytes), i * stampLength);
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : cause;
       throw new ThawError('SourceNotFound', `the sample ${file} cannot be read: ${reason}`, { cause });
@@ -52,7 +52,7 @@ export function readFiles({ files, pieces, digests: isRead }: ReadRequest): Read
 }
 
 /** A byte range of a file. */
-interface Piece {
+interface ByteRange {
   readonly start: number;
   readonly bytes: number;
 }
@@ -61,20 +61,20 @@ interface Piece {
  * Returns the stamp of a file or byte range. `read` is the number of bytes read, which may differ from the current
  * size.
  */
-function lookAt(file: string, piece: Piece | undefined, read: number | null): number[] {
+function stampOf(file: string, piece: ByteRange | undefined, read: number | null): number[] {
   const { ino, size, mtimeMs, ctimeMs } = statSync(file);
   const name = piece ? `${file}:${piece.start}` : file;
   return [textKey(name), ino, read ?? piece?.bytes ?? size, mtimeMs, ctimeMs];
 }
 
-interface Digesting {
+interface DigestInput {
   readonly file: string;
-  readonly piece: Piece | undefined;
+  readonly piece: ByteRange | undefined;
   readonly buffer: Buffer;
 }
 
 /** Writes the digest of a file or byte range into `target`, and returns the number of bytes read. */
-function digestInto(target: Uint8Array, { file, piece, buffer }: Digesting): number {
+function digestInto(target: Uint8Array, { file, piece, buffer }: DigestInput): number {
   const { start, bytes: bytesMax } = piece ?? { start: 0, bytes: Number.POSITIVE_INFINITY };
   const hash = createHash('sha256');
   const handle = openSync(file, 'r');

@@ -2,13 +2,13 @@
 // would take longer than calling stat on the files.
 
 import { readFile } from 'node:fs/promises';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
-import { digestBytes, lookLength } from './file-looks.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { digestBytes, stampLength } from './file-looks.ts';
 
 const header = Buffer.from('thaw digests 2\n');
-const lookBytes = lookLength * Float64Array.BYTES_PER_ELEMENT;
+const stampBytes = stampLength * Float64Array.BYTES_PER_ELEMENT;
 
-export interface KeptDigests {
+export interface DigestCache {
   readonly length: number;
   /**
    * Returns the digest for a file stamp, or null. Lookups are fastest in the order in which the digests were stored.
@@ -17,29 +17,29 @@ export interface KeptDigests {
 }
 
 /** Reads the cached digests. The cache is empty if the file is missing or has another version. */
-export async function readKept(file: string): Promise<KeptDigests> {
+export async function readDigestCache(file: string): Promise<DigestCache> {
   const bytes = await readFile(file).catch(() => header);
   const rest = bytes.subarray(header.length);
-  const length = rest.length / (lookBytes + digestBytes);
-  if (!bytes.subarray(0, header.length).equals(header) || !Number.isInteger(length)) return keptDigests(noLooks, rest);
+  const length = rest.length / (stampBytes + digestBytes);
+  if (!bytes.subarray(0, header.length).equals(header) || !Number.isInteger(length)) return digestCache(noStamps, rest);
   // Copy the bytes, because a Float64Array must be 8-byte aligned.
-  const stamps = new Float64Array(new Uint8Array(rest.subarray(0, length * lookBytes)).buffer);
-  return keptDigests(stamps, rest.subarray(length * lookBytes));
+  const stamps = new Float64Array(new Uint8Array(rest.subarray(0, length * stampBytes)).buffer);
+  return digestCache(stamps, rest.subarray(length * stampBytes));
 }
 
-const noLooks = new Float64Array();
+const noStamps = new Float64Array();
 
-function keptDigests(stamps: Float64Array, digests: Uint8Array): KeptDigests {
-  const length = stamps.length / lookLength;
+function digestCache(stamps: Float64Array, digests: Uint8Array): DigestCache {
+  const length = stamps.length / stampLength;
   let next = 0;
   let byPath: Map<number, number> | null = null;
   const isAt = (index: number, stamp: Float64Array): boolean =>
-    index < length && stamp.every((value, i) => stamps[index * lookLength + i] === value);
+    index < length && stamp.every((value, i) => stamps[index * stampLength + i] === value);
   return {
     length,
     find(stamp) {
       if (!isAt(next, stamp)) {
-        byPath ??= new Map(Array.from({ length }, (_, index) => [stamps[index * lookLength] as number, index]));
+        byPath ??= new Map(Array.from({ length }, (_, index) => [stamps[index * stampLength] as number, index]));
         const index = byPath.get(stamp[0] as number) ?? length;
         if (!isAt(index, stamp)) return null;
         next = index;
@@ -50,7 +50,7 @@ function keptDigests(stamps: Float64Array, digests: Uint8Array): KeptDigests {
   };
 }
 
-export async function writeKept(file: string, stamps: Float64Array, digests: Uint8Array): Promise<void> {
-  const ofLooks = new Uint8Array(stamps.buffer as ArrayBuffer, stamps.byteOffset, stamps.byteLength);
-  await writeFileWhole(file, Buffer.concat([header, ofLooks, digests]), 'caching digests');
+export async function writeDigestCache(file: string, stamps: Float64Array, digests: Uint8Array): Promise<void> {
+  const stampData = new Uint8Array(stamps.buffer as ArrayBuffer, stamps.byteOffset, stamps.byteLength);
+  await writeFileAtomic(file, Buffer.concat([header, stampData, digests]), 'caching digests');
 }

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readFiles } from './file-looks.ts';
-import { openReaders, type Part } from './read-beside.ts';
+import { type FileBatch, openReaders } from './read-beside.ts';
 
 test('a worker thread returns the same results in batches, and reports an unreadable file', async (context) => {
   const folder = await temporaryFolder(context);
@@ -11,7 +11,7 @@ test('a worker thread returns the same results in batches, and reports an unread
   const file = path.join(folder, 'all');
   const readers = openReaders(1000);
   context.after(() => readers.close());
-  const parts: Part[] = [];
+  const parts: FileBatch[] = [];
   const places = { length: 258, fileAt: () => file, pieceAt: (index: number) => [index, 2] as const, digests: true };
   await readers.each(places, (part) => parts.push(part));
   const last = readFiles({ files: [file, file], pieces: Float64Array.of(256, 2, 257, 2), digests: true });

@@ -12,21 +12,21 @@ import type { ReadReply } from './read-thread.ts';
 
 export interface FileReaders {
   /** Reads the files in batches and passes each batch to `take` as it arrives. Throws SourceNotFound. */
-  each(places: Places, take: (part: Part) => void): Promise<void>;
+  each(selection: FileSelection, take: (part: FileBatch) => void): Promise<void>;
   close(): Promise<void>;
 }
 
-export interface Places {
+export interface FileSelection {
   readonly length: number;
   readonly fileAt: (index: number) => string;
   /** Offset and length of the sample at an index; absent if samples are whole files. */
-  readonly pieceAt?: PieceAt | undefined;
+  readonly pieceAt?: ByteRangeAt | undefined;
   readonly digests: boolean;
 }
 
-export type PieceAt = (index: number) => readonly [start: number, bytes: number];
+export type ByteRangeAt = (index: number) => readonly [start: number, bytes: number];
 
-export interface Part extends ReadFiles {
+export interface FileBatch extends ReadFiles {
   /** Index of the batch's first file. */
   readonly start: number;
 }
@@ -36,20 +36,20 @@ type Read = (request: ReadRequest) => Promise<ReadFiles>;
 const threadsMax = 4;
 /** Minimum number of files per worker thread. */
 const threadFilesMin = 1000;
-const partFiles = 256;
+const filesPerBatch = 256;
 
 /** Opens the readers. `files` is the maximum number of files that will be read. */
 export function openReaders(files: number): FileReaders {
   const count = Math.min(threadsMax, Math.floor(files / threadFilesMin));
   const threads = Array.from({ length: count }, () => startThread(programFile('digests')));
-  const lanes: readonly Read[] = count === 0 ? [readHere] : threads.map((thread) => readIn(thread));
+  const lanes: readonly Read[] = count === 0 ? [readInline] : threads.map((thread) => readInThread(thread));
   return {
     async each({ length, fileAt, pieceAt, digests }, take) {
       let next = 0;
       const work = async (read: Read): Promise<void> => {
         while (next < length) {
           const start = next;
-          next = Math.min(length, start + partFiles);
+          next = Math.min(length, start + filesPerBatch);
           const files = Array.from({ length: next - start }, (_, i) => fileAt(start + i));
           const pieces = pieceAt && Float64Array.from(files.flatMap((_, i) => pieceAt(start + i)));
           take({ start, ...(await read({ files, pieces, digests })) });
@@ -64,12 +64,12 @@ export function openReaders(files: number): FileReaders {
 }
 
 /** Reads files in the current thread, after yielding to the event loop so that signals are handled. */
-async function readHere(request: ReadRequest): Promise<ReadFiles> {
+async function readInline(request: ReadRequest): Promise<ReadFiles> {
   await turn();
   return readFiles(request);
 }
 
-function readIn(thread: Worker): Read {
+function readInThread(thread: Worker): Read {
   return async (request) => {
     thread.postMessage(request);
     const [reply] = (await once(thread, 'message')) as [ReadReply];

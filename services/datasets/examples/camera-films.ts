@@ -7,9 +7,9 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
-import { drawFor } from './camera-move.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
+import { seededUniform } from './camera-move.ts';
 import { exampleCameraMoves } from './camera-moves.ts';
 
 const run = promisify(execFile);
@@ -22,7 +22,7 @@ const clipFrames = 16;
 /** Maximum number of still clips between two moves. */
 const stillMax = 4;
 /** Number of videos encoded concurrently. */
-const makingMax = 4;
+const concurrency = 4;
 
 interface Clip {
   readonly file: string;
@@ -40,14 +40,14 @@ interface Film {
 }
 
 /** Generates the example and returns the path of its CSV file. Throws the same errors as exampleCameraMoves(). */
-export async function exampleCameraFilms(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  const made = await madeExample('camera-films-v1', cacheDirectory, async (work) => {
+export async function exampleCameraFilms(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  const folder = await ensureExample('camera-films-v1', cacheDirectory, async (work) => {
     const clips = await clipsIn(await exampleCameraMoves(cacheDirectory, fetching));
     const scenes = [...new Set(clips.map(({ scene }) => scene))];
     const films = scenes.flatMap((scene) =>
       Array.from({ length: filmsPerScene }, (_, number): Film => {
         const own = clips.filter((clip) => clip.scene === scene);
-        const draw = drawFor('film', scene, number);
+        const draw = seededUniform('film', scene, number);
         const skipped = Math.floor(draw(0, clipFrames));
         return { name: `${scene}-${number}.mp4`, scene, skipped, shots: shotsOf(own, draw) };
       }),
@@ -58,11 +58,11 @@ export async function exampleCameraFilms(cacheDirectory: string, fetching?: Fetc
     const worker = async (): Promise<void> => {
       for (const film of queue) await join(ffmpeg, film, path.join(work, 'films', film.name));
     };
-    await Promise.all(Array.from({ length: makingMax }, worker));
+    await Promise.all(Array.from({ length: concurrency }, worker));
     const rows = films.flatMap(rowsOf);
     await writeFile(path.join(work, 'films.csv'), `${['path,start,end,label,scene', ...rows].join('\n')}\n`);
   });
-  return path.join(made, 'films.csv');
+  return path.join(folder, 'films.csv');
 }
 
 export async function clipsIn(list: string): Promise<Clip[]> {
@@ -78,10 +78,10 @@ export function shotsOf(clips: readonly Clip[], draw: (from: number, to: number)
   const still = clips.filter(({ label }) => label === 'still');
   const moves = clips.filter(({ label }) => label !== 'still');
   const take = (from: readonly Clip[]): Clip => from[Math.floor(draw(0, from.length))] as Clip;
-  const standing = (): Clip[] => Array.from({ length: Math.floor(draw(1, stillMax + 1)) }, () => take(still));
-  return Array.from({ length: movesPerFilm }, () => [...standing(), take(moves)])
+  const stillClips = (): Clip[] => Array.from({ length: Math.floor(draw(1, stillMax + 1)) }, () => take(still));
+  return Array.from({ length: movesPerFilm }, () => [...stillClips(), take(moves)])
     .flat()
-    .concat(standing());
+    .concat(stillClips());
 }
 
 async function join(ffmpeg: string, { shots, skipped }: Film, file: string): Promise<void> {

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import { cameraMove, drawFor, type MoveName } from './camera-move.ts';
+import { cameraMove, type MoveName, seededUniform } from './camera-move.ts';
 
 const frames = 5;
 const side = 32;
@@ -79,13 +79,13 @@ test('a window is a part of the shorter side, and moves by 0.4 to 0.8 of its wid
 
 test('random numbers depend only on the seed and the number of calls', () => {
   const shareOf = (text: string): number => createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
-  const draw = drawFor('cat', 7);
+  const draw = seededUniform('cat', 7);
   assert.deepEqual([draw(0, 1), draw(2, 6)], [shareOf('cat/7/0'), 2 + 4 * shareOf('cat/7/1')]);
 });
 
 test('a window has its sampled size, tilt and position mid-clip, and pans at its sampled speed', () => {
   const footage = { ...ramp, width: 720, height: 400 };
-  const draw = drawFor(footage.name, 'pan-right', 0);
+  const draw = seededUniform(footage.name, 'pan-right', 0);
   const [width, degrees, speed] = [400 * draw(0.34, 0.44), draw(-10, 10), draw(0.4, 0.8)];
   // No move reaches further than 0.44 of the shorter side, which is 176 pixels.
   const [x, y] = [draw(176, 720 - 176), draw(176, 400 - 176)];

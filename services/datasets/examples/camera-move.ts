@@ -42,11 +42,11 @@ const halfWindow = [0.17, 0.22] as const;
 const reach = 0.44;
 
 /** Returns a deterministic uniform random number generator, seeded by the arguments. */
-export function drawFor(...words: readonly (string | number)[]): (from: number, to: number) => number {
+export function seededUniform(...keys: readonly (string | number)[]): (from: number, to: number) => number {
   let drawn = 0;
   return (from, to) => {
     const digest = createHash('sha256')
-      .update([...words, drawn].join('/'))
+      .update([...keys, drawn].join('/'))
       .digest();
     drawn += 1;
     return from + (digest.readUInt32BE(0) / 2 ** 32) * (to - from);
@@ -59,7 +59,7 @@ export function cameraMove(
   move: MoveName,
   { frames, number }: { readonly frames: number; readonly number: number },
 ): string {
-  const draw = drawFor(name, move, number);
+  const draw = seededUniform(name, move, number);
   const short = Math.min(width, height);
   const half = draw(...halfWindow) * short;
   const tilted = draw(-10, 10);
@@ -68,10 +68,10 @@ export function cameraMove(
   // Time in the clip, from -0.5 to 0.5.
   const time = `(min(in,${frames - 1})/${frames - 1}-0.5)`;
   const radius = `(${half}*pow(${zoom},${time}))`;
-  const turn = `((${tilted}+${degrees}*${time})*PI/180)`;
+  const angle = `((${tilted}+${degrees}*${time})*PI/180)`;
   const corner = (a: number, b: number): string[] => [
-    `'${left}+${x * 2 * half}*${time}+${radius}*(${a}*cos(${turn})-(${b})*sin(${turn}))'`,
-    `'${top}+${y * 2 * half}*${time}+${radius}*(${a}*sin(${turn})+(${b})*cos(${turn}))'`,
+    `'${left}+${x * 2 * half}*${time}+${radius}*(${a}*cos(${angle})-(${b})*sin(${angle}))'`,
+    `'${top}+${y * 2 * half}*${time}+${radius}*(${a}*sin(${angle})+(${b})*cos(${angle}))'`,
   ];
   const corners = [corner(-1, -1), corner(1, -1), corner(-1, 1), corner(1, 1)].flat().join(':');
   return `perspective=${corners}:eval=frame:interpolation=linear:sense=source`;

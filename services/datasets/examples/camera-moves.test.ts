@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { cameraMove } from './camera-move.ts';
-import { clipOptions, clipsBy } from './camera-moves.ts';
+import { clipOptions, clipVersionFor } from './camera-moves.ts';
 
 test('a run that started with clips of moving footage resumes with them', () => {
-  for (const rules of earlierRules) assert.deepEqual(clipsBy(rules), { held: new Set(), version: 'v1' });
-  const { held, version } = clipsBy();
+  for (const rules of earlierRules) assert.deepEqual(clipVersionFor(rules), { held: new Set(), version: 'v1' });
+  const { held, version } = clipVersionFor();
   assert.deepEqual([held.size, version], [4, 'v2']);
 });
 

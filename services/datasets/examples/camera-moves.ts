@@ -8,9 +8,9 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import {
   imageioPackage,
   type PinnedPackage,
@@ -20,7 +20,7 @@ import {
   scikitVideoPackage,
   sports2dPackage,
 } from '@thaw/fetching/packages/package-pins.ts';
-import { cameraMove, drawFor, type Footage, type MoveName, moveNames } from './camera-move.ts';
+import { cameraMove, type Footage, type MoveName, moveNames, seededUniform } from './camera-move.ts';
 
 const run = promisify(execFile);
 
@@ -67,7 +67,7 @@ const framesPerSecond = 15;
 const side = 112;
 const footageSide = 360;
 /** Number of clips encoded concurrently. */
-const makingMax = 4;
+const concurrency = 4;
 
 /**
  * Generates the example and returns the path of its CSV file. Throws SourceNotFound if a download fails, or
@@ -75,11 +75,11 @@ const makingMax = 4;
  */
 export async function exampleCameraMoves(
   cacheDirectory: string,
-  fetching?: Fetching,
+  fetching?: DownloadListener,
   dataRules?: EarlierRules,
 ): Promise<string> {
-  const { held, version } = clipsBy(dataRules);
-  const made = await madeExample(`camera-moves-${clipsPerMove}-${version}`, cacheDirectory, async (work) => {
+  const { held, version } = clipVersionFor(dataRules);
+  const folder = await ensureExample(`camera-moves-${clipsPerMove}-${version}`, cacheDirectory, async (work) => {
     const originals = path.join(work, 'footage');
     await mkdir(originals);
     for (const [from, scenes] of footage) {
@@ -92,11 +92,14 @@ export async function exampleCameraMoves(
     await writeClips(originals, work, held);
     await rm(originals, { recursive: true });
   });
-  return path.join(made, 'clips.csv');
+  return path.join(folder, 'clips.csv');
 }
 
 /** Returns the scenes that use a freeze frame under these data rules, and the resulting version of the clips. */
-export function clipsBy(dataRules?: EarlierRules): { readonly held: ReadonlySet<string>; readonly version: string } {
+export function clipVersionFor(dataRules?: EarlierRules): {
+  readonly held: ReadonlySet<string>;
+  readonly version: string;
+} {
   return isReadBy(3, dataRules) ? { held: new Set(), version: 'v1' } : { held: moving, version: 'v2' };
 }
 
@@ -112,7 +115,7 @@ async function writeClips(originals: string, target: string, held: ReadonlySet<s
   const ffmpeg = await ffmpegProgram();
   const scenes: Scene[] = [];
   for (const [name, file] of footage.flatMap(([, files]) => Object.entries(files))) {
-    const footage = await prepared(ffmpeg, name, path.join(originals, name + path.extname(file)));
+    const footage = await prepareFootage(ffmpeg, name, path.join(originals, name + path.extname(file)));
     scenes.push({ ...footage, isHeld: held.has(name) });
   }
   await mkdir(path.join(target, 'clips'));
@@ -130,7 +133,7 @@ async function writeClips(originals: string, target: string, held: ReadonlySet<s
       await run(ffmpeg, clipOptions(scene, move, { number, file: path.join(target, fileOf(scene, move, number)) }));
     }
   };
-  await Promise.all(Array.from({ length: makingMax }, worker));
+  await Promise.all(Array.from({ length: concurrency }, worker));
   await writeFile(path.join(target, 'clips.csv'), `${['path,label,move,scene', ...rows].join('\n')}\n`);
 }
 
@@ -143,7 +146,7 @@ const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact']
 /**
  * Converts footage to a common size and frame rate, with intra-frame coding only, for fast and frame-accurate seeking.
  */
-async function prepared(ffmpeg: string, name: string, original: string): Promise<Omit<Scene, 'isHeld'>> {
+async function prepareFootage(ffmpeg: string, name: string, original: string): Promise<Omit<Scene, 'isHeld'>> {
   const file = `${original}.mkv`;
   const isPhotograph = !/\.mp4$/.test(original);
   const input = isPhotograph
@@ -165,7 +168,7 @@ export function clipOptions(
   move: MoveName,
   { number, file }: { readonly number: number; readonly file: string },
 ): string[] {
-  const start = Math.floor(drawFor('start', scene.name, move, number)(0, Math.max(1, scene.length - frames + 1)));
+  const start = Math.floor(seededUniform('start', scene.name, move, number)(0, Math.max(1, scene.length - frames + 1)));
   const filters = [
     ...(scene.isHeld ? [`loop=loop=${frames - 1}:size=1`] : []),
     cameraMove(scene, move, { frames, number }),

@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { countriesPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 export interface Country {
@@ -22,24 +22,24 @@ export interface Country {
 type Fact = Exclude<keyof Country, 'name' | 'continent'>;
 
 /** Sentence templates for each fact; `*` is replaced by the value. */
-const said: Readonly<Record<Fact, readonly string[]>> = {
+const sentenceTemplates: Readonly<Record<Fact, readonly string[]>> = {
   capital: ['Its capital is *.', 'It is governed from *.', 'Most embassies are in *, the capital.'],
   language: ['Children learn * at school.', 'Laws are written in *.', 'The first official language is *.'],
   money: ['People pay with the *.', 'Prices are in *.', 'The currency is called *.'],
 };
 /** Question templates for each fact; `+` is replaced by the country. */
-const asked: Readonly<Record<Fact, readonly string[]>> = {
+const questionTemplates: Readonly<Record<Fact, readonly string[]>> = {
   capital: ['What is the capital of +?', 'Which city is + governed from?'],
   language: ['Which language do children learn in +?', 'What is the official language of +?'],
   money: ['What do people pay with in +?', 'What is the currency of +?'],
 };
 const facts = ['capital', 'language', 'money'] as const;
 /** One in this many fact sentences is omitted, so that some questions are unanswerable. */
-const missingOf = 8;
+const omitOneIn = 8;
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
-export async function exampleCountries(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  const folder = await madeExample('country-questions-v1', cacheDirectory, (work) =>
+export async function exampleCountries(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  const folder = await ensureExample('country-questions-v1', cacheDirectory, (work) =>
     withPackage(countriesPackage, { what: 'example:country-questions', fetching }, async (unpacked) => {
       const read = async (name: string): Promise<unknown> =>
         JSON.parse(await readFile(path.join(unpacked, 'package', `${name}.min.json`), 'utf8'));
@@ -89,8 +89,8 @@ export interface CountryQuestion {
 /** Returns the country and the fact that a generated question asks about. */
 export function factAsked(question: string): { readonly country: string; readonly fact: Fact } {
   for (const fact of facts) {
-    for (const way of asked[fact]) {
-      const [before = '', after = ''] = way.split('+');
+    for (const template of questionTemplates[fact]) {
+      const [before = '', after = ''] = template.split('+');
       if (question.startsWith(before) && question.endsWith(after))
         return { country: question.slice(before.length, question.length - after.length), fact };
     }
@@ -100,39 +100,45 @@ export function factAsked(question: string): { readonly country: string; readonl
 
 /** Pairs the countries and generates four questions per pair, deterministically. */
 export function questionsAbout(countries: readonly Country[]): CountryQuestion[] {
-  const mixed = countries.toSorted((a, b) => drawn(a.name, 2 ** 32) - drawn(b.name, 2 ** 32));
-  return Array.from({ length: mixed.length >> 1 }, (_, i) => mixed.slice(2 * i, 2 * i + 2)).flatMap(aboutBoth);
+  const shuffled = countries.toSorted((a, b) => hashBelow(a.name, 2 ** 32) - hashBelow(b.name, 2 ** 32));
+  return Array.from({ length: shuffled.length >> 1 }, (_, i) => shuffled.slice(2 * i, 2 * i + 2)).flatMap(
+    questionsForPair,
+  );
 }
 
-function aboutBoth(countries: readonly Country[]): CountryQuestion[] {
-  const places = new Map<string, number>();
+function questionsForPair(countries: readonly Country[]): CountryQuestion[] {
+  const offsets = new Map<string, number>();
   let context = '';
   for (const country of countries) {
     context += `${context === '' ? '' : ' '}${country.name} lies in ${country.continent}.`;
     for (const fact of facts) {
-      if (drawn(`${country.name} lacks ${fact}`, missingOf) === 0) continue;
-      const [before = '', after = ''] = chosen(said[fact], country, fact).split('*');
-      places.set(country.name + fact, context.length + 1 + before.length);
+      if (hashBelow(`${country.name} lacks ${fact}`, omitOneIn) === 0) continue;
+      const [before = '', after = ''] = pickTemplate(sentenceTemplates[fact], country, fact).split('*');
+      offsets.set(country.name + fact, context.length + 1 + before.length);
       context += ` ${before}${country[fact]}${after}`;
     }
   }
   return countries.flatMap((country, i) => {
     // Ask about two of each country's three facts. The choice can differ between the two countries.
-    const wanted = facts.filter((_, index) => index !== drawn(`${countries[0]?.name} ${i}`, facts.length));
+    const wanted = facts.filter((_, index) => index !== hashBelow(`${countries[0]?.name} ${i}`, facts.length));
     return wanted.map((fact) => {
-      const start = places.get(country.name + fact);
+      const start = offsets.get(country.name + fact);
       const answers =
         start === undefined ? { text: [], answer_start: [] } : { text: [country[fact]], answer_start: [start] };
-      return { question: chosen(asked[fact], country, `ask ${fact}`).replace('+', country.name), context, answers };
+      return {
+        question: pickTemplate(questionTemplates[fact], country, `ask ${fact}`).replace('+', country.name),
+        context,
+        answers,
+      };
     });
   });
 }
 
-function chosen(ways: readonly string[], { name }: Country, what: string): string {
-  return ways[drawn(`${name} ${what}`, ways.length)] as string;
+function pickTemplate(templates: readonly string[], { name }: Country, what: string): string {
+  return templates[hashBelow(`${name} ${what}`, templates.length)] as string;
 }
 
 /** Hashes a string to an integer from 0 to `count` - 1. */
-function drawn(text: string, count: number): number {
+function hashBelow(text: string, count: number): number {
   return createHash('sha256').update(text).digest().readUInt32BE(0) % count;
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { it } from 'node:test';
-import { conversationIn } from '@thaw/common/modalities/texts/conversation.ts';
+import { parseConversation } from '@thaw/common/modalities/texts/conversation.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type Country, questionsAbout } from './countries.ts';
 import { conversationAbout, exampleCountryChat } from './country-chat.ts';
-import { fetchingNothing } from './testing/fetching-nothing.ts';
+import { forbidDownloads } from './testing/fetching-nothing.ts';
 
 it('answers each question from its context, in one format', () => {
   const countries = Array.from({ length: 40 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
   const answers = questionsAbout(countries).map((one) => {
-    const [asked, answered] = conversationIn(conversationAbout(one) as Record<string, unknown>);
+    const [asked, answered] = parseConversation(conversationAbout(one) as Record<string, unknown>);
     const found = /^Land(\d+) \| (capital|language|money): (?:(City|Tongue|coin)(\d+)|not said)$/.exec(
       (answered as { content: string }).content,
     );
@@ -31,6 +31,6 @@ it('has a line for each line of the questions', async (context) => {
     { role: 'user', content: 'It is Lima.\n\nWhat is the capital of Peru?' },
     { role: 'assistant', content: 'Peru | capital: Lima' },
   ];
-  const list = await readFile(await exampleCountryChat(cache, fetchingNothing), 'utf8');
+  const list = await readFile(await exampleCountryChat(cache, forbidDownloads), 'utf8');
   assert.equal(list, `${JSON.stringify({ messages })}\n`.repeat(2));
 });

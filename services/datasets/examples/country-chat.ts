@@ -3,13 +3,13 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { type CountryQuestion, exampleCountries, factAsked } from './countries.ts';
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
-export async function exampleCountryChat(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  const folder = await madeExample('country-chat-v1', cacheDirectory, async (work) => {
+export async function exampleCountryChat(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  const folder = await ensureExample('country-chat-v1', cacheDirectory, async (work) => {
     const questions = (await readFile(await exampleCountries(cacheDirectory, fetching), 'utf8')).trim().split('\n');
     const lines = questions.map((line) => `${JSON.stringify(conversationAbout(JSON.parse(line)))}\n`);
     await writeFile(path.join(work, 'chat.jsonl'), lines.join(''));

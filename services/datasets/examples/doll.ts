@@ -1,81 +1,81 @@
 // Draws a front view of a jointed doll with a random pose and clothes, and its 17 COCO body keypoints. Deterministic:
 // the same random stream gives the same bytes on every machine.
 
-import { between } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
-import type { Point } from '@thaw/common/objectives/label.ts';
+import { uniformBetween } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
+import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
-import type { Picture } from './scene.ts';
+import type { RgbaImage } from './scene.ts';
 
 /** Height and width of the image. All lengths below are in pixels of this image. */
 const side = 256;
 
-type Place = readonly [x: number, y: number];
-type Colour = readonly [red: number, green: number, blue: number];
+type Position = readonly [x: number, y: number];
+type Color = readonly [red: number, green: number, blue: number];
 
 /** A line with round ends. */
 interface Stroke {
-  readonly from: Place;
-  readonly to: Place;
+  readonly from: Position;
+  readonly to: Position;
   readonly radius: number;
-  readonly colour: Colour;
+  readonly color: Color;
 }
 
-const dark: Colour = [30, 25, 25];
+const dark: Color = [30, 25, 25];
 
-export function drawDoll(stream: RandomStream): Picture {
+export function drawDoll(stream: RandomStream): RgbaImage {
   const joints = jointsOf(stream);
-  const at = (name: string): Place => joints.get(name) as Place;
+  const at = (name: string): Position => joints.get(name) as Position;
   const pixels = new Uint8Array(side * side * 4);
   for (const part of partsOf(at, stream)) {
-    for (const stroke of part) paint(pixels, { ...stroke, radius: stroke.radius + 1.2, colour: dark });
+    for (const stroke of part) paint(pixels, { ...stroke, radius: stroke.radius + 1.2, color: dark });
     for (const stroke of part) paint(pixels, stroke);
   }
-  return { width: side, height: side, pixels, points: cocoPerson.names.map((name): Point => [...at(name), 1]) };
+  return { width: side, height: side, pixels, points: cocoPerson.names.map((name): Keypoint => [...at(name), 1]) };
 }
 
 /** Returns the position at a distance and angle from another. 0 degrees points down, and 90 degrees to the right. */
-function step([x, y]: Place, length: number, degrees: number): Place {
+function step([x, y]: Position, length: number, degrees: number): Position {
   return [x + length * Math.sin((degrees * Math.PI) / 180), y + length * Math.cos((degrees * Math.PI) / 180)];
 }
 
 /** Returns the joint positions by name. The doll faces the viewer, so its left side is on the right of the image. */
-function jointsOf(stream: RandomStream): ReadonlyMap<string, Place> {
-  const some = (low: number, high: number): number => between(stream, [low, high]);
-  const pelvis: Place = [side / 2, 142];
-  const lean = some(-15, 15);
-  const neck = step(pelvis, some(54, 62), 180 + lean);
-  const nod = lean + some(-20, 20);
+function jointsOf(stream: RandomStream): ReadonlyMap<string, Position> {
+  const uniform = (low: number, high: number): number => uniformBetween(stream, [low, high]);
+  const pelvis: Position = [side / 2, 142];
+  const lean = uniform(-15, 15);
+  const neck = step(pelvis, uniform(54, 62), 180 + lean);
+  const nod = lean + uniform(-20, 20);
   const head = step(neck, 28, 180 + nod);
   const joints = new Map(Object.entries({ pelvis, neck, head, nose: step(head, 4, nod) }));
   for (const [name, out] of Object.entries({ left: 1, right: -1 })) {
-    const [arm, leg] = [out * some(10, 140), out * some(-5, 50)];
+    const [arm, leg] = [out * uniform(10, 140), out * uniform(-5, 50)];
     const [shoulder, hip] = [step(neck, 23, lean + out * 82), step(pelvis, 13, lean + out * 90)];
-    const [elbow, knee] = [step(shoulder, some(34, 40), lean + arm), step(hip, some(46, 52), leg)];
-    const wrist = step(elbow, some(30, 36), lean + arm + some(-100, 100));
-    const ankle = step(knee, some(42, 48), leg + out * some(-55, 20));
+    const [elbow, knee] = [step(shoulder, uniform(34, 40), lean + arm), step(hip, uniform(46, 52), leg)];
+    const wrist = step(elbow, uniform(30, 36), lean + arm + uniform(-100, 100));
+    const ankle = step(knee, uniform(42, 48), leg + out * uniform(-55, 20));
     const [eye, ear] = [step(head, 9, nod + out * 120), step(head, 19, nod + out * 90)];
-    for (const [part, place] of Object.entries({ eye, ear, shoulder, elbow, wrist, hip, knee, ankle }))
-      joints.set(`${name}_${part}`, place);
+    for (const [part, position] of Object.entries({ eye, ear, shoulder, elbow, wrist, hip, knee, ankle }))
+      joints.set(`${name}_${part}`, position);
   }
   return joints;
 }
 
 /** Returns the body parts from back to front. The strokes of a part share one dark outline. */
-function partsOf(at: (name: string) => Place, stream: RandomStream): Stroke[][] {
-  const cloth = (): Colour => [40 + stream.below(216), 40 + stream.below(216), 40 + stream.below(216)];
-  const tone = between(stream, [0.45, 1]);
-  const skin: Colour = [255 * tone, 205 * tone, 165 * tone];
+function partsOf(at: (name: string) => Position, stream: RandomStream): Stroke[][] {
+  const cloth = (): Color => [40 + stream.below(216), 40 + stream.below(216), 40 + stream.below(216)];
+  const tone = uniformBetween(stream, [0.45, 1]);
+  const skin: Color = [255 * tone, 205 * tone, 165 * tone];
   const [shirt, trousers, shoes] = [cloth(), cloth(), cloth()];
   const [forearm, shin] = [stream.uniform() < 0.5 ? shirt : skin, stream.uniform() < 0.7 ? trousers : skin];
-  const build = between(stream, [0.8, 1.25]);
-  const line = (from: string, to: string, radius: number, colour: Colour): Stroke => ({
+  const build = uniformBetween(stream, [0.8, 1.25]);
+  const line = (from: string, to: string, radius: number, color: Color): Stroke => ({
     from: at(from),
     to: at(to),
     radius,
-    colour,
+    color,
   });
-  const dot = (joint: string, radius: number, colour: Colour): Stroke => line(joint, joint, radius, colour);
+  const dot = (joint: string, radius: number, color: Color): Stroke => line(joint, joint, radius, color);
   const both = (part: (of: (joint: string) => string) => Stroke[]): Stroke[][] =>
     ['left', 'right'].map((name) => part((joint) => `${name}_${joint}`));
   return [
@@ -102,7 +102,7 @@ function partsOf(at: (name: string) => Place, stream: RandomStream): Stroke[][] 
 }
 
 /** Alpha-blends an antialiased stroke over the image. */
-function paint(pixels: Uint8Array, { from, to, radius, colour }: Stroke): void {
+function paint(pixels: Uint8Array, { from, to, radius, color }: Stroke): void {
   const range = (axis: 0 | 1): readonly [number, number] => [
     Math.max(0, Math.floor(Math.min(from[axis], to[axis]) - radius - 1)),
     Math.min(side, Math.ceil(Math.max(from[axis], to[axis]) + radius + 1)),
@@ -119,7 +119,7 @@ function paint(pixels: Uint8Array, { from, to, radius, colour }: Stroke): void {
       const behind = ((1 - cover) * (pixels[at + 3] as number)) / 255;
       for (let c = 0; c < 3; c++)
         pixels[at + c] = Math.round(
-          (cover * (colour[c] as number) + behind * (pixels[at + c] as number)) / (cover + behind),
+          (cover * (color[c] as number) + behind * (pixels[at + c] as number)) / (cover + behind),
         );
       pixels[at + 3] = Math.round(255 * (cover + behind));
     }

@@ -2,35 +2,41 @@
 // photographs, so the keypoints are computed and exact. No doll occurs in two splits.
 
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
-import { settleSkeleton } from '../formats/annotations/keypoints/settle-skeleton.ts';
+import { resolveSkeleton } from '../formats/annotations/keypoints/settle-skeleton.ts';
 import { drawDoll } from './doll.ts';
-import { sceneList } from './scene-list.ts';
-import { openPhotographs, sceneFolders, sceneSeed, writeSet } from './scene-sets.ts';
+import { sceneAnnotations } from './scene-list.ts';
+import { openPhotographs, sceneFolders, sceneSeed, writeSplit } from './scene-sets.ts';
 
 const what = 'example:dolls';
-const pictureCounts = { train: 240, valid: 30, test: 60 } as const;
+const imageCounts = { train: 240, valid: 30, test: 60 } as const;
 /** Size of a split's pool of dolls, per image. */
-const dollsOfPicture = 3;
+const dollsPerImage = 3;
 const side = [0.45, 0.9] as const;
 
 /**
  * Generates the example and returns its folder, which has one subfolder per split. Throws SourceNotFound if a download
  * fails.
  */
-export function exampleDolls(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  return madeExample('dolls-v1', cacheDirectory, async (work) => {
+export function exampleDolls(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  return ensureExample('dolls-v1', cacheDirectory, async (work) => {
     const photographsOf = await openPhotographs({ what, fetching });
-    const skeleton = settleSkeleton([{ location: what, count: cocoPerson.names.length, names: cocoPerson.names }]);
+    const skeleton = resolveSkeleton([{ location: what, count: cocoPerson.names.length, names: cocoPerson.names }]);
     for (const folder of sceneFolders) {
-      const pictures = pictureCounts[folder];
-      const dolls = Array.from({ length: dollsOfPicture * pictures }, (_, doll) =>
+      const images = imageCounts[folder];
+      const dolls = Array.from({ length: dollsPerImage * images }, (_, doll) =>
         drawDoll(keyedStream(sceneSeed, 'example', 'doll', folder, doll)),
       );
-      const set = { folder, pictures, side, objects: new Map([['doll', dolls]]), photographs: photographsOf(folder) };
-      await writeSet(work, set, sceneList(['doll'], skeleton));
+      const set = {
+        folder,
+        pictures: images,
+        side,
+        objects: new Map([['doll', dolls]]),
+        photographs: photographsOf(folder),
+      };
+      await writeSplit(work, set, sceneAnnotations(['doll'], skeleton));
     }
   });
 }

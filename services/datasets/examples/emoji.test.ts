@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chosenOf, type Emoji } from './emoji.ts';
+import { type Emoji, selectEmoji } from './emoji.ts';
 
 test('80 images are taken evenly from the order of a category, and from nothing else', () => {
   const emoji = (i: number, category: string, has_img_google = true): Emoji => {
@@ -8,13 +8,13 @@ test('80 images are taken evenly from the order of a category, and from nothing 
   };
   const food = Array.from({ length: 160 }, (_, i) => emoji(i, 'Food & Drink')).reverse();
   const others = [emoji(-1, 'Flags'), emoji(1, 'Food & Drink', false)];
-  const chosen = chosenOf([...others, ...food], 'Food & Drink').map(({ image }) => image);
+  const chosen = selectEmoji([...others, ...food], 'Food & Drink').map(({ image }) => image);
   assert.deepEqual(
     chosen,
     Array.from({ length: 80 }, (_, i) => `${2 * i}.png`),
   );
   const firstOf = (count: number) =>
-    chosenOf(food.slice(-count), 'Food & Drink')
+    selectEmoji(food.slice(-count), 'Food & Drink')
       .slice(0, 5)
       .map((one) => one.sort_order)
       .join();

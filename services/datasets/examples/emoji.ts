@@ -4,9 +4,9 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { emojiPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 /** Folder names by Unicode category. People are excluded, because hundreds of them differ only in skin tone. */
@@ -20,7 +20,7 @@ const folders: ReadonlyMap<string, string> = new Map([
   ['Symbols', 'symbols'],
   ['Travel & Places', 'travel'],
 ]);
-const picturesPerCategory = 80;
+const imagesPerCategory = 80;
 
 export interface Emoji {
   readonly category: string;
@@ -34,33 +34,33 @@ export interface Emoji {
  * Generates the example and returns its folder, which has one subfolder per class. Throws SourceNotFound if the
  * download fails.
  */
-export function exampleEmoji(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  return madeExample(`emoji-${picturesPerCategory}-v1`, cacheDirectory, (work) =>
+export function exampleEmoji(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  return ensureExample(`emoji-${imagesPerCategory}-v1`, cacheDirectory, (work) =>
     withPackage(emojiPackage, { what: 'example:emoji', fetching }, (unpacked) =>
-      writePictures(path.join(unpacked, 'package'), work),
+      writeImages(path.join(unpacked, 'package'), work),
     ),
   );
 }
 
 /** Writes the images, with the transparent background replaced by white. */
-async function writePictures(source: string, target: string): Promise<void> {
+async function writeImages(source: string, target: string): Promise<void> {
   const { default: sharp } = await import('sharp'); // native module, loaded lazily so `thaw doctor` starts without it
   const list = JSON.parse(await readFile(path.join(source, 'emoji.json'), 'utf8')) as Emoji[];
   for (const [category, folder] of folders) {
     await mkdir(path.join(target, folder));
-    for (const { image } of chosenOf(list, category)) {
-      const picture = sharp(path.join(source, 'img', 'google', '64', image)).flatten({ background: '#ffffff' });
-      await picture.png().toFile(path.join(target, folder, image));
+    for (const { image } of selectEmoji(list, category)) {
+      const flattened = sharp(path.join(source, 'img', 'google', '64', image)).flatten({ background: '#ffffff' });
+      await flattened.png().toFile(path.join(target, folder, image));
     }
   }
 }
 
 /** Selects emoji of a category, evenly spaced in sort order for variety. */
-export function chosenOf(list: readonly Emoji[], category: string): Emoji[] {
+export function selectEmoji(list: readonly Emoji[], category: string): Emoji[] {
   const all = list.filter((emoji) => emoji.category === category && emoji.has_img_google);
-  invariant(all.length >= picturesPerCategory, `${category} has ${all.length} images`);
+  invariant(all.length >= imagesPerCategory, `${category} has ${all.length} images`);
   all.sort((a, b) => a.sort_order - b.sort_order);
-  return Array.from({ length: picturesPerCategory }, (_, i) => {
-    return all[Math.floor((i * all.length) / picturesPerCategory)] as Emoji;
+  return Array.from({ length: imagesPerCategory }, (_, i) => {
+    return all[Math.floor((i * all.length) / imagesPerCategory)] as Emoji;
   });
 }

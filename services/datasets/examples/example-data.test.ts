@@ -3,10 +3,10 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { exampleData } from './example-data.ts';
-import { fetchingNothing } from './testing/fetching-nothing.ts';
+import { forbidDownloads } from './testing/fetching-nothing.ts';
 
 test('each example announces its downloads, including those of the example that it derives from', async (context) => {
-  const place = { cacheDirectory: await temporaryFolder(context), fetching: fetchingNothing };
+  const place = { cacheDirectory: await temporaryFolder(context), fetching: forbidDownloads };
   for (const [name, from, madeOf = name] of [
     ['mnist-digits', 'mnist'],
     ['emoji', 'emoji-datasource-google'],
@@ -34,7 +34,7 @@ test('a cached example is not downloaded, and earlier data rules use their own v
   ] as const) {
     const list = `examples/camera-moves-3-${version}/clips.csv`;
     await writeFiles(cacheDirectory, { [list]: '' });
-    const found = await exampleData('camera-moves', 'x', { cacheDirectory, fetching: fetchingNothing, dataRules });
+    const found = await exampleData('camera-moves', 'x', { cacheDirectory, fetching: forbidDownloads, dataRules });
     assert.equal(found, path.join(cacheDirectory, list));
   }
 });

@@ -2,7 +2,7 @@
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Fetching, MayFetch } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener, WithDownloadListener } from '@thaw/fetching/fetching.ts';
 import { shippedData } from '@thaw/fetching/packages/shipped.ts';
 import { exampleCameraFilms } from './camera-films.ts';
 import { exampleCameraMoves } from './camera-moves.ts';
@@ -18,10 +18,14 @@ import { exampleRatedSentences } from './rated-sentences.ts';
 import { exampleScenes } from './scenes.ts';
 import { exampleSkinPatches } from './skin-patches.ts';
 
-type MakeExample = (cacheDirectory: string, fetching?: Fetching, dataRules?: EarlierRules) => Promise<string>;
+type GenerateExample = (
+  cacheDirectory: string,
+  fetching?: DownloadListener,
+  dataRules?: EarlierRules,
+) => Promise<string>;
 
 /** The generator of each example, which returns the path of a folder or CSV/JSONL file. */
-const examples: ReadonlyMap<string, MakeExample> = new Map<string, MakeExample>([
+const examples: ReadonlyMap<string, GenerateExample> = new Map<string, GenerateExample>([
   [shippedData, exampleDigits],
   ['emoji', exampleEmoji],
   ['skin-patches', exampleSkinPatches],
@@ -37,7 +41,7 @@ const examples: ReadonlyMap<string, MakeExample> = new Map<string, MakeExample>(
   ['dolls', exampleDolls],
 ]);
 
-interface ExamplePlace extends MayFetch {
+interface ExampleOptions extends WithDownloadListener {
   readonly cacheDirectory: string;
   readonly dataRules?: EarlierRules | undefined;
 }
@@ -46,7 +50,7 @@ interface ExamplePlace extends MayFetch {
 export function exampleData(
   name: string,
   field: string,
-  { cacheDirectory, fetching, dataRules }: ExamplePlace,
+  { cacheDirectory, fetching, dataRules }: ExampleOptions,
 ): Promise<string> {
   const make = examples.get(name);
   if (make) return make(cacheDirectory, fetching, dataRules);

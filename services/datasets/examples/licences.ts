@@ -4,23 +4,23 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
-import { licencesPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
+import { licensesPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 /** One in this many families is used, because training on all 377 would take an hour on a laptop. */
-const familyOf = 8;
+const selectOneIn = 8;
 /** Minimum text length in characters; shorter texts only refer to another license. */
-const lettersMin = 200;
+const charactersMin = 200;
 
 /**
  * Generates the example and returns the path of its CSV file, which has the columns path and family. Throws
  * SourceNotFound if the download fails.
  */
-export async function exampleLicences(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  const folder = await madeExample('licences-v1', cacheDirectory, (work) =>
-    withPackage(licencesPackage, { what: 'example:licences', fetching }, (unpacked) =>
+export async function exampleLicences(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  const folder = await ensureExample('licences-v1', cacheDirectory, (work) =>
+    withPackage(licensesPackage, { what: 'example:licences', fetching }, (unpacked) =>
       writeTexts(path.join(unpacked, 'package', 'spdx-full.json'), work),
     ),
   );
@@ -33,14 +33,14 @@ export async function writeTexts(source: string, target: string): Promise<void> 
   const rows = ['path,family'];
   for (const [name, { licenseText: text }] of Object.entries(licences)) {
     const family = name.split('-')[0]?.toLowerCase() as string;
-    if (text.length <= lettersMin || !isTaken(family)) continue;
+    if (text.length <= charactersMin || !isSelected(family)) continue;
     await writeFile(path.join(target, 'texts', `${name}.txt`), text);
     rows.push(`texts/${name}.txt,${family}`);
   }
   await writeFile(path.join(target, 'licences.csv'), `${rows.join('\n')}\n`);
 }
 
-function isTaken(family: string): boolean {
+function isSelected(family: string): boolean {
   const digest = createHash('sha256').update(family).digest();
-  return digest.readUInt32BE(digest.length - 4) % familyOf === 1;
+  return digest.readUInt32BE(digest.length - 4) % selectOneIn === 1;
 }

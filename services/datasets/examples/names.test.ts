@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { it } from 'node:test';
-import { labelledTexts } from './names.ts';
+import { labeledTexts } from './names.ts';
 
 const nouns = `  1 This software and database is being provided to you, the LICENSEE, by
 08857405 15 n 02 Peru 0 Republic_of_Peru 0 002 @i 08561230 n 0000 #p 08880968 n 0000 | a republic in western South America
@@ -12,7 +12,7 @@ const nouns = `  1 This software and database is being provided to you, the LICE
 `;
 
 it('tags the entities that WordNet lists, and skips texts with unknown or ambiguous capitalized words', () => {
-  const texts = labelledTexts(
+  const texts = labeledTexts(
     [nouns, '00001740 03 r 01 there 0 000 | in that place; "Darwin was there for a month"'],
     10,
   );
@@ -32,12 +32,12 @@ it('tags the entities that WordNet lists, and skips texts with unknown or ambigu
 });
 
 it('samples the same number of texts per entity type', () => {
-  const kinds = labelledTexts([nouns], 1).map(({ tags }) => tags.find((tag) => tag !== 'O'));
+  const kinds = labeledTexts([nouns], 1).map(({ tags }) => tags.find((tag) => tag !== 'O'));
   assert.deepEqual(kinds.toSorted(), ['B-LANDFORM', 'B-PERSON', 'B-PLACE']);
 });
 
 it('shuffles texts by the hash of their words', () => {
-  const digests = labelledTexts([nouns], 10).map(({ tokens }) =>
+  const digests = labeledTexts([nouns], 10).map(({ tokens }) =>
     createHash('sha256').update(tokens.join(' ')).digest('hex'),
   );
   assert.deepEqual(digests, digests.toSorted());
@@ -50,7 +50,7 @@ it('uses texts of 6 to 36 words whose capitalized words are all unambiguous enti
     '1 06 n 01 Mir 0 001 @i 2 n 0000 | a ship',
   ];
   const isTaken = (text: string): boolean =>
-    labelledTexts([nouns + more.join('\n'), `1 03 r 01 so 0 000 | thus; "${text}"  `], 10).some(
+    labeledTexts([nouns + more.join('\n'), `1 03 r 01 so 0 000 | thus; "${text}"  `], 10).some(
       ({ tokens }) => tokens.join(' ') === text,
     );
   assert.deepEqual(

@@ -7,43 +7,43 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { type PackageUse, withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
 
-export interface NamedText {
+export interface TaggedText {
   readonly tokens: readonly string[];
   readonly tags: readonly string[];
 }
 
 /** Entity types by WordNet lexicographer file number (lexnames(5WN)), rarest first. */
-const kinds: ReadonlyMap<string, string> = new Map([
+const entityTypes: ReadonlyMap<string, string> = new Map([
   ['18', 'PERSON'],
   ['17', 'LANDFORM'],
   ['15', 'PLACE'],
 ]);
 /** Allowed text length in words, which excludes fragments and essays. */
 const [wordsMin, wordsMax] = [6, 36];
-const nameWordsMax = 5;
+const entityWordsMax = 5;
 const capital = /^\p{Lu}/u;
 const textsPerKind = 500;
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
-export async function exampleNames(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  const folder = await madeExample('names-v1', cacheDirectory, async (work) => {
-    const texts = await namedDefinitions(textsPerKind, { what: 'example:names', fetching });
+export async function exampleNames(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  const folder = await ensureExample('names-v1', cacheDirectory, async (work) => {
+    const texts = await taggedDefinitions(textsPerKind, { what: 'example:names', fetching });
     await writeFile(path.join(work, 'names.jsonl'), texts.map((text) => `${JSON.stringify(text)}\n`).join(''));
   });
   return path.join(folder, 'names.jsonl');
 }
 
-/** Downloads WordNet and returns the tagged texts that labelledTexts() selects. */
-export async function namedDefinitions(perKind: number, use: PackageUse): Promise<NamedText[]> {
+/** Downloads WordNet and returns the tagged texts that labeledTexts() selects. */
+export async function taggedDefinitions(perKind: number, use: PackageUse): Promise<TaggedText[]> {
   return withPackage(definitionsPackage, use, async (unpacked) => {
     const read = (part: string): Promise<string> =>
       readFile(path.join(unpacked, 'package', 'dict', `data.${part}`), 'utf8');
-    return labelledTexts(await Promise.all(['noun', 'verb', 'adj', 'adv'].map(read)), perKind);
+    return labeledTexts(await Promise.all(['noun', 'verb', 'adj', 'adv'].map(read)), perKind);
   });
 }
 
@@ -51,14 +51,14 @@ export async function namedDefinitions(perKind: number, use: PackageUse): Promis
  * Samples `perKind` texts of each entity type, shuffled deterministically by hash. `parts` contains WordNet data files
  * (wndb(5WN)), nouns first.
  */
-export function labelledTexts(parts: readonly string[], perKind: number): NamedText[] {
-  const names = namesIn(parts[0] as string);
+export function labeledTexts(parts: readonly string[], perKind: number): TaggedText[] {
+  const names = entityTypesIn(parts[0] as string);
   const found = [...new Set(parts.flatMap(textsIn))].flatMap((text) => tagged(text, names) ?? []);
-  const digestOf = ({ tokens }: NamedText): string => createHash('sha256').update(tokens.join(' ')).digest('hex');
-  const mixed = found.map((one) => ({ one, digest: digestOf(one) })).sort((a, b) => (a.digest < b.digest ? -1 : 1));
-  const left = new Map([...kinds.values()].map((kind) => [kind, perKind]));
-  return mixed.flatMap(({ one }) => {
-    const kind = [...kinds.values()].find((name) => one.tags.includes(`B-${name}`)) as string;
+  const digestOf = ({ tokens }: TaggedText): string => createHash('sha256').update(tokens.join(' ')).digest('hex');
+  const shuffled = found.map((one) => ({ one, digest: digestOf(one) })).sort((a, b) => (a.digest < b.digest ? -1 : 1));
+  const left = new Map([...entityTypes.values()].map((kind) => [kind, perKind]));
+  return shuffled.flatMap(({ one }) => {
+    const kind = [...entityTypes.values()].find((name) => one.tags.includes(`B-${name}`)) as string;
     const room = left.get(kind) as number;
     left.set(kind, room - 1);
     return room > 0 ? [one] : [];
@@ -66,12 +66,12 @@ export function labelledTexts(parts: readonly string[], perKind: number): NamedT
 }
 
 /** Returns the entity type of each proper name; null if the name has another type or is ambiguous. */
-function namesIn(nouns: string): Map<string, string | null> {
+function entityTypesIn(nouns: string): Map<string, string | null> {
   const names = new Map<string, string | null>();
   for (const line of nouns.split('\n')) {
     const [, file = '', count = '0', rest = ''] = /^\d+ (\d\d) n (\w\w) (.*) \| /.exec(line) ?? [];
     const fields = rest.split(' ');
-    const kind = (fields.includes('@i') && kinds.get(file)) || null;
+    const kind = (fields.includes('@i') && entityTypes.get(file)) || null;
     for (let i = 0; i < Number.parseInt(count, 16); i++) {
       const name = (fields[2 * i] as string).replaceAll('_', ' ');
       if (capital.test(name)) names.set(name, names.has(name) && names.get(name) !== kind ? null : kind);
@@ -89,7 +89,7 @@ function textsIn(data: string): string[] {
 }
 
 /** Tags a text in BIO format. Returns null if it has no entity, or a capitalized word that is not a known entity. */
-function tagged(text: string, names: ReadonlyMap<string, string | null>): NamedText | null {
+function tagged(text: string, names: ReadonlyMap<string, string | null>): TaggedText | null {
   const tokens = wordsIn(text).map(({ start, end }) => text.slice(start, end));
   if (tokens.length < wordsMin || tokens.length > wordsMax) return null;
   const tags: string[] = [];
@@ -99,7 +99,7 @@ function tagged(text: string, names: ReadonlyMap<string, string | null>): NamedT
       tags.push('O');
       continue;
     }
-    const longest = Math.min(nameWordsMax, tokens.length - next);
+    const longest = Math.min(entityWordsMax, tokens.length - next);
     const lengths = Array.from({ length: longest }, (_, i) => longest - i);
     const length = lengths.find((count) => names.has(tokens.slice(next, next + count).join(' ')));
     const kind = length && names.get(tokens.slice(next, next + length).join(' '));

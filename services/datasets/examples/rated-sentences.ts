@@ -4,17 +4,17 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { unpack, withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { ratedSentencesPackage } from '@thaw/fetching/packages/package-pins.ts';
 
-const lettersMax = 120;
+const charactersMax = 120;
 const archive = 'hutto_ICWSM_2014';
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
-export async function exampleRatedSentences(cacheDirectory: string, fetching?: Fetching): Promise<string> {
-  const folder = await madeExample('rated-sentences-v1', cacheDirectory, (work) =>
+export async function exampleRatedSentences(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  const folder = await ensureExample('rated-sentences-v1', cacheDirectory, (work) =>
     withPackage(ratedSentencesPackage, { what: 'example:rated-sentences', fetching }, async (unpacked) => {
       const resources = path.join(unpacked, 'vaderSentiment-0.5', 'additional_resources');
       await unpack(path.join(resources, `${archive}.tar.gz`), resources, 'gztar');
@@ -35,7 +35,7 @@ export function readRatings(listed: string): object[] {
   return listed.split(/\r?\n/).flatMap((line) => {
     const [id = '', rating = '', text = ''] = line.split('\t');
     const [review = ''] = id.split('_');
-    if (text === '' || text.length > lettersMax || texts.has(text) || Number(review) % 2 === 0) return [];
+    if (text === '' || text.length > charactersMax || texts.has(text) || Number(review) % 2 === 0) return [];
     texts.add(text);
     return [{ id, text, label: Number(rating), group: review }];
   });

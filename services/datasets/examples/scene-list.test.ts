@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sceneList } from './scene-list.ts';
+import { sceneAnnotations } from './scene-list.ts';
 
 test('boxes are left, top, width and height, and RLE is column-major', () => {
-  const list = sceneList(['cat', 'dog']);
-  const picture = { width: 4, height: 3, data: new Uint8Array(36) };
+  const list = sceneAnnotations(['cat', 'dog']);
+  const image = { width: 4, height: 3, data: new Uint8Array(36) };
   const owners = Int8Array.from([...[-1, 0, 0, -1], ...[-1, 0, 1, 1], ...[-1, -1, 1, -1]]);
-  list.add('1.png', { picture: picture as never, labels: ['dog', 'cat'], owners, sources: [] });
+  list.add('1.png', { picture: image as never, labels: ['dog', 'cat'], owners, sources: [] });
   list.add('2.png', {
-    picture: picture as never,
+    picture: image as never,
     labels: ['cat'],
     owners: Int8Array.from({ length: 12 }, () => 0),
     sources: [],
@@ -58,11 +58,16 @@ test('a keypoint is visible, occluded or outside, and a flip swaps left and righ
     [1.5, 0.5, 1],
     [2.5, 9, 1],
   ] as const;
-  const picture = { width: 4, height: 2, pixels: new Uint8Array(32), points };
+  const image = { width: 4, height: 2, pixels: new Uint8Array(32), points };
   const unmoved = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
-  const sources = [unmoved, { ...unmoved, xx: -1, left: 4 }].map((map) => ({ picture, map }));
-  const list = sceneList(['doll'], skeleton);
-  list.add('1.png', { picture, labels: ['doll', 'doll'], owners: Int8Array.of(-1, 1, 1, -1, 0, -1, -1, 1), sources });
+  const sources = [unmoved, { ...unmoved, xx: -1, left: 4 }].map((map) => ({ picture: image, map }));
+  const list = sceneAnnotations(['doll'], skeleton);
+  list.add('1.png', {
+    picture: image,
+    labels: ['doll', 'doll'],
+    owners: Int8Array.of(-1, 1, 1, -1, 0, -1, -1, 1),
+    sources,
+  });
   assert.deepEqual(
     list.coco.annotations.map((one) => [one.num_keypoints, one.keypoints?.join(' ')]),
     [

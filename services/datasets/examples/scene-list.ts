@@ -1,11 +1,11 @@
 // Builds the COCO annotations of synthetic scenes: a bounding box, an RLE mask and optional keypoints for each object.
 
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
-import { movedPose } from '@thaw/common/modalities/moved-labels.ts';
+import { transformPose } from '@thaw/common/modalities/moved-labels.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import { type Scene, seenPixels } from './scene.ts';
+import { type Scene, visiblePixels } from './scene.ts';
 
-interface CocoList {
+interface CocoAnnotations {
   readonly images: (SampleSize & { readonly id: number; readonly file_name: string })[];
   readonly annotations: {
     readonly id: number;
@@ -26,20 +26,20 @@ interface CocoList {
   readonly categories: readonly { readonly id: number; readonly name: string; readonly supercategory: string }[];
 }
 
-export interface SceneList {
-  readonly coco: CocoList;
+export interface SceneAnnotations {
+  readonly coco: CocoAnnotations;
   add(file: string, scene: Scene): void;
 }
 
-export function sceneList(classes: readonly string[], skeleton?: Skeleton): SceneList {
-  const ofPoints = skeleton && {
+export function sceneAnnotations(classes: readonly string[], skeleton?: Skeleton): SceneAnnotations {
+  const keypointFields = skeleton && {
     keypoints: skeleton.names,
     skeleton: skeleton.links.map(([from, to]) => [from + 1, to + 1]),
   };
-  const coco: CocoList = {
+  const coco: CocoAnnotations = {
     images: [],
     annotations: [],
-    categories: classes.map((name, i) => ({ id: i + 1, name, supercategory: 'none', ...ofPoints })),
+    categories: classes.map((name, i) => ({ id: i + 1, name, supercategory: 'none', ...keypointFields })),
   };
   return {
     coco,
@@ -48,7 +48,7 @@ export function sceneList(classes: readonly string[], skeleton?: Skeleton): Scen
       const { width, height } = scene.picture;
       const image = coco.images.length + 1;
       coco.images.push({ id: image, file_name: file, width, height });
-      const areas = seenPixels(owners, labels.length);
+      const areas = visiblePixels(owners, labels.length);
       for (const [object, label] of labels.entries()) {
         coco.annotations.push({
           id: coco.annotations.length + 1,
@@ -58,21 +58,21 @@ export function sceneList(classes: readonly string[], skeleton?: Skeleton): Scen
           area: areas[object] as number,
           segmentation: { size: [height, width], counts: runsOf(owners, object, { width, height }) },
           iscrowd: 0,
-          ...(skeleton && pointsOf(scene, object, skeleton)),
+          ...(skeleton && keypointsOf(scene, object, skeleton)),
         });
       }
     },
   };
 }
 
-function pointsOf({ picture: { width, height }, owners, sources }: Scene, object: number, skeleton: Skeleton) {
-  const { picture, map } = sources[object] as Scene['sources'][number];
-  const { points } = movedPose({ points: picture.points ?? [], area: 0 }, { width, height, map }, skeleton);
-  const keypoints = points.flatMap(([x, y, sureness]) => {
-    const isSeen = owners[Math.floor(y) * width + Math.floor(x)] === object;
-    return sureness === 0 ? [0, 0, 0] : [Math.round(10 * x) / 10, Math.round(10 * y) / 10, isSeen ? 2 : 1];
+function keypointsOf({ picture: { width, height }, owners, sources }: Scene, object: number, skeleton: Skeleton) {
+  const { picture: image, map } = sources[object] as Scene['sources'][number];
+  const { points } = transformPose({ points: image.points ?? [], area: 0 }, { width, height, map }, skeleton);
+  const keypoints = points.flatMap(([x, y, confidence]) => {
+    const isVisible = owners[Math.floor(y) * width + Math.floor(x)] === object;
+    return confidence === 0 ? [0, 0, 0] : [Math.round(10 * x) / 10, Math.round(10 * y) / 10, isVisible ? 2 : 1];
   });
-  return { keypoints, num_keypoints: points.filter(([, , sureness]) => sureness > 0).length };
+  return { keypoints, num_keypoints: points.filter(([, , confidence]) => confidence > 0).length };
 }
 
 function boxOf(owners: Int8Array, object: number, width: number): number[] {

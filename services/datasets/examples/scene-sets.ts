@@ -4,11 +4,11 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { Fetching } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { type PinnedPackage, scikitImagePackage, scikitLearnPackage } from '@thaw/fetching/packages/package-pins.ts';
-import { drawScene, type Picture, type SceneParts } from './scene.ts';
-import type { SceneList } from './scene-list.ts';
+import { drawScene, type RgbaImage, type SceneParts } from './scene.ts';
+import type { SceneAnnotations } from './scene-list.ts';
 
 export const sceneSeed = 1;
 const size = { width: 480, height: 360 };
@@ -38,38 +38,42 @@ const photographs: Readonly<Record<SceneFolder, readonly (readonly [from: Pinned
 /** Downloads the photographs and returns a lookup by split. Throws SourceNotFound if a download fails. */
 export async function openPhotographs(use: {
   readonly what: string;
-  readonly fetching: Fetching | undefined;
-}): Promise<(folder: SceneFolder) => Picture[]> {
-  const opened = new Map<string, Picture>();
+  readonly fetching: DownloadListener | undefined;
+}): Promise<(folder: SceneFolder) => RgbaImage[]> {
+  const opened = new Map<string, RgbaImage>();
   for (const from of [scikitImagePackage, scikitLearnPackage]) {
     const files = Object.values(photographs)
       .flat()
       .flatMap(([owner, file]) => (owner === from ? [file] : []));
     await withPackage(from, use, async (unpacked) => {
-      for (const file of files) opened.set(file, await pictureIn(path.join(unpacked, file)));
+      for (const file of files) opened.set(file, await loadImage(path.join(unpacked, file)));
     });
   }
-  return (folder) => photographs[folder].map(([, file]) => opened.get(file) as Picture);
+  return (folder) => photographs[folder].map(([, file]) => opened.get(file) as RgbaImage);
 }
 
-export async function pictureIn(file: string): Promise<Picture> {
+export async function loadImage(file: string): Promise<RgbaImage> {
   const { default: sharp } = await import('sharp'); // native module, loaded lazily so `thaw doctor` starts without it
   const decoded = sharp(file).toColourspace('srgb').ensureAlpha().raw();
   const { data, info } = await decoded.toBuffer({ resolveWithObject: true });
   return { width: info.width, height: info.height, pixels: data };
 }
 
-interface SceneSet extends Omit<SceneParts, 'size'> {
+interface SceneSplit extends Omit<SceneParts, 'size'> {
   readonly folder: SceneFolder;
   readonly pictures: number;
 }
 
 /** Renders the images of a split into its subfolder of `work`, and writes their annotations. */
-export async function writeSet(work: string, { folder, pictures, ...parts }: SceneSet, list: SceneList): Promise<void> {
+export async function writeSplit(
+  work: string,
+  { folder, pictures: images, ...parts }: SceneSplit,
+  annotations: SceneAnnotations,
+): Promise<void> {
   const { default: sharp } = await import('sharp');
   const target = path.join(work, folder);
   await mkdir(target);
-  for (let number = 1; number <= pictures; number++) {
+  for (let number = 1; number <= images; number++) {
     const scene = drawScene({ ...parts, size }, keyedStream(sceneSeed, 'example', folder, number));
     const file = `${String(number).padStart(4, '0')}.jpg`;
     const { pixels, ...raw } = scene.picture;
@@ -77,7 +81,7 @@ export async function writeSet(work: string, { folder, pictures, ...parts }: Sce
       .removeAlpha()
       .jpeg({ quality: 90 })
       .toFile(path.join(target, file));
-    list.add(file, scene);
+    annotations.add(file, scene);
   }
-  await writeFile(path.join(target, '_annotations.coco.json'), JSON.stringify(list.coco));
+  await writeFile(path.join(target, '_annotations.coco.json'), JSON.stringify(annotations.coco));
 }

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { drawScene, type Picture, type Scene, seenPixels } from './scene.ts';
-import { sceneList } from './scene-list.ts';
+import { drawScene, type RgbaImage, type Scene, visiblePixels } from './scene.ts';
+import { sceneAnnotations } from './scene-list.ts';
 
 const size = { width: 96, height: 72 };
 
 /** A square of one color, with a transparent border of this many pixels. */
-function square(side: number, colour: readonly [number, number, number], border = 0): Picture {
+function square(side: number, color: readonly [number, number, number], border = 0): RgbaImage {
   const pixels = new Uint8Array(side * side * 4);
   for (let at = 0; at < side * side; at++) {
     const isInside = [at % side, Math.floor(at / side)].every((index) => index >= border && index < side - border);
-    if (isInside) pixels.set([...colour, 255], at * 4);
+    if (isInside) pixels.set([...color, 255], at * 4);
   }
   return { width: side, height: side, pixels };
 }
@@ -29,10 +29,10 @@ const parts = {
 const scenes = Array.from({ length: 60 }, (_, i) => drawScene(parts, keyedStream(1, 'example', 'test', i)));
 
 test('a pixel that belongs to an object has its color, and the others have the photograph’s', () => {
-  for (const { picture, labels, owners } of scenes) {
+  for (const { picture: image, labels, owners } of scenes) {
     let blurred = 0;
     for (const [at, owner] of owners.entries()) {
-      const [r, g, b] = picture.pixels.subarray(at * 4) as unknown as [number, number, number];
+      const [r, g, b] = image.pixels.subarray(at * 4) as unknown as [number, number, number];
       const strongest = r > g && r > b ? 'red' : b > g ? 'blue' : undefined;
       if (strongest !== labels[owner]) blurred += 1;
     }
@@ -41,7 +41,7 @@ test('a pixel that belongs to an object has its color, and the others have the p
 });
 
 test('at least half of each object is visible, despite overlaps and image borders', () => {
-  const areas = scenes.flatMap(({ labels, owners }) => seenPixels(owners, labels.length));
+  const areas = scenes.flatMap(({ labels, owners }) => visiblePixels(owners, labels.length));
   const smallest = (0.2 * size.height * (18 / 24)) ** 2;
   assert.ok(Math.min(...areas) > 0.4 * smallest, `${Math.min(...areas)} pixels`);
   assert.ok(areas.length > 2 * scenes.length && areas.length < 6 * scenes.length, `${areas.length} objects`);
@@ -65,7 +65,7 @@ test('the annotations have the box and column-major RLE of every object', () => 
     owners,
     sources: [],
   };
-  const list = sceneList(['a', 'b']);
+  const list = sceneAnnotations(['a', 'b']);
   list.add('one.jpg', scene);
   list.add('two.jpg', { ...scene, labels: [], owners: new Int8Array(6).fill(-1) });
   assert.deepEqual(
@@ -101,13 +101,13 @@ test("an object's transform maps source coordinates to scene coordinates", () =>
   for (let row = 0; row < 12; row++) marked.pixels.set(square(12, [255, 0, 0]).pixels.subarray(0, 48), 4 * 24 * row);
   for (let i = 0; i < 8; i++) {
     const stream = keyedStream(1, 'example', 'marked', i);
-    const { picture, sources } = drawScene(
+    const { picture: image, sources } = drawScene(
       { ...parts, objects: new Map([['marked', [marked]]]), side: [0.5, 0.6] },
       stream,
     );
     const { xx, xy, yx, yy, left, top } = sources.at(-1)?.map ?? assert.fail('found no object');
     const redAt = (x: number, y: number) =>
-      picture.pixels[4 * (Math.floor(yx * x + yy * y + top) * size.width + Math.floor(xx * x + xy * y + left))];
+      image.pixels[4 * (Math.floor(yx * x + yy * y + top) * size.width + Math.floor(xx * x + xy * y + left))];
     assert.deepEqual([redAt(9, 9), redAt(15, 9), redAt(9, 15)], [255, 0, 0], 'the upper left quarter alone is red');
   }
 });

@@ -1,54 +1,54 @@
 // Composes a synthetic image with pixel-exact annotations by pasting cut-out objects onto a crop of a photograph.
 // Deterministic: the same random stream and images give the same bytes on every machine.
 
-import { between } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
+import { uniformBetween } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
 import { type Affine, inverse, type SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { Point } from '@thaw/common/objectives/label.ts';
+import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 
-export interface Picture extends SampleSize {
+export interface RgbaImage extends SampleSize {
   /** RGBA pixels of shape [height, width, 4]. */
   readonly pixels: Uint8Array;
   /** The keypoints of the depicted object, if it has any. */
-  readonly points?: readonly Point[];
+  readonly points?: readonly Keypoint[];
 }
 
 export interface SceneParts {
   /** Square object images with a transparent background, by class. */
-  readonly objects: ReadonlyMap<string, readonly Picture[]>;
-  readonly photographs: readonly Picture[];
+  readonly objects: ReadonlyMap<string, readonly RgbaImage[]>;
+  readonly photographs: readonly RgbaImage[];
   readonly size: SampleSize;
   /** Range of an object's side length, as a fraction of the scene's height. */
   readonly side?: readonly [number, number];
 }
 
 export interface Scene {
-  readonly picture: Picture;
+  readonly picture: RgbaImage;
   /** Classes of the objects in the scene, from back to front. */
   readonly labels: readonly string[];
   /** The object that is visible at each pixel: its index in `labels`, or -1 for the photograph. */
   readonly owners: Int8Array;
   /** The source image of each object, and its transform into the scene. */
-  readonly sources: readonly { readonly picture: Picture; readonly map: Affine }[];
+  readonly sources: readonly { readonly picture: RgbaImage; readonly map: Affine }[];
 }
 
 const triesPerScene = [2, 6] as const;
-const usualSide = [0.2, 0.6] as const;
+const defaultSide = [0.2, 0.6] as const;
 /** Maximum rotation of an object in either direction, in degrees. */
-const turnMax = 20;
+const rotationDegreesMax = 20;
 /** Maximum fraction of an object that may extend beyond each edge of the scene. */
 const outsideMax = 1 / 6;
 /** Minimum visible fraction of every object. A new object that would violate this limit is not added. */
 const visibleMin = 0.5;
 /** Range of the background crop's size, as a fraction of the largest crop with the scene's aspect ratio. */
-const photographPart = [0.65, 1] as const;
+const cropScale = [0.65, 1] as const;
 /** Range of the per-channel gain that simulates different lighting. */
-const light = [0.75, 1.25] as const;
+const channelGain = [0.75, 1.25] as const;
 /** Minimum alpha for a pixel to belong to the object. */
 const solidMin = 128;
 
-export function drawScene({ objects, photographs, size, side = usualSide }: SceneParts, stream: RandomStream): Scene {
-  const picture = groundOf(oneOf(photographs, stream), size, stream);
+export function drawScene({ objects, photographs, size, side = defaultSide }: SceneParts, stream: RandomStream): Scene {
+  const image = backgroundOf(oneOf(photographs, stream), size, stream);
   const labels: string[] = [];
   const areas: number[] = [];
   const sources: Scene['sources'][number][] = [];
@@ -57,25 +57,25 @@ export function drawScene({ objects, photographs, size, side = usualSide }: Scen
   for (let i = 0; i < tries; i++) {
     const label = oneOf([...objects.keys()], stream);
     const source = oneOf(objects.get(label) ?? [], stream);
-    const object = objectOf(source, { size, side }, stream);
+    const object = placeObject(source, { size, side }, stream);
     const after = owners.slice();
-    forCommon(object, size, (from, to) => {
+    forEachOverlap(object, size, (from, to) => {
       if ((object.picture.pixels[from * 4 + 3] as number) >= solidMin) after[to] = labels.length;
     });
     const whole = solidPixels(object.picture);
-    const seen = seenPixels(after, labels.length + 1);
+    const seen = visiblePixels(after, labels.length + 1);
     if ([...areas, whole].some((area, one) => (seen[one] as number) < visibleMin * area)) continue;
-    lay(object, picture);
+    paste(object, image);
     owners = after;
     labels.push(label);
     areas.push(whole);
     sources.push({ picture: source, map: object.map });
   }
-  return { picture, labels, owners, sources };
+  return { picture: image, labels, owners, sources };
 }
 
 /** Number of visible pixels of each object. */
-export function seenPixels(owners: Int8Array, objects: number): number[] {
+export function visiblePixels(owners: Int8Array, objects: number): number[] {
   const seen = new Array<number>(objects).fill(0);
   for (const owner of owners) if (owner >= 0) seen[owner] = (seen[owner] as number) + 1;
   return seen;
@@ -86,9 +86,9 @@ function oneOf<T>(values: readonly T[], stream: RandomStream): T {
 }
 
 /** Returns a random crop of the photograph, with a random horizontal flip and color jitter. */
-function groundOf(photograph: Picture, size: SampleSize, stream: RandomStream): Picture {
+function backgroundOf(photograph: RgbaImage, size: SampleSize, stream: RandomStream): RgbaImage {
   const largest = Math.min(photograph.width / size.width, photograph.height / size.height);
-  const scale = largest * between(stream, photographPart);
+  const scale = largest * uniformBetween(stream, cropScale);
   const left = (photograph.width - scale * size.width) * stream.uniform();
   const top = (photograph.height - scale * size.height) * stream.uniform();
   const isMirrored = stream.uniform() < 0.5;
@@ -96,12 +96,17 @@ function groundOf(photograph: Picture, size: SampleSize, stream: RandomStream): 
     ? { xx: -scale, xy: 0, yx: 0, yy: scale, left: left + scale * size.width, top }
     : { xx: scale, xy: 0, yx: 0, yy: scale, left, top };
   const { pixels } = resampled(photograph, from, size);
-  const factors = [between(stream, light), between(stream, light), between(stream, light), 1];
+  const factors = [
+    uniformBetween(stream, channelGain),
+    uniformBetween(stream, channelGain),
+    uniformBetween(stream, channelGain),
+    1,
+  ];
   return { ...size, pixels: pixels.map((value, i) => Math.min(255, Math.round(value * (factors[i % 4] as number)))) };
 }
 
-interface Laid {
-  readonly picture: Picture;
+interface PlacedObject {
+  readonly picture: RgbaImage;
   readonly left: number;
   readonly top: number;
   /** Maps source image coordinates to scene coordinates. */
@@ -109,14 +114,14 @@ interface Laid {
 }
 
 /** Randomly scales, rotates, flips and positions an object. */
-function objectOf(
-  object: Picture,
+function placeObject(
+  object: RgbaImage,
   { size, side }: Required<Pick<SceneParts, 'size' | 'side'>>,
   stream: RandomStream,
-): Laid {
-  const scale = (size.height * between(stream, side)) / object.height;
+): PlacedObject {
+  const scale = (size.height * uniformBetween(stream, side)) / object.height;
   const mirror = stream.uniform() < 0.5 ? -1 : 1;
-  const angle = (between(stream, [-turnMax, turnMax]) * Math.PI) / 180;
+  const angle = (uniformBetween(stream, [-rotationDegreesMax, rotationDegreesMax]) * Math.PI) / 180;
   const [cos, sin] = [Math.cos(angle) * scale, Math.sin(angle) * scale];
   const width = Math.ceil(object.width * (Math.abs(cos) + Math.abs(sin)));
   const to = { xx: cos * mirror, xy: -sin, yx: sin * mirror, yy: cos, left: 0, top: 0 };
@@ -126,9 +131,9 @@ function objectOf(
     left: width / 2 - (to.xx + to.xy) * middle,
     top: width / 2 - (to.yx + to.yy) * middle,
   };
-  const place = (room: number): number =>
-    Math.round(between(stream, [-outsideMax * width, room - (1 - outsideMax) * width]));
-  const [left, top] = [place(size.width), place(size.height)];
+  const randomOffset = (room: number): number =>
+    Math.round(uniformBetween(stream, [-outsideMax * width, room - (1 - outsideMax) * width]));
+  const [left, top] = [randomOffset(size.width), randomOffset(size.height)];
   const map = { ...placed, left: placed.left + left, top: placed.top + top };
   return { picture: resampled(object, inverse(placed), { width, height: width }), left, top, map };
 }
@@ -136,14 +141,14 @@ function objectOf(
 /**
  * Resamples an image bilinearly, with transparent padding. The transform maps output coordinates to input coordinates.
  */
-function resampled(picture: Picture, { xx, xy, yx, yy, left, top }: Affine, size: SampleSize): Picture {
+function resampled(image: RgbaImage, { xx, xy, yx, yy, left, top }: Affine, size: SampleSize): RgbaImage {
   const pixels = new Uint8Array(size.width * size.height * 4);
   const sums = new Float64Array(4);
   for (let row = 0; row < size.height; row++) {
     for (let column = 0; column < size.width; column++) {
       const x = xx * (column + 0.5) + xy * (row + 0.5) + left - 0.5;
       const y = yx * (column + 0.5) + yy * (row + 0.5) + top - 0.5;
-      addUp(picture, x, y, sums);
+      bilinearSum(image, x, y, sums);
       const opacity = sums[3] as number;
       if (opacity === 0) continue;
       const at = (row * size.width + column) * 4;
@@ -155,7 +160,7 @@ function resampled(picture: Picture, { xx, xy, yx, yy, left, top }: Affine, size
 }
 
 /** Sums the four pixels around (x, y) with bilinear weights. Colors are premultiplied by alpha. */
-function addUp({ width, height, pixels }: Picture, x: number, y: number, sums: Float64Array): void {
+function bilinearSum({ width, height, pixels }: RgbaImage, x: number, y: number, sums: Float64Array): void {
   sums.fill(0);
   const left = Math.floor(x);
   const top = Math.floor(y);
@@ -169,30 +174,30 @@ function addUp({ width, height, pixels }: Picture, x: number, y: number, sums: F
   }
 }
 
-function solidPixels({ pixels }: Picture): number {
+function solidPixels({ pixels }: RgbaImage): number {
   let count = 0;
   for (let i = 3; i < pixels.length; i += 4) if ((pixels[i] as number) >= solidMin) count += 1;
   return count;
 }
 
 /** Calls `use` with the index of each object pixel and of the scene pixel that it covers. */
-function forCommon(object: Laid, size: SampleSize, use: (from: number, to: number) => void): void {
-  const { left, top, picture } = object;
-  for (let y = Math.max(0, -top); y < Math.min(picture.height, size.height - top); y++) {
-    for (let x = Math.max(0, -left); x < Math.min(picture.width, size.width - left); x++) {
-      use(y * picture.width + x, (y + top) * size.width + x + left);
+function forEachOverlap(object: PlacedObject, size: SampleSize, use: (from: number, to: number) => void): void {
+  const { left, top, picture: image } = object;
+  for (let y = Math.max(0, -top); y < Math.min(image.height, size.height - top); y++) {
+    for (let x = Math.max(0, -left); x < Math.min(image.width, size.width - left); x++) {
+      use(y * image.width + x, (y + top) * size.width + x + left);
     }
   }
 }
 
 /** Alpha-blends the object onto the background, in place. */
-function lay(object: Laid, ground: Picture): void {
+function paste(object: PlacedObject, background: RgbaImage): void {
   const { pixels } = object.picture;
-  forCommon(object, ground, (from, to) => {
+  forEachOverlap(object, background, (from, to) => {
     const opacity = (pixels[from * 4 + 3] as number) / 255;
     for (let c = 0; c < 3; c++) {
-      const below = ground.pixels[to * 4 + c] as number;
-      ground.pixels[to * 4 + c] = Math.round(below + opacity * ((pixels[from * 4 + c] as number) - below));
+      const below = background.pixels[to * 4 + c] as number;
+      background.pixels[to * 4 + c] = Math.round(below + opacity * ((pixels[from * 4 + c] as number) - below));
     }
   });
 }

@@ -29,9 +29,9 @@ test('a pair is concatenated horizontally', () => {
 
 test('a pair is labeled by its folder, and ten consecutive numbers belong to one lesion', async (context) => {
   const folder = await temporaryFolder(context);
-  const grey = (level: number) => bitmapFile({ bits: 24, rows: [[level, level, level]] });
+  const gray = (level: number) => bitmapFile({ bits: 24, rows: [[level, level, level]] });
   for (const pair of ['Similar/patch1', 'Similar/patch10', 'nonSimilar/patch16'])
-    await writeFiles(folder, { [`${pair}a.bmp`]: grey(10), [`${pair}b.bmp`]: grey(200) });
+    await writeFiles(folder, { [`${pair}a.bmp`]: gray(10), [`${pair}b.bmp`]: gray(200) });
   await writePairs(folder, folder);
   assert.deepEqual((await readFile(path.join(folder, 'pairs.csv'), 'utf8')).split('\n'), [
     'path,label,lesion',

@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { FilesOnDisk } from './tables/files-on-disk.ts';
 
-export interface SearchedPlaces {
+export interface SearchPaths {
   /** Folders to search, most likely first. */
   readonly folders: readonly string[];
   /** Absolute paths of all candidate files, as a fallback for matching by base name. */
@@ -15,20 +15,20 @@ export interface SearchedPlaces {
 
 export class FileFinder {
   readonly #disk: FilesOnDisk;
-  readonly #places: SearchedPlaces;
+  readonly #searchPaths: SearchPaths;
   /** The fallback paths by base name; null if the name is ambiguous. */
   #others: Map<string, string | null> | undefined;
 
-  constructor({ folders, others, extensions }: SearchedPlaces) {
+  constructor({ folders, others, extensions }: SearchPaths) {
     this.#disk = new FilesOnDisk(extensions);
-    this.#places = { folders: [...new Set(folders)], others };
+    this.#searchPaths = { folders: [...new Set(folders)], others };
   }
 
   /** Returns the file's absolute path, or null. */
   find(name: string): string | null {
     const names = namesOf(name);
     for (const written of names) {
-      for (const folder of this.#places.folders) {
+      for (const folder of this.#searchPaths.folders) {
         const found = this.#disk.find(path.resolve(folder, written));
         if (found !== null) return found;
       }
@@ -40,7 +40,7 @@ export class FileFinder {
   #byName(): Map<string, string | null> {
     if (this.#others) return this.#others;
     this.#others = new Map();
-    for (const file of this.#places.others) {
+    for (const file of this.#searchPaths.others) {
       const name = path.basename(file);
       this.#others.set(name, this.#others.has(name) ? null : file);
     }

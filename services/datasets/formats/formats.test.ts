@@ -3,9 +3,9 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { listPlace } from '../list-samples.ts';
-import { findData, fitColumns, fitTars, formats, writersOf } from './formats.ts';
-import { ListedPlace } from './listed-place.ts';
+import { listSamplesAt } from '../list-samples.ts';
+import { findData, formats, supportsTables, supportsTars, writersOf } from './formats.ts';
+import { DataPath } from './listed-place.ts';
 
 type Task = Parameters<typeof modalityOf>[0];
 
@@ -13,7 +13,7 @@ async function listed(context: TestContext, task: Task, files: Readonly<Record<s
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
   const options = { of: modalityOf(task), labels: objectiveOf(task).labels };
-  return (await listPlace(path.join(folder, name), 'spec.data.source', options)).samples;
+  return (await listSamplesAt(path.join(folder, name), 'spec.data.source', options)).samples;
 }
 
 const others: readonly (readonly [what: string, name: string, found: RegExp])[] = [
@@ -69,7 +69,7 @@ for (const [task, name, files, needed] of [
     const folder = await temporaryFolder(context);
     await writeFiles(folder, { ...files, 'notes.doc': '' });
     const of = { ...modalityOf(task), secondsOf: async () => null };
-    const found = await findData(await ListedPlace.at(path.join(folder, name), 'data'), {
+    const found = await findData(await DataPath.at(path.join(folder, name), 'data'), {
       of,
       labels: objectiveOf(task).labels,
     });
@@ -83,7 +83,7 @@ test('a folder without texts is rejected with what it has', async (context) => {
 });
 
 test('the error names keypoint formats, or the only format of a label type', async (context) => {
-  const dataPath = await ListedPlace.at(await temporaryFolder(context), 'data');
+  const dataPath = await DataPath.at(await temporaryFolder(context), 'data');
   const of = modalityOf('objectDetection');
   await assert.rejects(
     findData(dataPath, { of, labels: 'points' }),
@@ -95,11 +95,11 @@ test('the error names keypoint formats, or the only format of a label type', asy
 test('each kind of labels has the columns, tars and writers that fit it', () => {
   const kinds = Object.keys(formats) as (keyof typeof formats)[];
   assert.deepEqual(
-    kinds.filter((kind) => fitColumns(kind)),
+    kinds.filter((kind) => supportsTables(kind)),
     ['classes', 'tags', 'numbers', 'none'],
   );
   assert.deepEqual(
-    kinds.filter((kind) => fitTars(kind)),
+    kinds.filter((kind) => supportsTars(kind)),
     ['classes', 'numbers', 'none'],
   );
   const namesOf = (kind: keyof typeof formats): string =>

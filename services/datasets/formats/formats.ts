@@ -5,10 +5,10 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
-import type { Listed } from '../sample-list.ts';
+import type { SampleListing } from '../sample-list.ts';
 import { boris } from './actions/boris.ts';
 import { labelStudio } from './actions/label-studio.ts';
-import { momentList } from './actions/moment-list.ts';
+import { segmentTable } from './actions/moment-list.ts';
 import { segmentDatabase } from './actions/segment-database.ts';
 import { coco } from './annotations/coco/find-coco.ts';
 import { cvat } from './annotations/cvat.ts';
@@ -21,40 +21,40 @@ import { entities } from './entities/list-entities.ts';
 import { classFolder } from './folders/class-folder.ts';
 import { fileKinds } from './folders/passed-over.ts';
 import type { LabelWriter } from './label-writer.ts';
-import type { ListedPlace } from './listed-place.ts';
+import type { DataPath } from './listed-place.ts';
 import { answers } from './question-answering/list-answers.ts';
-import type { FoundData, SampleFormat, SampleWishes } from './sample-format.ts';
-import { sampleList } from './tables/csv-list.ts';
+import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';
+import { sampleTable } from './tables/csv-list.ts';
 import { tarShards } from './tars/tar-shards.ts';
 import { plainTexts } from './texts/plain-texts.ts';
 
 /** If several formats match a path, the first one wins: each list starts with the most informative format. */
 export const formats = {
-  classes: [tarShards, classFolder, sampleList],
-  tags: [sampleList],
-  numbers: [tarShards, classFolder, sampleList],
+  classes: [tarShards, classFolder, sampleTable],
+  tags: [sampleTable],
+  numbers: [tarShards, classFolder, sampleTable],
   boxes: [coco, voc, yolo, labelme, masks, cvat],
   points: [coco, yolo],
   outlines: [coco, labelme, yolo, cvat],
-  moments: [segmentDatabase, labelStudio, boris, momentList],
+  moments: [segmentDatabase, labelStudio, boris, segmentTable],
   masks: [coco, masks, labelme, yolo, voc, cvat],
   replies: [conversations],
   answers: [answers],
   entities: [entities],
-  none: [tarShards, plainTexts, sampleList],
+  none: [tarShards, plainTexts, sampleTable],
 } as const satisfies Readonly<Record<Objective['labels'], readonly SampleFormat[]>>;
 
 /**
  * The formats that can be detected from the first object of a JSON file, with their label types. The first match wins:
  * a question and answer without a context is a conversation, although the question-answering format matches too.
  */
-export const toldFormats = (Object.entries(formats) as [Objective['labels'], readonly SampleFormat[]][]).flatMap(
+export const detectableFormats = (Object.entries(formats) as [Objective['labels'], readonly SampleFormat[]][]).flatMap(
   ([labels, known]) => known.flatMap(({ title, begins }) => (begins ? [{ labels, title, begins }] : [])),
 );
 
 /** Whether this label type can be stored in a table column, as remote sources require. */
-export function fitColumns(labels: Objective['labels'] = 'classes'): boolean {
-  return formats[labels].some((format) => format === sampleList);
+export function supportsTables(labels: Objective['labels'] = 'classes'): boolean {
+  return formats[labels].some((format) => format === sampleTable);
 }
 
 /** Returns the writers that export predictions of this label type for manual correction. */
@@ -67,18 +67,18 @@ function writersIn(known: readonly SampleFormat[], labels: Objective['labels'] =
 }
 
 /** Whether this label type can be stored in tar shards next to the samples. */
-export function fitTars(labels: Objective['labels'] = 'classes'): boolean {
+export function supportsTars(labels: Objective['labels'] = 'classes'): boolean {
   return formats[labels].some((format) => format === tarShards);
 }
 
 /** Detects the dataset at a path. Throws SourceNotFound or DataInvalid. */
-export async function findData(dataPath: ListedPlace, options: SampleWishes): Promise<FoundData> {
+export async function findData(dataPath: DataPath, options: SampleReadOptions): Promise<FoundData> {
   const known: readonly SampleFormat[] = formats[options.labels ?? 'classes'];
   for (const format of known) {
     const found = await format.find(dataPath, options);
     if (!found) continue;
     const [writer] = writersIn([format], options.labels);
-    const read = async (): Promise<Listed> => {
+    const read = async (): Promise<SampleListing> => {
       const listed = await found.read();
       listed.samples.labelForm ??= writer?.name;
       return listed;

@@ -24,10 +24,10 @@ export interface LabelWriter {
    */
   readonly copyTo?: (sample: SuggestedSample) => string;
   /** Writes the samples in their order. */
-  write(samples: readonly SuggestedSample[], known: KnownOfModel): Iterable<WrittenFile>;
+  write(samples: readonly SuggestedSample[], known: ModelLabelInfo): Iterable<WrittenFile>;
 }
 
-export interface KnownOfModel {
+export interface ModelLabelInfo {
   /** Name of the job that trained the model. */
   readonly model: string;
   /** The model's classes. */

@@ -3,9 +3,9 @@ import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { isOfSystem, ListedPlace, listingBelow } from './listed-place.ts';
+import { DataPath, isSystemEntry, listingBelow } from './listed-place.ts';
 
-async function namesIn(dataPath: ListedPlace): Promise<string[][]> {
+async function namesIn(dataPath: DataPath): Promise<string[][]> {
   const { files, folders } = await dataPath.listing();
   return [[...files], [...folders]];
 }
@@ -13,7 +13,7 @@ async function namesIn(dataPath: ListedPlace): Promise<string[][]> {
 test('the parent folder lists its files and folders in byte order', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'b/c/1': '', 'b/Z': '', 'a\uFFFD': '', 'list.csv': '' });
-  const { isFile, above } = await ListedPlace.at(path.join(folder, 'list.csv'), 'data');
+  const { isFile, above } = await DataPath.at(path.join(folder, 'list.csv'), 'data');
   assert.deepEqual([isFile, above.isFile, above.field, above.location], [true, false, 'data', folder]);
   assert.deepEqual(await namesIn(above), [
     ['a\uFFFD', 'b/Z', 'b/c/1', 'list.csv'],
@@ -24,8 +24,8 @@ test('the parent folder lists its files and folders in byte order', async (conte
 test('a brace pattern defines the whole listing, and all its files must exist', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { a: '', b: '', c: '' });
-  assert.deepEqual(await namesIn(await ListedPlace.at(path.join(folder, '{c,a}'), 'data')), [['a', 'c'], []]);
-  await assert.rejects(ListedPlace.at(path.join(folder, '{e,a,d}'), 'data'), {
+  assert.deepEqual(await namesIn(await DataPath.at(path.join(folder, '{c,a}'), 'data')), [['a', 'c'], []]);
+  await assert.rejects(DataPath.at(path.join(folder, '{e,a,d}'), 'data'), {
     code: 'SourceNotFound',
     message: /: 2 of 3 files are missing.* d$/,
   });
@@ -34,7 +34,7 @@ test('a brace pattern defines the whole listing, and all its files must exist', 
 test('a broken link is listed as a file on request', async (context) => {
   const folder = await temporaryFolder(context);
   await symlink('gone', path.join(folder, 'lost'));
-  assert.deepEqual(await namesIn(new ListedPlace(folder, { field: 'data', isFile: false, keepsLost: true })), [
+  assert.deepEqual(await namesIn(new DataPath(folder, { field: 'data', isFile: false, keepsLost: true })), [
     ['lost'],
     [],
   ]);
@@ -51,7 +51,7 @@ test('folders of file servers, archives and desktops are not data', () => {
     'System Volume Information',
     'lost+found',
   ];
-  assert.deepEqual([...made, '#1', 'a.b'].filter(isOfSystem), made);
+  assert.deepEqual([...made, '#1', 'a.b'].filter(isSystemEntry), made);
 });
 
 test('a subfolder listing excludes siblings with the same prefix', () => {

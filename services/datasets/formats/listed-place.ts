@@ -8,7 +8,7 @@ import { type Column, TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
-import { namedFiles } from './named-files.ts';
+import { expandPath } from './named-files.ts';
 
 /** The recursive contents of a folder. Paths are relative and use '/' on every platform. */
 export interface FolderListing {
@@ -18,9 +18,9 @@ export interface FolderListing {
   readonly folders: readonly string[];
 }
 
-type PlaceOptions = Pick<ListedPlace, 'field' | 'isFile'> & Partial<Pick<ListedPlace, 'keepsLost'>>;
+type PathOptions = Pick<DataPath, 'field' | 'isFile'> & Partial<Pick<DataPath, 'keepsLost'>>;
 
-export class ListedPlace {
+export class DataPath {
   /** Absolute path. */
   readonly location: string;
   /** The job field that specifies the path, or another label for messages. */
@@ -29,9 +29,9 @@ export class ListedPlace {
   /** Whether to list broken links as files, for callers that report errors per file. */
   readonly keepsLost: boolean;
   #listing: Promise<FolderListing> | undefined;
-  #above: ListedPlace | undefined;
+  #above: DataPath | undefined;
 
-  constructor(location: string, { field, isFile, keepsLost = false }: PlaceOptions) {
+  constructor(location: string, { field, isFile, keepsLost = false }: PathOptions) {
     this.location = location;
     this.field = field;
     this.isFile = isFile;
@@ -39,27 +39,27 @@ export class ListedPlace {
   }
 
   /** Opens a path. A brace pattern becomes a folder that lists only the matching files. Throws SourceNotFound. */
-  static async at(location: string, field: string): Promise<ListedPlace> {
+  static async at(location: string, field: string): Promise<DataPath> {
     const found = await stat(location).catch(async (cause: NodeJS.ErrnoException) => {
-      const named = namedFiles(location);
+      const named = expandPath(location);
       if (named) return named;
       throw new ThawError('SourceNotFound', `${field}: ${location} cannot be read (${cause.code})`, { cause });
     });
-    if (!('files' in found)) return new ListedPlace(location, { field, isFile: found.isFile() });
-    const place = new ListedPlace(found.folder, { field, isFile: false });
+    if (!('files' in found)) return new DataPath(location, { field, isFile: found.isFile() });
+    const target = new DataPath(found.folder, { field, isFile: false });
     const files = found.files.toSorted(compareNames);
     const missing = files.filter((file) => !existsSync(path.join(found.folder, file)));
     if (missing.length > 0) {
       const absent = `${missing.length} of ${files.length} files are missing, such as ${missing[0]}`;
       throw new ThawError('SourceNotFound', `${field}: ${location}: ${absent}`);
     }
-    place.#listing = Promise.resolve({ files, folders: [] });
-    return place;
+    target.#listing = Promise.resolve({ files, folders: [] });
+    return target;
   }
 
   /** The parent folder. */
-  get above(): ListedPlace {
-    this.#above ??= new ListedPlace(path.dirname(this.location), { field: this.field, isFile: false });
+  get above(): DataPath {
+    this.#above ??= new DataPath(path.dirname(this.location), { field: this.field, isFile: false });
     return this.#above;
   }
 
@@ -73,11 +73,11 @@ export class ListedPlace {
     const [files, folders]: [TextList, string[]] = [new TextList(), []];
     /** `above` contains the real paths of the ancestors, to detect symbolic link cycles. */
     const walk = async (folder: string, above: readonly string[]): Promise<void> => {
-      const place = path.join(this.location, folder);
-      const entries = await entriesOf(place, this);
-      const real = await realpath(place);
+      const target = path.join(this.location, folder);
+      const entries = await entriesOf(target, this);
+      const real = await realpath(target);
       if (above.includes(real))
-        throw new ThawError('DataInvalid', `${this.field}: the link ${place} forms a cycle back to ${real}`);
+        throw new ThawError('DataInvalid', `${this.field}: the link ${target} forms a cycle back to ${real}`);
       for (const { name, isFolder } of entries) {
         const found = folder === '' ? name : `${folder}/${name}`;
         (isFolder ? folders : files).push(found);
@@ -100,7 +100,7 @@ export function listingBelow({ files, folders }: FolderListing, folder: string):
 }
 
 /** Whether a file has one of the modality's extensions. */
-export function isFileOf({ extensions }: Pick<SampleFiles, 'extensions'>, file: string): boolean {
+export function isSampleFile({ extensions }: Pick<SampleFiles, 'extensions'>, file: string): boolean {
   return extensions.has(path.extname(file).toLowerCase());
 }
 
@@ -110,7 +110,7 @@ const systemFolders = new Set([
 ]);
 
 /** Whether a file or folder is hidden or created by the system, and so is neither a class nor a sample. */
-export function isOfSystem(name: string): boolean {
+export function isSystemEntry(name: string): boolean {
   return name.startsWith('.') || systemFolders.has(name);
 }
 
@@ -122,38 +122,38 @@ interface Entry {
 /** Returns a folder's entries in byte order, without system entries. */
 async function entriesOf(
   folder: string,
-  { field, keepsLost }: Pick<ListedPlace, 'field' | 'keepsLost'>,
+  { field, keepsLost }: Pick<DataPath, 'field' | 'keepsLost'>,
 ): Promise<Entry[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((cause: NodeJS.ErrnoException) => {
     throw new ThawError('SourceNotFound', `${field}: the folder ${folder} cannot be read (${cause.code})`, { cause });
   });
-  const shown = entries.filter(({ name }) => !isOfSystem(name)).sort((a, b) => compareNames(a.name, b.name));
+  const shown = entries.filter(({ name }) => !isSystemEntry(name)).sort((a, b) => compareNames(a.name, b.name));
   const listed: Entry[] = [];
   for (const entry of shown) {
     if (entry.name.includes('\uFFFD')) await requireReadableName(entry, { folder, field });
     const isFolder = entry.isSymbolicLink()
-      ? await leadsToFolder(entry, { folder, field, keepsLost })
+      ? await linksToFolder(entry, { folder, field, keepsLost })
       : entry.isDirectory();
     listed.push({ name: entry.name, isFolder });
   }
   return listed;
 }
 
-interface Around {
+interface EntryContext {
   readonly folder: string;
   readonly field: string;
 }
 
 /** Rejects a file name that is not UTF-8. Decoding such a name loses characters, so the file could not be opened. */
-async function requireReadableName({ name }: Dirent, { folder, field }: Around): Promise<void> {
+async function requireReadableName({ name }: Dirent, { folder, field }: EntryContext): Promise<void> {
   if (await lstat(path.join(folder, name)).catch(() => null)) return;
   const expected = 'rename the file, or extract its archive with the original code page';
   throw new ThawError('DataInvalid', `${field}: ${folder}: the file name "${name}" is not UTF-8; ${expected}`);
 }
 
-async function leadsToFolder(
+async function linksToFolder(
   { name }: Dirent,
-  { folder, field, keepsLost }: Around & Pick<ListedPlace, 'keepsLost'>,
+  { folder, field, keepsLost }: EntryContext & Pick<DataPath, 'keepsLost'>,
 ): Promise<boolean> {
   const link = path.join(folder, name);
   const target = await stat(link).catch((cause: NodeJS.ErrnoException) => {

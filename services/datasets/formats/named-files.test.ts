@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { namedFiles } from './named-files.ts';
+import { expandPath } from './named-files.ts';
 
 test('braces expand ranges and alternatives under the preceding folder', () => {
   for (const [location, folder, files] of [
@@ -8,9 +8,9 @@ test('braces expand ranges and alternatives under the preceding folder', () => {
     ['/data/{train,val}/{0..1}.tar', '/data', ['train/0.tar', 'train/1.tar', 'val/0.tar', 'val/1.tar']],
     ['/{7..7}.tar', '/', ['7.tar']],
   ] as const)
-    assert.deepEqual(namedFiles(location), { folder, files });
+    assert.deepEqual(expandPath(location), { folder, files });
 });
 
 test('other braces are a part of the name', () => {
-  for (const name of ['a', '{a}', '{3..2}', '{0..1000000}']) assert.equal(namedFiles(`/data/${name}.tar`), null, name);
+  for (const name of ['a', '{a}', '{3..2}', '{0..1000000}']) assert.equal(expandPath(`/data/${name}.tar`), null, name);
 });

@@ -1,6 +1,6 @@
 // Brace expansion of paths, as in shells and WebDataset: train-{000..099}.tar or {train,val}.tar.
 
-export interface NamedFiles {
+export interface ExpandedPath {
   /** The folder that contains all the files. */
   readonly folder: string;
   /** Paths below the folder, in the order of the pattern. */
@@ -8,8 +8,8 @@ export interface NamedFiles {
 }
 
 /** Expands a path with a brace pattern; null for any other path. */
-export function namedFiles(location: string): NamedFiles | null {
-  const files = unfolded(location);
+export function expandPath(location: string): ExpandedPath | null {
+  const files = expandBraces(location);
   if (files.length === 1 && files[0] === location) return null;
   const before = location.slice(0, location.indexOf('{'));
   const folder = before.slice(0, before.lastIndexOf('/'));
@@ -17,12 +17,12 @@ export function namedFiles(location: string): NamedFiles | null {
 }
 
 /** Expands all brace groups from left to right. */
-function unfolded(text: string): string[] {
+function expandBraces(text: string): string[] {
   const [braces, inner = ''] = /\{([^{}]+)\}/.exec(text) ?? [];
   const choices = braces === undefined ? null : choicesOf(inner);
   if (braces === undefined || choices === null) return [text];
   const start = text.indexOf(braces);
-  const after = unfolded(text.slice(start + braces.length));
+  const after = expandBraces(text.slice(start + braces.length));
   return choices.flatMap((choice) => after.map((rest) => text.slice(0, start) + choice + rest));
 }
 

@@ -2,14 +2,14 @@
 // formats.
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import type { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import type { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
-import type { Listed } from '../sample-list.ts';
-import type { WrittenSamples } from '../written-samples.ts';
+import type { SampleListing } from '../sample-list.ts';
+import type { ExtractedSamples } from '../written-samples.ts';
 import type { LabelWriter } from './label-writer.ts';
-import type { ListedPlace } from './listed-place.ts';
+import type { DataPath } from './listed-place.ts';
 
 export interface SampleFormat {
   /** The display name, which follows "expected" in messages: "YOLO", "one folder per class". */
@@ -18,7 +18,7 @@ export interface SampleFormat {
    * Detects this format at a path, opening only a few files; null if it does not match. Throws SourceNotFound or
    * DataInvalid if the dataset matches but is incomplete.
    */
-  find(dataPath: ListedPlace, options: SampleWishes): Promise<FoundData | null>;
+  find(dataPath: DataPath, options: SampleReadOptions): Promise<FoundData | null>;
   /**
    * Whether the first object of a JSON file has this format. Used to infer the task for formats that only their content
    * identifies.
@@ -30,18 +30,18 @@ export interface SampleFormat {
 
 export interface FoundData {
   /** Lists the samples with their labels. Throws SourceNotFound or DataInvalid. */
-  read(): Promise<Listed>;
+  read(): Promise<SampleListing>;
   /**
    * Returns the absolute paths of all files needed to read the dataset on another machine. Throws the same errors as
    * `read`.
    */
   files(): Promise<Iterable<string>>;
   /** Returns the annotation types that the first images have in addition to boxes; absent for other data. */
-  besideBoxes?(): Promise<readonly ('points' | 'outlines')[]>;
+  extraAnnotations?(): Promise<readonly ('points' | 'outlines')[]>;
 }
 
 /** Options for reading samples in any format. */
-export interface SampleWishes {
+export interface SampleReadOptions {
   /** The label type. Default: classes. */
   readonly labels?: Objective['labels'] | undefined;
   /** The modality's file extensions and other rules for sample files. */
@@ -63,9 +63,9 @@ export interface SampleWishes {
   /** The data rules that a resumed run started with; absent for the current rules. */
   readonly dataRules?: EarlierRules | undefined;
   /** Stores samples extracted from a table or a large file. Without it, such samples refer to the containing file. */
-  readonly written?: Pick<WrittenSamples, 'add'> | undefined;
+  readonly written?: Pick<ExtractedSamples, 'add'> | undefined;
   /** Cache of video durations. Without it, each file is probed again. */
-  readonly lengths?: Pick<KeptLengths, 'of'> | undefined;
+  readonly lengths?: Pick<DurationCache, 'of'> | undefined;
   /** Folder for cached indexes of large files. Without it, nothing is cached. */
   readonly cacheDirectory?: string | undefined;
   /** True for inference, where questions have no answers. */

@@ -2,20 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { listPlace } from '../list-samples.ts';
-import { listWriting } from '../written-samples.ts';
+import { listSamplesAt } from '../list-samples.ts';
+import { listWithExtraction } from '../written-samples.ts';
 import { writersOf } from './formats.ts';
 import type { SuggestedSample, WrittenFile } from './label-writer.ts';
 
-const signs = [
+const characters = [
   'Ada',
   'x7',
   'é',
@@ -35,7 +35,7 @@ const signs = [
   '{',
   '.',
 ];
-const text = fc.array(fc.constantFrom(...signs), { minLength: 2, maxLength: 12 }).map((parts) => parts.join(' '));
+const text = fc.array(fc.constantFrom(...characters), { minLength: 2, maxLength: 12 }).map((parts) => parts.join(' '));
 const classes = ['PER', '=x', "'+1", 'a, "b"'];
 
 /** What Label Studio exports once people have accepted its predictions. */
@@ -54,14 +54,19 @@ async function readBack(
   const all = Array.from(files, (file) => [file.path, accepted(file)] as const);
   await writeFiles(root, Object.fromEntries(all));
   const location = `${root}/${all[0]?.[0]}`;
-  const { samples, column, written } = await listWriting(`${root}/cache`, 'test', (written) =>
-    listPlace(location, 'DATA', { of: texts, labels, written }),
+  const { samples, column, written } = await listWithExtraction(`${root}/cache`, 'test', (written) =>
+    listSamplesAt(location, 'DATA', { of: textModality, labels, written }),
   );
   const { bytes } = written.facts();
   return Promise.all(
     samples.map(async ({ label, regions, ...sample }, i) => {
       const read = await readSampleFile({ ...sample, content: undefined, bytes: bytes[i] });
-      return { label, regions: regions && unpackRegions(regions), names: column.regionNames, text: read.toString() };
+      return {
+        label,
+        regions: regions && unpackAnnotations(regions),
+        names: column.annotationClasses,
+        text: read.toString(),
+      };
     }),
   );
 }

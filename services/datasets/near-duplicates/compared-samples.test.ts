@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedSamples } from './compared-samples.ts';
-import { keepSplitCheck, readSplitCheck } from './kept-check.ts';
+import { cacheSplitCheck, readSplitCheck } from './kept-check.ts';
 import { checkSplits } from './split-check.ts';
 
 const megabyte = 2 ** 20;
@@ -66,7 +66,7 @@ const check = { compared: { train: 1, validation: 0, test: 0 }, found: { validat
 test('a cached result applies only to the same dataset', async (context) => {
   const folder = await temporaryFolder(context);
   assert.equal(await readSplitCheck(folder, manifest), null);
-  await keepSplitCheck(folder, manifest, check);
+  await cacheSplitCheck(folder, manifest, check);
   assert.deepEqual(await readSplitCheck(folder, manifest), check);
   assert.equal(await readSplitCheck(folder, { ...manifest, digest: 'sha256:2' }), null);
 });
@@ -74,7 +74,7 @@ test('a cached result applies only to the same dataset', async (context) => {
 test('reading a cached result marks it as used, and other versions are ignored', async (context) => {
   const folder = await temporaryFolder(context);
   const name = 'lookalikes/sha256-1.json';
-  await keepSplitCheck(folder, manifest, check);
+  await cacheSplitCheck(folder, manifest, check);
   await utimes(`${folder}/${name}`, 0, 0);
   await readSplitCheck(folder, manifest);
   assert.ok((await stat(`${folder}/${name}`)).mtimeMs > 0);
@@ -85,7 +85,7 @@ test('reading a cached result marks it as used, and other versions are ignored',
 test('an unwritable cache folder does not fail the job', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { lookalikes: 'a file where the folder would be' });
-  await keepSplitCheck(folder, manifest, check);
+  await cacheSplitCheck(folder, manifest, check);
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 

@@ -2,16 +2,22 @@
 // the dataset.
 
 import type { NumberColumn } from '@thaw/common/data/columns.ts';
-import { type DataManifest, type SplitName, type Stretch, splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
+import {
+  type DataManifest,
+  type SplitName,
+  splitNames,
+  type TimeRange,
+  timeRangeOf,
+} from '@thaw/common/data/manifest.ts';
 import { type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 
 /** A sample that is compared with others. */
-export interface Chosen {
+export interface ComparedSample {
   readonly set: SplitName;
   readonly id: string;
   /** Path relative to the dataset root, or the URL of a remote sample. */
   readonly path: string;
-  readonly stretch?: Stretch | undefined;
+  readonly stretch?: TimeRange | undefined;
   /** The sample's byte range, if it is not a whole file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'>;
 }
@@ -28,21 +34,21 @@ const meanBytesMax = 700_000;
  * Selects evenly spaced samples from each split, up to the limits. The splits are interleaved in proportion to their
  * sizes, so a search that stops early has covered the same fraction of each.
  */
-export function comparedSamples({ sets }: DataManifest, limits = comparedMax): Chosen[] {
-  const ofSets = splitNames.flatMap((set) => {
+export function comparedSamples({ sets }: DataManifest, limits = comparedMax): ComparedSample[] {
+  const selected = splitNames.flatMap((set) => {
     const { ids, paths, byteLengths, offsets } = sets[set];
-    const rows = rowsToLookAt(byteLengths, limits[set]).filter((row) => (byteLengths[row] ?? 0) <= viewedBytesMax);
+    const rows = selectRows(byteLengths, limits[set]).filter((row) => (byteLengths[row] ?? 0) <= viewedBytesMax);
     return rows.map((row, i) => {
       const [id, path] = [ids.at(row) as string, paths.at(row) as string];
       const piece = offsets && { piece: { offset: offsets[row], bytes: byteLengths[row] } };
-      return { turn: i / rows.length, sample: { set, id, path, stretch: stretchOf(sets[set], row), ...piece } };
+      return { turn: i / rows.length, sample: { set, id, path, stretch: timeRangeOf(sets[set], row), ...piece } };
     });
   });
-  return ofSets.sort((a, b) => a.turn - b.turn).map(({ sample }) => sample);
+  return selected.sort((a, b) => a.turn - b.turn).map(({ sample }) => sample);
 }
 
 /** Indices of at most `most` rows, spread evenly over all of them; fewer where files are large. */
-function rowsToLookAt(byteLengths: NumberColumn, most: number): number[] {
+function selectRows(byteLengths: NumberColumn, most: number): number[] {
   const rows = byteLengths.length;
   let bytes = 0;
   for (const length of byteLengths) bytes += length;

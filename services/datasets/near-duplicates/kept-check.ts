@@ -5,7 +5,7 @@ import { readFile, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { SplitCheck } from '@thaw/common/results/report.ts';
-import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 
 /** Cache subfolder with one file per manifest digest. */
 export const splitCheckFolder = 'lookalikes';
@@ -17,22 +17,26 @@ const version = 1;
 export async function readSplitCheck(cacheDirectory: string, manifest: DataManifest): Promise<SplitCheck | null> {
   const file = fileOf(cacheDirectory, manifest);
   try {
-    const kept = JSON.parse(await readFile(file, 'utf8')) as KeptCheck;
-    if (kept.version !== version) return null;
+    const cached = JSON.parse(await readFile(file, 'utf8')) as CachedCheck;
+    if (cached.version !== version) return null;
     await utimes(file, new Date(), new Date()).catch(() => undefined);
-    return kept.check;
+    return cached.check;
   } catch {
     return null;
   }
 }
 
 /** Caches a result. Write errors are ignored: they only cause the search to be repeated. */
-export async function keepSplitCheck(cacheDirectory: string, manifest: DataManifest, check: SplitCheck): Promise<void> {
-  const kept: KeptCheck = { version, check };
-  await writeJsonWhole(fileOf(cacheDirectory, manifest), kept, 'caching near-duplicates').catch(() => undefined);
+export async function cacheSplitCheck(
+  cacheDirectory: string,
+  manifest: DataManifest,
+  check: SplitCheck,
+): Promise<void> {
+  const cached: CachedCheck = { version, check };
+  await writeJsonAtomic(fileOf(cacheDirectory, manifest), cached, 'caching near-duplicates').catch(() => undefined);
 }
 
-interface KeptCheck {
+interface CachedCheck {
   readonly version: number;
   readonly check: SplitCheck;
 }

@@ -5,42 +5,47 @@
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
+import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import type { Chosen } from './compared-samples.ts';
+import type { ComparedSample } from './compared-samples.ts';
 import { checkSplits } from './split-check.ts';
 
-export type ToLookalikes =
-  | { readonly kind: 'look'; readonly task: TaskName; readonly samples: readonly Chosen[]; readonly dataRoot: string }
+export type SearchRequest =
+  | {
+      readonly kind: 'look';
+      readonly task: TaskName;
+      readonly samples: readonly ComparedSample[];
+      readonly dataRoot: string;
+    }
   | { readonly kind: 'conclude' };
 
-let isEnough = false;
+let shouldStop = false;
 
-heedNetwork(networkEnvironment(process.env));
+configureNetwork(networkEnvironment(process.env));
 
 // The priority is set before anything is decoded, because threads inherit it from the one that starts them.
 if (!process.argv.includes('urgent')) {
   os.setPriority(os.constants.priority.PRIORITY_LOW);
-  stepBackAsSession();
+  lowerSessionPriority();
 }
 
 process.on('disconnect', () => process.exit(0));
-process.on('message', async (message: ToLookalikes) => {
+process.on('message', async (message: SearchRequest) => {
   if (message.kind === 'conclude') {
-    isEnough = true;
+    shouldStop = true;
     return;
   }
   const { task, samples, dataRoot } = message;
   const fingerprints = await modalityOf(task).openFingerprints();
-  process.send?.(await checkSplits(samples, { fingerprints, dataRoot, isEnough: () => isEnough }));
+  process.send?.(await checkSplits(samples, { fingerprints, dataRoot, isEnough: () => shouldStop }));
 });
 
 /**
  * Lowers the priority of this process's session. With Linux autogroup scheduling, a nice value applies only within
  * a session, and this process has its own. The file does not exist on other systems.
  */
-function stepBackAsSession(): void {
+function lowerSessionPriority(): void {
   try {
     writeFileSync('/proc/self/autogroup', String(os.constants.priority.PRIORITY_LOW));
   } catch {}

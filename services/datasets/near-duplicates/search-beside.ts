@@ -7,8 +7,8 @@ import type { SplitCheck } from '@thaw/common/results/report.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { comparedSamples } from './compared-samples.ts';
-import { keepSplitCheck, readSplitCheck } from './kept-check.ts';
-import type { ToLookalikes } from './main.ts';
+import { cacheSplitCheck, readSplitCheck } from './kept-check.ts';
+import type { SearchRequest } from './main.ts';
 import type { Checked } from './split-check.ts';
 
 export interface SearchOptions {
@@ -23,7 +23,7 @@ export interface SearchOptions {
 }
 
 /** A finished job waits for the search only up to this many samples, and at most this long. */
-const [wholeMax, wholeMilliseconds] = [1_000, 120_000];
+const [awaitedSamplesMax, waitMillisecondsMax] = [1_000, 120_000];
 
 export interface Search {
   /**
@@ -34,7 +34,7 @@ export interface Search {
   close(): Promise<void>;
 }
 
-export function searchBeside(options: SearchOptions): Search {
+export function searchInBackground(options: SearchOptions): Search {
   const search = readSplitCheck(options.cacheDirectory, options.manifest).then(
     (known): Search => (known ? { conclude: async () => known, close: async () => undefined } : startSearch(options)),
   );
@@ -46,7 +46,7 @@ export function searchBeside(options: SearchOptions): Search {
 
 interface StartedSearch extends Search {
   /** The result of the search; null if it failed or was closed. */
-  readonly answer: Promise<SplitCheck | null>;
+  readonly result: Promise<SplitCheck | null>;
 }
 
 /**
@@ -60,13 +60,13 @@ function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
   const child = fork(programFile('lookalikes'), isUrgent ? ['urgent'] : [], how);
   let urgent: StartedSearch | undefined;
   // A send fails only if the child has exited, and the exit handler reports the reason.
-  const send = (message: ToLookalikes): void => void child.send(message, () => undefined);
+  const send = (message: SearchRequest): void => void child.send(message, () => undefined);
   let isClosed = false;
   const gone = new Promise<void>((resolve) => {
     child.once('error', () => resolve());
     child.once('exit', () => resolve());
   });
-  const answer = new Promise<SplitCheck | null>((resolve) => {
+  const result = new Promise<SplitCheck | null>((resolve) => {
     const fail = (reason: string): void => {
       if (!isClosed) failed(reason);
       resolve(null);
@@ -75,7 +75,7 @@ function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
     child.once('exit', (code, signal) => fail(signal ? `terminated by ${signal}` : `exit code ${code}`));
     child.once('message', ({ check, isWhole }: Checked) => {
       isClosed = true;
-      resolve(isWhole ? keepSplitCheck(cacheDirectory, manifest, check).then(() => check) : check);
+      resolve(isWhole ? cacheSplitCheck(cacheDirectory, manifest, check).then(() => check) : check);
       child.disconnect();
     });
   });
@@ -91,15 +91,15 @@ function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
     },
   );
   return {
-    answer,
+    result,
     async conclude(): Promise<SplitCheck | null> {
-      if (isClosed || isUrgent || samples.length > wholeMax) {
+      if (isClosed || isUrgent || samples.length > awaitedSamplesMax) {
         if (!isClosed) send({ kind: 'conclude' });
-        return answer;
+        return result;
       }
       urgent = startSearch(options, true);
-      const timer = setTimeout(urgent.conclude, wholeMilliseconds);
-      const found = await Promise.race([answer, urgent.answer]);
+      const timer = setTimeout(urgent.conclude, waitMillisecondsMax);
+      const found = await Promise.race([result, urgent.result]);
       clearTimeout(timer);
       await this.close();
       return found;

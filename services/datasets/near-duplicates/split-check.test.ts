@@ -5,20 +5,20 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
-import { pictureFingerprints } from '@thaw/common/modalities/images/fingerprint.ts';
+import { imageFingerprints } from '@thaw/common/modalities/images/fingerprint.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
 import { smallBucket } from '../remote/testing/small-bucket.ts';
 import { comparedSamples } from './compared-samples.ts';
 import { readSplitCheck } from './kept-check.ts';
-import { searchBeside } from './search-beside.ts';
+import { searchInBackground } from './search-beside.ts';
 import { type CheckOptions, checkSplits } from './split-check.ts';
 
 let folder = '';
 let lookingAt: CheckOptions;
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-alike-'));
-  lookingAt = { fingerprints: pictureFingerprints, dataRoot: folder };
+  lookingAt = { fingerprints: imageFingerprints, dataRoot: folder };
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
@@ -27,8 +27,8 @@ function picture(name: string) {
   const stream = keyedStream(1, 'initialise', 'picture', name);
   const spots = Array.from({ length: 12 }, () => {
     const [x, y, r] = [stream.uniform() * 160, stream.uniform() * 120, 10 + stream.uniform() * 25];
-    const colour = [0, 0, 0].map(() => Math.floor(stream.uniform() * 256)).join(',');
-    return `<circle cx="${x}" cy="${y}" r="${r}" fill="rgb(${colour})"/>`;
+    const color = [0, 0, 0].map(() => Math.floor(stream.uniform() * 256)).join(',');
+    return `<circle cx="${x}" cy="${y}" r="${r}" fill="rgb(${color})"/>`;
   });
   const svg = `<svg xmlns="http://www.w3.org/2000/svg" width="160" height="120"><rect width="160" height="120" fill="#888"/>${spots.join('')}</svg>`;
   return sharp(Buffer.from(svg)).flatten();
@@ -133,11 +133,11 @@ it('runs in a child process, which finishes a small dataset and stops on request
     cacheDirectory: path.join(folder, 'cache'),
     failed,
   } as const;
-  const search = searchBeside(options);
+  const search = searchInBackground(options);
   const found = await search.conclude();
   assert.deepEqual(found?.compared, { train: 2, validation: 2, test: 0 });
   search.close();
-  const stopped = searchBeside({ ...options, manifest: { ...manifest, digest: 'sha256:cd' } });
+  const stopped = searchInBackground({ ...options, manifest: { ...manifest, digest: 'sha256:cd' } });
   stopped.close();
   assert.equal(await stopped.conclude(), null);
   assert.deepEqual(failures, []);
@@ -153,9 +153,9 @@ it('does not repeat a completed search on the same data', async () => {
     cacheDirectory,
     failed: (reason: string) => assert.fail(reason),
   } as const;
-  const first = searchBeside({ ...options, dataRoot: folder });
+  const first = searchInBackground({ ...options, dataRoot: folder });
   while (!(await readSplitCheck(cacheDirectory, manifest))) await delay(20);
-  const second = searchBeside({ ...options, dataRoot: 'nowhere' });
+  const second = searchInBackground({ ...options, dataRoot: 'nowhere' });
   const found = await second.conclude();
   assert.deepEqual(found?.compared, { train: 2, validation: 2, test: 0 });
   assert.deepEqual(found, await first.conclude());

@@ -7,9 +7,9 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Fingerprints } from '@thaw/common/modalities/modality.ts';
-import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
 import type { NearDuplicate, SplitCheck } from '@thaw/common/results/report.ts';
-import type { Chosen } from './compared-samples.ts';
+import type { ComparedSample } from './compared-samples.ts';
 
 export interface Checked {
   readonly check: SplitCheck;
@@ -19,7 +19,7 @@ export interface Checked {
 
 const nearDuplicatesListedMax = 24;
 
-interface Looked extends Chosen {
+interface Fingerprinted extends ComparedSample {
   readonly print: unknown;
 }
 
@@ -31,10 +31,10 @@ export interface CheckOptions {
 
 /** Compares one sample after the other until none is left, or `isEnough` returns true. Never throws. */
 export async function checkSplits(
-  samples: readonly Chosen[],
+  samples: readonly ComparedSample[],
   { fingerprints, dataRoot, isEnough = () => false }: CheckOptions,
 ): Promise<Checked> {
-  const looked: Record<SplitName, Looked[]> = { train: [], validation: [], test: [] };
+  const fingerprinted: Record<SplitName, Fingerprinted[]> = { train: [], validation: [], test: [] };
   let read = 0;
   for (const sample of samples) {
     if (isEnough()) break;
@@ -42,15 +42,15 @@ export async function checkSplits(
     if (bytes === null) continue;
     read += 1;
     const print = await fingerprints.of(bytes, sample.stretch).catch(() => null);
-    if (print) looked[sample.set].push({ ...sample, print });
+    if (print) fingerprinted[sample.set].push({ ...sample, print });
   }
-  const { train, validation, test } = looked;
-  const alikeIn = (later: readonly Looked[], earlier: readonly Looked[]): NearDuplicate[] =>
+  const { train, validation, test } = fingerprinted;
+  const nearDuplicatesIn = (later: readonly Fingerprinted[], earlier: readonly Fingerprinted[]): NearDuplicate[] =>
     later.flatMap((one) => {
-      const found = mostAlike(fingerprints, one, earlier);
+      const found = mostSimilar(fingerprints, one, earlier);
       return found ? [{ set: one.set as NearDuplicate['set'], id: one.id, ...found }] : [];
     });
-  const nearest = [...alikeIn(validation, train), ...alikeIn(test, [...train, ...validation])];
+  const nearest = [...nearDuplicatesIn(validation, train), ...nearDuplicatesIn(test, [...train, ...validation])];
   nearest.sort((a, b) => b.likeness - a.likeness || (a.id < b.id ? -1 : 1));
   const count = (set: SplitName): number => nearest.filter((one) => one.set === set).length;
   const check = {
@@ -64,7 +64,7 @@ export async function checkSplits(
 /** Timeout for downloading one sample, so that an unresponsive server cannot block a finished job. */
 const fetchMilliseconds = 30_000;
 
-async function readSample({ path: location, piece }: Chosen, dataRoot: string): Promise<Buffer> {
+async function readSample({ path: location, piece }: ComparedSample, dataRoot: string): Promise<Buffer> {
   const isHere = !/^https?:/.test(location);
   if (piece && isHere)
     return readSampleFile({
@@ -75,7 +75,7 @@ async function readSample({ path: location, piece }: Chosen, dataRoot: string): 
     });
   if (isHere) return readFile(path.resolve(dataRoot, location));
   const { offset = 0, bytes = 0 } = piece ?? {};
-  const response = await fetchOutside(new URL(location), {
+  const response = await fetchExternal(new URL(location), {
     ...(piece && { headers: { range: `bytes=${offset}-${offset + bytes - 1}` } }),
     redirect: 'error',
     signal: AbortSignal.timeout(fetchMilliseconds),
@@ -84,12 +84,12 @@ async function readSample({ path: location, piece }: Chosen, dataRoot: string): 
   return Buffer.from(await response.arrayBuffer());
 }
 
-function mostAlike(
+function mostSimilar(
   fingerprints: Fingerprints,
-  one: Looked,
-  others: readonly Looked[],
+  one: Fingerprinted,
+  others: readonly Fingerprinted[],
 ): Pick<NearDuplicate, 'other' | 'likeness'> | null {
-  let best: { other: Looked; likeness: number } | null = null;
+  let best: { other: Fingerprinted; likeness: number } | null = null;
   for (const other of others) {
     const found = fingerprints.likeness(one.print, other.print);
     if (found !== null && (best === null || found > best.likeness)) best = { other, likeness: found };

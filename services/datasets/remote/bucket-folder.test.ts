@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { findSamples, indexDataSet } from '../index-data-set.ts';
+import { findSamples, indexDataset } from '../index-data-set.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { listRemote } from './remote-source.ts';
 import { smallBucket } from './testing/small-bucket.ts';
@@ -19,7 +19,7 @@ async function listed(context: TestContext, objects: Parameters<typeof smallBuck
   const s3 = { endpoint: await smallBucket(context, objects) };
   const told: string[] = [];
   const found = await listRemote(
-    { source: 's3://data', split, of: pictures, ...spec },
+    { source: 's3://data', split, of: imageModality, ...spec },
     { s3, fetching: (what) => void told.push(what) },
   );
   return {
@@ -75,7 +75,10 @@ test('a split folder next to the classes of a bucket is a split, except under ea
   assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
   assert.deepEqual([...looked.bytes], [1, 2, 3]);
   const s3 = { endpoint: await smallBucket(context, objects) };
-  const { samples, warnings } = await listRemote({ source: 's3://data', split, of: pictures }, { s3, dataRules: 3 });
+  const { samples, warnings } = await listRemote(
+    { source: 's3://data', split, of: imageModality },
+    { s3, dataRules: 3 },
+  );
   assert.deepEqual(samples.labels, ['cat', 'dog', 'test']);
   assert.match(warnings.join(), /folder test .*as a class/);
 });
@@ -117,7 +120,7 @@ test('tars that a pattern names are taken in the order of their names, and all h
 test('a sample next to tars makes a class folder dataset, but a class list is not a sample', async (context) => {
   assert.deepEqual((await listed(context, { '0.tar': tar, 'a.png': '', 'cat/1.png': '' })).lines, ['cat/1.png cat']);
   const objects = { '0.tar': tarFile({ 'a.txt': 'Hello', 'a.cls': '1' }), 'classes.txt': 'spam\nham' };
-  assert.deepEqual((await listed(context, objects, { of: texts })).lines, ['0.tar/a.txt ham']);
+  assert.deepEqual((await listed(context, objects, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
 test('a file with any name is a table if the job sets the format, or on a web server', async (context) => {
@@ -140,7 +143,7 @@ test('a tar that changes while it is listed is rejected', async (context) => {
     { '0.tar': tarFile({ 'a.jpg': 'another', 'a.cls': '1' }) },
     { '0.tar': tar },
   );
-  await assert.rejects(listRemote({ source: 's3://data', split, of: pictures }, { s3: { endpoint } }), {
+  await assert.rejects(listRemote({ source: 's3://data', split, of: imageModality }, { s3: { endpoint } }), {
     code: 'DataInvalid',
     message: /^s3:\/\/data\/0\.tar changed /,
   });
@@ -161,7 +164,7 @@ test('a table in a bucket has the groups that the job names, and the lines of th
       [1, 2],
     ],
   );
-  assert.deepEqual([samples.missing, samples.placeOf('dog')], [['gone.png'], 's3://data/a.csv:4']);
+  assert.deepEqual([samples.missing, samples.locationOf('dog')], [['gone.png'], 's3://data/a.csv:4']);
 });
 
 const refusals: readonly (readonly [what: string, Record<string, string>, Partial<DataSpec>, code: string, RegExp])[] =
@@ -216,9 +219,9 @@ test('rejected on a web server: a folder, bounding boxes and inline texts', asyn
   for (const [spec, code, message] of [
     [{ source: address, format: 'imageFolder' }, 'JobInvalid', /cannot be listed; expected https:/],
     [{ source: `${address}/a.json`, labels: 'boxes' }, 'NotSupported', /a\.json is remote/],
-    [{ source: `${address}/a.csv`, of: texts }, 'NotSupported', /a\.csv contains inline texts/],
+    [{ source: `${address}/a.csv`, of: textModality }, 'NotSupported', /a\.csv contains inline texts/],
   ] as const)
-    await assert.rejects(findSamples({ split, of: pictures, ...spec }, directories), { code, message });
+    await assert.rejects(findSamples({ split, of: imageModality, ...spec }, directories), { code, message });
 });
 
 const names = ['cat', 'dog'].flatMap((label) => [1, 2, 3, 4, 5].map((i) => `${label}/${i}.png`));
@@ -233,8 +236,8 @@ for (const [what, source, objectsWith] of [
   test(`a bucket with ${what} has another digest once a sample has other bytes of the same length`, async (context) => {
     const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
     const indexed = async (content: string) =>
-      indexDataSet(
-        { source, split, of: pictures },
+      indexDataset(
+        { source, split, of: imageModality },
         { ...directories, s3: { endpoint: await smallBucket(context, objectsWith(content)) } },
       );
     const [before, after] = [await indexed('old'), await indexed('new')];
@@ -247,7 +250,7 @@ test('a tar of a bucket that was replaced by one of the same length is read agai
   const cacheDirectory = await temporaryFolder(context);
   for (const label of ['cat', 'dog']) {
     const endpoint = await smallBucket(context, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': '1', 'a.kind': label }) });
-    const spec = { source: 's3://data', split, of: pictures, columns: { label: 'kind' } };
+    const spec = { source: 's3://data', split, of: imageModality, columns: { label: 'kind' } };
     assert.deepEqual((await listRemote(spec, { s3: { endpoint }, cacheDirectory })).samples.labels, [label]);
   }
 });
@@ -258,7 +261,7 @@ test("a table on a web server uses the job's columns and encoding, and its diges
     'b.csv': 'Bild,Art\n1.png,Café\n2.png,Cafe\u0301',
   };
   const address = `${await smallBucket(context, lists)}/data`;
-  const spec = { split, of: pictures, columns: { path: 'Bild', label: 'Art' } };
+  const spec = { split, of: imageModality, columns: { path: 'Bild', label: 'Art' } };
   const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
   const latin = await findSamples({ ...spec, source: `${address}/a.csv`, encoding: 'windows-1252' }, directories);
   const twoWays = await findSamples({ ...spec, source: `${address}/b.csv` }, directories);
@@ -266,5 +269,5 @@ test("a table on a web server uses the job's columns and encoding, and its diges
   const files = await latin.filesOf();
   assert.ok('looks' in files);
   const stamp = createHash('sha256').update(lists['a.csv']).digest('hex').slice(0, 32);
-  assert.deepEqual([[...files.looks], files.isOfServer, latin.remote?.hasEtags], [[stamp, stamp], true, false]);
+  assert.deepEqual([[...files.looks], files.isFromServer, latin.remote?.hasEtags], [[stamp, stamp], true, false]);
 });

@@ -4,27 +4,27 @@
 import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { etagLook } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-look.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { readClasses } from '../formats/folders/class-folder.ts';
-import { setWithin } from '../formats/folders/set-folders.ts';
-import { type FolderListing, isOfSystem } from '../formats/listed-place.ts';
-import type { Listed } from '../sample-list.ts';
+import { splitInName } from '../formats/folders/set-folders.ts';
+import { type FolderListing, isSystemEntry } from '../formats/listed-place.ts';
+import type { SampleListing } from '../sample-list.ts';
 
 /** Maximum number of folders listed concurrently. */
 const classesMax = 8;
 
-export interface RemoteSamples extends Listed {
+export interface RemoteSamples extends SampleListing {
   /** Size of each sample's file; NaN if the server did not report it. */
   readonly bytes: Column<number>;
   /** Stamp of each sample: a 32-digit hexadecimal digest of its ETag, used to detect changes. */
   readonly looks: Column<string>;
 }
 
-interface Wishes {
+interface BucketOptions {
   /** The job field to name in errors. */
   readonly field: string;
   readonly of: SampleFiles;
@@ -32,7 +32,10 @@ interface Wishes {
 }
 
 /** Lists the samples in class folders, which may be nested in split folders. Throws SourceNotFound or DataInvalid. */
-export async function readBucketFolder(root: BucketRoot, { field, of, dataRules }: Wishes): Promise<RemoteSamples> {
+export async function readBucketFolder(
+  root: BucketRoot,
+  { field, of, dataRules }: BucketOptions,
+): Promise<RemoteSamples> {
   const all = await listingOf(root, field);
   const listed = readClasses(all, { root: root.shown, field, of, dataRules });
   const [bytes, looks]: [number[], TextList] = [[], new TextList()];
@@ -53,18 +56,18 @@ type BucketListing = FolderListing & Pick<RemoteSamples, 'bytes' | 'looks'>;
 /** Lists the root recursively, without system files. Nested folders are inferred from object keys. */
 async function listingOf(root: BucketRoot, field: string): Promise<BucketListing> {
   const top = await allIn(root, '', { field, isFlat: true });
-  const names = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isOfSystem(name));
+  const names = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isSystemEntry(name));
   const [files, looks, bytes]: [TextList, TextList, number[]] = [new TextList(), new TextList(), []];
   const folders = new Set<string>();
   const add = (object: ListedObject): void => {
     const parts = object.path.split('/');
     for (const [depth, part] of parts.entries()) {
-      if (isOfSystem(part)) return;
+      if (isSystemEntry(part)) return;
       if (depth < parts.length - 1) folders.add(parts.slice(0, depth + 1).join('/'));
     }
     files.push(object.path);
     bytes.push(object.bytes);
-    looks.push(etagLook(object.etag));
+    looks.push(etagStamp(object.etag));
   };
   for (const object of top.objects) add(object);
   const listings = aheadOf(names, classesMax, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
@@ -76,7 +79,7 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
 }
 
 /** Lists the folders that contain `paths`, and returns their objects by path. Paths are relative to the root. */
-export async function objectsBeside(
+export async function siblingObjects(
   root: BucketRoot,
   paths: Column<string>,
   field: string,
@@ -90,9 +93,9 @@ export async function objectsBeside(
 }
 
 /** Lists the objects directly in a folder or in its split folders. A dataset of tars has few of them. */
-export async function objectsOfSets(root: BucketRoot, field: string): Promise<ListedObject[]> {
+export async function objectsInSplits(root: BucketRoot, field: string): Promise<ListedObject[]> {
   const top = await allIn(root, '', { field, isFlat: true });
-  const sets = top.folders.filter((folder) => setWithin(folder) !== undefined);
+  const sets = top.folders.filter((folder) => splitInName(folder) !== undefined);
   const inner = await Promise.all(sets.map((folder) => allIn(root, folder, { field, isFlat: true })));
   return [top, ...inner].flatMap(({ objects }) => objects);
 }
@@ -119,16 +122,16 @@ async function* aheadOf<Result>(
   ahead: number,
   work: (key: string) => Promise<Result>,
 ): AsyncGenerator<readonly [string, Result]> {
-  const under = new Map<string, Promise<Result>>();
+  const inFlight = new Map<string, Promise<Result>>();
   for (const [i, key] of keys.entries()) {
     for (const next of keys.slice(i, i + ahead)) {
-      if (under.has(next)) continue;
+      if (inFlight.has(next)) continue;
       const started = work(next);
       // An error is thrown where the result is awaited.
       started.catch(() => undefined);
-      under.set(next, started);
+      inFlight.set(next, started);
     }
-    yield [key, await (under.get(key) as Promise<Result>)];
-    under.delete(key);
+    yield [key, await (inFlight.get(key) as Promise<Result>)];
+    inFlight.delete(key);
   }
 }

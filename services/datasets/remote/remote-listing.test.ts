@@ -5,12 +5,12 @@ import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { filesOf } from './remote-listing.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 
-const lookOf = (content: string): string => createHash('md5').update(content).digest('hex');
+const stampOf = (content: string): string => createHash('md5').update(content).digest('hex');
 
 test('a sample that has changed since it was listed is rejected, if files are identified by their ETags', async (context) => {
   const root = bucketRoot('s3://data', 'data', { endpoint: await smallBucket(context, { 'a.png': 'new' }) });
   const read = async (hasEtags: boolean, listedAs: string) =>
-    String(await filesOf(root, hasEtags).read({ path: 'a.png', look: lookOf(listedAs) }));
+    String(await filesOf(root, hasEtags).read({ path: 'a.png', look: stampOf(listedAs) }));
   assert.deepEqual([await read(true, 'new'), await read(false, 'old')], ['new', 'new']);
   await assert.rejects(read(true, 'old'), {
     code: 'DataInvalid',

@@ -2,17 +2,17 @@
 
 import { DigestColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { etagLook } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-look.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
-import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { RemoteRoot } from '@thaw/fetching/remote-root.ts';
-import type { LookedAt } from '../digests/digest-files.ts';
+import type { StampedFiles } from '../digests/digest-files.ts';
 import type { SampleList } from '../sample-list.ts';
 
 export interface RemoteListing {
@@ -21,20 +21,20 @@ export interface RemoteListing {
   readonly format: DataFormat;
   readonly samples: SampleList;
   readonly warnings: readonly string[];
-  readonly looked: LookedAt;
+  readonly looked: StampedFiles;
   /** Base URL of the manifest's paths. */
   readonly root: string;
   readonly remote: RemoteFiles;
 }
 
-export interface RemoteOptions extends MayFetch {
+export interface RemoteOptions extends WithDownloadListener {
   readonly s3?: S3Environment | undefined;
   /** The cache folder, for tar indexes. */
   readonly cacheDirectory?: string | undefined;
   readonly dataRules?: EarlierRules | undefined;
 }
 
-const addressSeconds = 3600;
+const signedUrlSeconds = 3600;
 
 /** Returns access to the files under a URL. `hasEtags` is true if the manifest identifies files by ETag. */
 export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
@@ -45,13 +45,13 @@ export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
       const part = offset === undefined ? undefined : { offset, bytes: length };
       if (part?.bytes === 0) return Buffer.alloc(0);
       const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax: sampleBytesMax, part });
-      if (!hasEtags || look === undefined || etagLook(etag ?? '') === look) return bytes;
+      if (!hasEtags || look === undefined || etagStamp(etag ?? '') === look) return bytes;
       const found = `${file.shown}: the ETag ${etag} differs from the one at the start of the job`;
       throw new ThawError('DataInvalid', `${found}: the data changed during the run`);
     },
     async addressOf(path) {
       const { server, url } = root.fileAt(path);
-      return (await server.readable(url, addressSeconds)).href;
+      return (await server.readable(url, signedUrlSeconds)).href;
     },
   };
 }

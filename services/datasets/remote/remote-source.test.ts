@@ -11,7 +11,7 @@ import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type S3Server, startS3Server } from '../../../test/support/s3/s3-server.ts';
-import { type IndexedDataSet, indexDataSet } from '../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../index-data-set.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 const odd = 'odd (a)+100%é';
@@ -59,15 +59,15 @@ after(async () => {
   for (const ending of endings) await ending();
 });
 
-function indexed(source: string, s3?: S3Environment, missingMax?: number): Promise<IndexedDataSet> {
-  return indexDataSet(
+function indexed(source: string, s3?: S3Environment, missingMax?: number): Promise<IndexedDataset> {
+  return indexDataset(
     { source, split, of: modalityOf('imageClassification'), missingMax },
     { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), s3 },
   );
 }
 
 /** The manifest that trainers receive, without digests and stamps. */
-function toldOf({ manifest: { classes, sets } }: IndexedDataSet): unknown {
+function toldOf({ manifest: { classes, sets } }: IndexedDataset): unknown {
   const columns = splitNames.map((set) => {
     const { ids, paths, labels, byteLengths } = sets[set];
     return [[...ids], [...paths], [...labels], [...byteLengths]];
@@ -157,8 +157,8 @@ describe('a table on a web server', () => {
   }
 
   it('names files that are next to it', async () => {
-    const pictures = Object.fromEntries(Object.entries(files).map(([name, text]) => [`/sets/${name}`, text]));
-    const address = await serving({ ...pictures, '/sets/list.csv': list });
+    const images = Object.fromEntries(Object.entries(files).map(([name, text]) => [`/sets/${name}`, text]));
+    const address = await serving({ ...images, '/sets/list.csv': list });
     const found = await indexed(`${address}/sets/list.csv?key=secret`);
     assert.equal(found.root, `${address}/sets`);
     assert.deepEqual([...found.manifest.sets.train.byteLengths], []);
@@ -188,7 +188,7 @@ describe('a table on a web server', () => {
       labels: 'numbers',
       of: modalityOf('imageClassification'),
     } as const;
-    const { warnings } = await indexDataSet(spec, {
+    const { warnings } = await indexDataset(spec, {
       baseDirectory: folder,
       cacheDirectory: path.join(folder, 'cache'),
     });

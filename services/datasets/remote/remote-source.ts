@@ -3,26 +3,26 @@
 
 import { createHash } from 'node:crypto';
 import { DigestColumn, textColumn } from '@thaw/common/data/columns.ts';
-import { etagLook } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-look.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { type RemoteFile, readRemote } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
-import { fitTars } from '../formats/formats.ts';
-import { readCsvList } from '../formats/tables/csv-list.ts';
+import { supportsTars } from '../formats/formats.ts';
+import { readSampleTable } from '../formats/tables/csv-list.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
-import { eachByItself } from '../splits/likely-groups.ts';
-import { objectsBeside, readBucketFolder } from './bucket-folder.ts';
+import { noGrouping } from '../splits/likely-groups.ts';
+import { readBucketFolder, siblingObjects } from './bucket-folder.ts';
 import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './remote-listing.ts';
 import { listRemoteTars } from './remote-tars.ts';
 import { withoutMissing } from './without-missing.ts';
 
 const field = 'spec.data.source';
 /** Extensions that identify an object key as a table instead of a folder. */
-const listNames = /\.(csv|tsv|txt|jsonl?|ndjson)$/i;
-const listBytesMax = 2 ** 30;
+const tableNames = /\.(csv|tsv|txt|jsonl?|ndjson)$/i;
+const tableBytesMax = 2 ** 30;
 
 export function isRemoteData(source: string): boolean {
   return /^(s3|https?):/.test(source);
@@ -33,18 +33,18 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
   const { source, format } = spec;
   const { s3 = {}, fetching, dataRules } = options;
   const isInBucket = source.startsWith('s3:');
-  const isNamedList = !isInBucket || listNames.test(source);
+  const isNamedList = !isInBucket || tableNames.test(source);
   const isList = !isTar(source) && (format === 'csv' || (format === undefined && isNamedList));
   if (!isInBucket && !isList && !isTar(source)) {
     const expected = 'expected https://HOST/FILE.csv, or tars as https://HOST/{00..99}.tar';
     throw new ThawError('JobInvalid', `${field}: folders on a web server cannot be listed; ${expected}`);
   }
-  if (isList) return isInBucket ? listOfBucket(spec, options) : listOfWeb(webRoot(source, field), spec, options);
-  if (spec.split.kind === 'hash' && ![undefined, eachByItself].includes(spec.split.group)) {
+  if (isList) return isInBucket ? readBucketTable(spec, options) : readWebTable(webRoot(source, field), spec, options);
+  if (spec.split.kind === 'hash' && ![undefined, noGrouping].includes(spec.split.group)) {
     const expected = `expected a CSV with columns path, label and ${spec.split.group}`;
     throw new ThawError('DataInvalid', `spec.data.split.group: a folder has no columns; ${expected}`);
   }
-  const tars = fitTars(spec.labels) ? await listRemoteTars(spec, options) : null;
+  const tars = supportsTars(spec.labels) ? await listRemoteTars(spec, options) : null;
   if (tars) return tars;
   if (format === 'webdataset') {
     throw new ThawError('DataInvalid', `${field}: found no .tar in ${source}; expected tar shards, or no format`);
@@ -52,37 +52,37 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
   const root = bucketRoot(source, field, s3);
   fetching?.(`the listing of ${root.shown}`);
   const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules });
-  const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isOfServer: true };
+  const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isFromServer: true };
   const { shown } = root;
   return { place: shown, format: 'imageFolder', samples, warnings, looked, root: shown, remote: filesOf(root, true) };
 }
 
-async function listOfBucket(spec: DataSpec, { s3 = {}, ...options }: RemoteOptions): Promise<RemoteListing> {
+async function readBucketTable(spec: DataSpec, { s3 = {}, ...options }: RemoteOptions): Promise<RemoteListing> {
   const [, folder = '', name = ''] = /^(s3:\/\/.+)\/([^/]+)$/.exec(spec.source) ?? [];
   const root: BucketRoot = bucketRoot(folder, field, s3);
   const list = root.fileAt(name);
   const { samples: listed, warnings } = await samplesOf(list, { root, spec, ...options });
   const pathOf = (file: string): string => file.slice(root.shown.length + 1);
-  const objects = await objectsBeside(root, textColumn(listed.files, pathOf), field);
+  const objects = await siblingObjects(root, textColumn(listed.files, pathOf), field);
   const samples = withoutMissing(listed, { root: root.shown, isThere: (file) => objects.has(pathOf(file)) });
   const facts = Array.from(samples.files, (file) => objects.get(pathOf(file)) as ListedObject);
   const looked = {
     bytes: Float64Array.from(facts, ({ bytes }) => bytes),
-    looks: digestsOf(facts.map(({ etag }) => etagLook(etag))),
-    isOfServer: true,
+    looks: digestsOf(facts.map(({ etag }) => etagStamp(etag))),
+    isFromServer: true,
   };
   const found = { place: list.shown, format: 'csv', samples, warnings, looked } as const;
   return { ...found, root: root.shown, remote: filesOf(root, true) };
 }
 
-async function listOfWeb(
+async function readWebTable(
   root: ReturnType<typeof webRoot>,
   spec: DataSpec,
   options: RemoteOptions,
 ): Promise<RemoteListing> {
   const { samples, warnings, digest } = await samplesOf(root.list, { root, spec, ...options });
   const looks = new DigestColumn(Buffer.alloc((samples.length * contentDigits) / 2, digest, 'hex'), contentDigits);
-  const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), looks, isOfServer: true };
+  const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), looks, isFromServer: true };
   const warning =
     `changes to the files listed in ${root.list.shown} are not detected: cached results are reused until that ` +
     'table changes; use --fresh to recompute them';
@@ -98,10 +98,10 @@ interface ListOptions extends Omit<RemoteOptions, 's3'> {
 async function samplesOf(list: RemoteFile, { root, spec, dataRules, fetching }: ListOptions) {
   const { split, labels, columns, encoding, of, missingMax } = spec;
   fetching?.(list.shown);
-  const { bytes } = await readRemote(list, field, { bytesMax: listBytesMax, fetching });
+  const { bytes } = await readRemote(list, field, { bytesMax: tableBytesMax, fetching });
   const group = split.kind === 'hash' ? split.group : undefined;
   const remote = { bytes, root: root.shown };
   const options = { labels, of, group, columns, encoding, mayMiss: missingMax !== undefined, dataRules };
-  const listed = await readCsvList(list.shown, field, { ...options, remote });
+  const listed = await readSampleTable(list.shown, field, { ...options, remote });
   return { ...listed, digest: createHash('sha256').update(bytes).digest('hex').slice(0, contentDigits) };
 }

@@ -10,7 +10,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { startS3Server } from '../../../test/support/s3/s3-server.ts';
-import { type IndexedDataSet, indexDataSet } from '../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../index-data-set.ts';
 
 /** Ten samples of two classes, each larger than what is read of a tar at once. */
 const tarOf = (shard: number): Buffer => {
@@ -25,13 +25,13 @@ const bytesOf = (name: string): Buffer => Buffer.alloc(300_000, name);
 const tars = { 'train-0.tar': tarOf(0), 'train-1.tar': tarOf(1), 'val-0.tar': tarOf(2), 'test-0.tar': tarOf(3) };
 const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
 
-async function indexed(source: string, cacheDirectory: string, s3?: S3Environment): Promise<IndexedDataSet> {
+async function indexed(source: string, cacheDirectory: string, s3?: S3Environment): Promise<IndexedDataset> {
   const of = modalityOf('imageClassification');
-  return indexDataSet({ source, split, of }, { baseDirectory: '/', cacheDirectory, s3 });
+  return indexDataset({ source, split, of }, { baseDirectory: '/', cacheDirectory, s3 });
 }
 
 /** The location-independent part of the manifest. */
-function toldOf({ manifest: { classes, sets } }: IndexedDataSet): unknown {
+function toldOf({ manifest: { classes, sets } }: IndexedDataset): unknown {
   const columns = splitNames.map((set) => {
     const { ids, paths, labels, byteLengths, offsets = [] } = sets[set];
     return [[...ids], [...paths], [...labels], [...byteLengths], [...offsets]];
@@ -39,7 +39,7 @@ function toldOf({ manifest: { classes, sets } }: IndexedDataSet): unknown {
   return [classes, columns];
 }
 
-async function requireSamples({ manifest, remote }: IndexedDataSet): Promise<void> {
+async function requireSamples({ manifest, remote }: IndexedDataset): Promise<void> {
   const { ids, paths, looks, byteLengths, offsets } = manifest.sets.test;
   for (const [row, id] of [...ids].entries()) {
     const place = { path: paths.at(row) as string, offset: offsets?.[row], bytes: byteLengths[row] };

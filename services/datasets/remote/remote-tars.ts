@@ -1,22 +1,22 @@
 // Indexes tars in a bucket or on a web server with range requests. The headers give each sample's byte range, so
 // trainers download only samples.
 
-import { etagLook } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-look.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
-import { eachAhead } from '../each-ahead.ts';
+import { mapConcurrently } from '../each-ahead.ts';
 import { type ClassList, classListIn, isClassList } from '../formats/annotations/classes/class-list.ts';
-import { isFileOf } from '../formats/listed-place.ts';
-import { namedFiles } from '../formats/named-files.ts';
-import { type TarPlace, tarReader } from '../formats/tars/kept-tars.ts';
-import { packedRemedy } from '../formats/tars/tar-members.ts';
-import { isPackedTar, isTar } from '../formats/tars/tar-names.ts';
+import { isSampleFile } from '../formats/listed-place.ts';
+import { expandPath } from '../formats/named-files.ts';
+import { type TarSource, tarReader } from '../formats/tars/kept-tars.ts';
+import { compressedRemedy } from '../formats/tars/tar-members.ts';
+import { isCompressedTar, isTar } from '../formats/tars/tar-names.ts';
 import { listTars, type ReadTar } from '../formats/tars/tar-set.ts';
 import type { DataSpec } from '../list-samples.ts';
-import { objectsBeside, objectsOfSets } from './bucket-folder.ts';
+import { objectsInSplits, siblingObjects } from './bucket-folder.ts';
 import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './remote-listing.ts';
 
 const field = 'spec.data.source';
@@ -52,24 +52,24 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   });
   const classes = labels === 'numbers' || classList === undefined ? null : await classesIn(root, classList);
   const about = { field, root: shown, names: tars.map(({ path }) => path), of, hasLabels, classes };
-  const { samples, warnings } = await listTars(eachAhead(tars, read, atOnce), about);
-  const stamps = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagLook(etag)]));
+  const { samples, warnings } = await listTars(mapConcurrently(tars, read, atOnce), about);
+  const stamps = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagStamp(etag)]));
   const looked = {
     bytes: Float64Array.from(samples.lengths),
     looks: digestsOf(Array.from(samples.files, (file) => stamps.get(file) as string)),
-    isOfServer: true,
+    isFromServer: true,
   };
   const hasEtags = tars.every(({ etag }) => etag !== '');
-  const place = { place: spec.source, format: 'webdataset', root: shown } as const;
-  return { ...place, samples, warnings, looked, remote: filesOf(root, hasEtags) };
+  const origin = { place: spec.source, format: 'webdataset', root: shown } as const;
+  return { ...origin, samples, warnings, looked, remote: filesOf(root, hasEtags) };
 }
 
 async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions): Promise<FoundTars | null> {
   if (isTar(source)) {
     const [, above = '', name = ''] = /^(.+)\/([^/]+)$/.exec(source) ?? [];
-    const { folder, files } = namedFiles(source) ?? { folder: above, files: [name] };
+    const { folder, files } = expandPath(source) ?? { folder: above, files: [name] };
     const root = bucketRoot(folder, field, s3);
-    const objects = await objectsBeside(root, files, field);
+    const objects = await siblingObjects(root, files, field);
     const missing = files.filter((file) => !objects.has(file));
     if (missing.length > 0) {
       const absent = `${missing.length} of ${files.length} tars are missing, such as ${missing[0]}`;
@@ -79,10 +79,11 @@ async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions
     return { root, tars: sorted(files.map((file) => objects.get(file) as ListedObject)), classList };
   }
   const root = bucketRoot(source, field, s3);
-  const objects = await objectsOfSets(root, field);
-  if (objects.some(({ path }) => isFileOf(of, path) && !isClassList(path))) return null;
-  const packed = objects.find(({ path }) => isPackedTar(path));
-  if (packed) throw new ThawError('DataInvalid', `${field}: found ${root.shown}/${packed.path}; ${packedRemedy}`);
+  const objects = await objectsInSplits(root, field);
+  if (objects.some(({ path }) => isSampleFile(of, path) && !isClassList(path))) return null;
+  const compressed = objects.find(({ path }) => isCompressedTar(path));
+  if (compressed)
+    throw new ThawError('DataInvalid', `${field}: found ${root.shown}/${compressed.path}; ${compressedRemedy}`);
   const tars = objects.filter(({ path }) => isTar(path));
   const classList = objects.find(({ path }) => isClassList(path))?.path;
   return tars.length === 0 ? null : { root, tars: sorted(tars), classList };
@@ -92,9 +93,9 @@ async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions
 async function tarsOfWeb({ source }: DataSpec): Promise<FoundTars | null> {
   if (!isTar(source)) return null;
   const [, above = '', name = ''] = /^(.+)\/([^/]+)$/.exec(source) ?? [];
-  const { folder, files } = namedFiles(source) ?? { folder: above, files: [name] };
+  const { folder, files } = expandPath(source) ?? { folder: above, files: [name] };
   const root = webRoot(`${folder}/${files[0]}`, field);
-  const look = async (path: string): Promise<ListedObject> => {
+  const statTar = async (path: string): Promise<ListedObject> => {
     const { etag, fileBytes = 0 } = await readRemote(root.fileAt(path), field, {
       bytesMax: 1,
       part: { offset: 0, bytes: 1 },
@@ -102,7 +103,7 @@ async function tarsOfWeb({ source }: DataSpec): Promise<FoundTars | null> {
     return { path, bytes: fileBytes, etag: etag ?? '' };
   };
   const tars: ListedObject[] = [];
-  for await (const tar of eachAhead(files, look, atOnce)) tars.push(tar);
+  for await (const tar of mapConcurrently(files, statTar, atOnce)) tars.push(tar);
   return { root, tars: sorted(tars) };
 }
 
@@ -110,10 +111,10 @@ function sorted(tars: readonly ListedObject[]): ListedObject[] {
   return tars.toSorted((one, other) => compareNames(one.path, other.path));
 }
 
-function tarAt(root: RemoteRoot, { path, bytes: fileBytes, etag }: ListedObject): TarPlace {
+function tarAt(root: RemoteRoot, { path, bytes: fileBytes, etag }: ListedObject): TarSource {
   const file = root.fileAt(path);
   return {
-    look: [file.shown, fileBytes, etag].join(' '),
+    stamp: [file.shown, fileBytes, etag].join(' '),
     use: (work) =>
       work({
         ...{ shown: file.shown, bytes: fileBytes, steps },

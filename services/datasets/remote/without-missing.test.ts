@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataSet } from '../index-data-set.ts';
+import { indexDataset } from '../index-data-set.ts';
 import { SampleList } from '../sample-list.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 import { withoutMissing } from './without-missing.ts';
@@ -16,7 +16,7 @@ test('a table in a bucket keeps the names of its labels, and its form, when a fi
   const options = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context), s3: { endpoint } };
   const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
   const indexed = (name: string) =>
-    indexDataSet({ source: `s3://data/${name}`, split, of: pictures, labels: 'tags', missingMax: 0.1 }, options);
+    indexDataset({ source: `s3://data/${name}`, split, of: imageModality, labels: 'tags', missingMax: 0.1 }, options);
   const [whole, gap] = [await indexed('whole.jsonl'), await indexed('gap.jsonl')];
   assert.deepEqual([gap.missing, gap.manifest.classes, gap.labelForm], [['gone.png'], ['jump', 'run'], 'doccano']);
   assert.deepEqual(gap.manifest, whole.manifest);

@@ -3,20 +3,20 @@
 import { CountList } from '@thaw/common/data/columns.ts';
 import { SampleList } from '../sample-list.ts';
 
-interface Place {
+interface RemoteLookup {
   /** Base URL of most files. */
   readonly root: string;
   isThere(file: string): boolean;
 }
 
 /** Returns a list with the absent files moved to `missing`, or the same list if all files exist. */
-export function withoutMissing(listed: SampleList, { root, isThere }: Place): SampleList {
+export function withoutMissing(listed: SampleList, { root, isThere }: RemoteLookup): SampleList {
   const indices = Uint32Array.from({ length: listed.length }, (_, index) => index);
   const missing = new Set(indices.filter((index) => !isThere(listed.files.at(index) as string)));
   if (missing.size === 0) return listed;
   const left = new SampleList(root);
   left.groupColumn = listed.groupColumn;
-  left.regionNames = listed.regionNames;
+  left.annotationClasses = listed.annotationClasses;
   left.labelForm = listed.labelForm;
   left.lacking.push(...listed.lacking);
   const [list] = listed.lists;

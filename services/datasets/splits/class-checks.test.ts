@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import { emptySet, requireClasses, requireNoErrors, requireSamples, requireTrainSamples } from './class-checks.ts';
+import {
+  emptySplit,
+  rejectSpreadsheetErrors,
+  requireClasses,
+  requireSamples,
+  requireTrainSamples,
+} from './class-checks.ts';
 
 const listed = (...samples: readonly (readonly [id: string, label: string, group?: string])[]): SampleList =>
   new SampleList(
@@ -29,17 +35,17 @@ test('one class is rejected, and a folder of classes inside of it is proposed', 
 
 test("a spreadsheet's error is not a class in a table, and may be a folder's name", () => {
   const samples = listed(['1', 'cat'], ['2', '#N/A']);
-  requireNoErrors(samples);
+  rejectSpreadsheetErrors(samples);
   samples.lists.push({
     file: '/data/list.csv',
     lines: { length: 0, at: () => 0, [Symbol.iterator]: () => [][Symbol.iterator]() },
   });
-  assert.throws(() => requireNoErrors(samples), /"#N\/A", a spreadsheet error/);
+  assert.throws(() => rejectSpreadsheetErrors(samples), /"#N\/A", a spreadsheet error/);
 });
 
 test('the first empty split is reported with its target size', () => {
-  assert.equal(emptySet(['test', 'train', 'validation']), undefined);
-  assert.equal(emptySet(['train', 'test']), 'validation');
+  assert.equal(emptySplit(['test', 'train', 'validation']), undefined);
+  assert.equal(emptySplit(['train', 'test']), 'validation');
   const samples = listed(['1', 'a', 'g'], ['2', 'a', 'g'], ['3', 'b', 'h']);
   const sets: SplitName[] = ['train', 'train', 'validation'];
   const byHash = { kind: 'hash', train: 0.8, validation: 0.15, test: 0.05 } as const;

@@ -27,29 +27,29 @@ export function requireClasses(classes: readonly string[], samples: SampleList, 
 }
 
 /** Rejects spreadsheet errors as class names in tables. Folder names are not checked. Throws DataInvalid. */
-export function requireNoErrors(samples: SampleList): void {
+export function rejectSpreadsheetErrors(samples: SampleList): void {
   if (samples.lists.length === 0) return;
   const wrong = samples.labels.find((label) => whyNoValue(label) !== null);
   if (wrong === undefined) return;
   const found = `found the label "${wrong}", ${whyNoValue(wrong)}`;
   const expected = 'expected a class in every row: fix the cell, or delete the row';
-  throw new ThawError('DataInvalid', `spec.data.source: ${samples.placeOf(wrong)}: ${found}; ${expected}`);
+  throw new ThawError('DataInvalid', `spec.data.source: ${samples.locationOf(wrong)}: ${found}; ${expected}`);
 }
 
-export interface Division {
+export interface SplitAssignment {
   /** The split of each sample. */
   readonly sets: readonly SplitName[];
   readonly split: ResolvedSplit;
   readonly dividedBy: 'fractions' | 'column' | 'folders';
 }
 
-export function emptySet(sets: readonly SplitName[]): SplitName | undefined {
+export function emptySplit(sets: readonly SplitName[]): SplitName | undefined {
   return splitNames.find((set) => !sets.includes(set));
 }
 
 /** Requires samples in every split. Throws DataInvalid. */
-export function requireSamples(samples: SampleList, { sets, split, dividedBy }: Division): void {
-  const empty = emptySet(sets);
+export function requireSamples(samples: SampleList, { sets, split, dividedBy }: SplitAssignment): void {
+  const empty = emptySplit(sets);
   if (empty === undefined) return;
   if (dividedBy === 'column') {
     const found = `the column "split" has no ${empty} sample`;
@@ -72,16 +72,16 @@ function amount(samples: SampleList): string {
 }
 
 /** Returns the classes that are missing from each split. */
-export function lackedClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
+export function missingClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
   let index = 0;
   for (const { label } of samples) {
     found[sets[index] as SplitName].add(label);
     index += 1;
   }
-  const lackedBy = (set: SplitName): string[] =>
+  const missingFrom = (set: SplitName): string[] =>
     samples.labels.filter((name) => !found[set].has(name)).sort(compareNames);
-  return { train: lackedBy('train'), validation: lackedBy('validation'), test: lackedBy('test') };
+  return { train: missingFrom('train'), validation: missingFrom('validation'), test: missingFrom('test') };
 }
 
 /**
@@ -89,14 +89,14 @@ export function lackedClasses(samples: SampleList, sets: readonly SplitName[]): 
  * Throws DataInvalid.
  */
 export function requireTrainSamples(samples: SampleList, sets: readonly SplitName[]): string[] {
-  const { train, validation, test } = lackedClasses(samples, sets);
+  const { train, validation, test } = missingClasses(samples, sets);
   if (train.length > 0) {
     const expected = 'expected every class in the training set';
     throw new ThawError('DataInvalid', `spec.data.split: found no training sample of ${firstOf(train)}; ${expected}`);
   }
-  const ofValidation = `no validation sample has ${firstOf(validation)}: the choice of the best epoch ignores such classes`;
-  const ofTest = `no test sample has ${firstOf(test)}: test metrics do not cover such classes`;
-  return [...(validation.length > 0 ? [ofValidation] : []), ...(test.length > 0 ? [ofTest] : [])];
+  const validationWarning = `no validation sample has ${firstOf(validation)}: the choice of the best epoch ignores such classes`;
+  const testWarning = `no test sample has ${firstOf(test)}: test metrics do not cover such classes`;
+  return [...(validation.length > 0 ? [validationWarning] : []), ...(test.length > 0 ? [testWarning] : [])];
 }
 
 function firstOf(classes: readonly string[]): string {

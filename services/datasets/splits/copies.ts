@@ -3,21 +3,21 @@
 
 import type { DigestColumn } from '@thaw/common/data/columns.ts';
 import { digestOrder } from '@thaw/common/data/hash-order.ts';
-import { type SplitName, type Stretch, splitNames } from '@thaw/common/data/manifest.ts';
+import { type SplitName, splitNames, type TimeRange } from '@thaw/common/data/manifest.ts';
 
-export interface FiledSample {
+export interface HashedSample {
   readonly id: string;
   readonly label: string;
   readonly set: SplitName;
   readonly sha256: string;
   /** The sample's time range, if it is not the whole file. */
-  readonly stretch?: Stretch | undefined;
+  readonly stretch?: TimeRange | undefined;
 }
 
 const copiesNamedMax = 3;
 
 /** Returns the sorted indices of the samples whose digest is not unique. Even a large dataset has few. */
-export function repeatedPlaces({ bytes, length }: DigestColumn): Uint32Array {
+export function duplicateIndices({ bytes, length }: DigestColumn): Uint32Array {
   const width = bytes.length / Math.max(1, length);
   const order = digestOrder(bytes, width);
   const isSame = (a = 0, b = 0): boolean =>
@@ -31,29 +31,30 @@ export function repeatedPlaces({ bytes, length }: DigestColumn): Uint32Array {
 }
 
 /** Returns the warnings. `noun` replaces "file" for samples that have no file of their own. */
-export function copiesWarnings(samples: readonly FiledSample[], noun = 'file'): string[] {
-  return [copiesWarning(samples, noun), labelsWarning(samples, noun)].filter((warning) => warning !== null);
+export function duplicateWarnings(samples: readonly HashedSample[], noun = 'file'): string[] {
+  return [leakageWarning(samples, noun), labelsWarning(samples, noun)].filter((warning) => warning !== null);
 }
 
 /**
  * Returns a warning about duplicates with conflicting labels, or null. Time ranges of one file may have different
  * labels.
  */
-function labelsWarning(all: readonly FiledSample[], noun: string): string | null {
+function labelsWarning(all: readonly HashedSample[], noun: string): string | null {
   const samples = all.filter(({ stretch }) => stretch === undefined);
-  const firsts = new Map<string, FiledSample>();
-  const torn = new Map<string, readonly [FiledSample, FiledSample]>();
+  const firsts = new Map<string, HashedSample>();
+  const conflicts = new Map<string, readonly [HashedSample, HashedSample]>();
   for (const sample of samples) {
     const first = firsts.get(sample.sha256);
     if (first === undefined) firsts.set(sample.sha256, sample);
-    else if (first.label !== sample.label && !torn.has(sample.sha256)) torn.set(sample.sha256, [first, sample]);
+    else if (first.label !== sample.label && !conflicts.has(sample.sha256))
+      conflicts.set(sample.sha256, [first, sample]);
   }
-  if (torn.size === 0) return null;
-  const named = [...torn.values()]
+  if (conflicts.size === 0) return null;
+  const named = [...conflicts.values()]
     .slice(0, copiesNamedMax)
     .map(([one, other]) => `${one.id} (${one.label}) = ${other.id} (${other.label})`);
-  const more = torn.size > named.length ? `, and ${torn.size - named.length} more` : '';
-  const what = torn.size === 1 ? `1 ${noun} is` : `${torn.size} ${noun}s are`;
+  const more = conflicts.size > named.length ? `, and ${conflicts.size - named.length} more` : '';
+  const what = conflicts.size === 1 ? `1 ${noun} is` : `${conflicts.size} ${noun}s are`;
   return `${what} duplicated in more than one class, so one of the labels is wrong: ${named.join(', ')}${more}`;
 }
 
@@ -61,10 +62,10 @@ function labelsWarning(all: readonly FiledSample[], noun: string): string | null
  * Returns a warning about duplicates across splits, or null. They may be intended, as in a baseline or an overfitting
  * test.
  */
-export function copiesWarning(samples: readonly FiledSample[], noun = 'file'): string | null {
-  const firsts = new Map<string, FiledSample>();
+export function leakageWarning(samples: readonly HashedSample[], noun = 'file'): string | null {
+  const firsts = new Map<string, HashedSample>();
   const inOrder = splitNames.flatMap((name) => samples.filter(({ set }) => set === name));
-  const copies: (readonly [FiledSample, FiledSample])[] = [];
+  const copies: (readonly [HashedSample, HashedSample])[] = [];
   for (const sample of inOrder) {
     const first = firsts.get(sample.sha256);
     if (first === undefined) firsts.set(sample.sha256, sample);

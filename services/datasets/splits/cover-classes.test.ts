@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { coverClasses, learnClasses } from './cover-classes.ts';
+import { coverClasses, coverTrainingClasses } from './cover-classes.ts';
 import { splitSamples } from './split-samples.ts';
 
 const fractions = { train: 0.8, validation: 0.1, test: 0.1 };
@@ -71,7 +71,7 @@ for (const [what, before, after] of [
 ] as const) {
   test(`the training set ${what}`, () => {
     const { sets, ...groups } = groupsOf(before);
-    learnClasses(sets, groups);
+    coverTrainingClasses(sets, groups);
     assert.equal(sets.join(' '), after);
   });
 }

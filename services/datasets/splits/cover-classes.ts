@@ -18,15 +18,15 @@ type Sizes = Readonly<Record<SplitName, number>>;
  * Reassigns groups to splits in place. `wanted` is each split's target size; a split with a target of 0 stays empty.
  */
 export function coverClasses(sets: SplitName[], groups: Groups, wanted: Sizes): void {
-  const division = new Division(sets, groups, wanted);
-  const rarest = [...division.places].sort(([a, m], [b, n]) => m.length - n.length || (a < b ? -1 : 1));
+  const division = new GroupAssignment(sets, groups, wanted);
+  const rarest = [...division.groupsByClass].sort(([a, m], [b, n]) => m.length - n.length || (a < b ? -1 : 1));
   let moved = 0;
   // Repeat, because one move can make another one useful.
   for (let before = -1; moved > before; ) {
     before = moved;
-    for (const [label, places] of rarest) {
-      for (const set of division.lackedBy(label)) {
-        const best = division.bestFor(set, places);
+    for (const [label, classGroups] of rarest) {
+      for (const set of division.splitsWithout(label)) {
+        const best = division.bestFor(set, classGroups);
         if (best === undefined) continue;
         division.move(best, set);
         moved += 1;
@@ -40,7 +40,10 @@ export function coverClasses(sets: SplitName[], groups: Groups, wanted: Sizes): 
  * Moves groups into the training set until it has every class, swapping out a redundant group for each. Modifies the
  * assignment in place.
  */
-export function learnClasses(sets: SplitName[], { order, classesOf }: Pick<Groups, 'order' | 'classesOf'>): void {
+export function coverTrainingClasses(
+  sets: SplitName[],
+  { order, classesOf }: Pick<Groups, 'order' | 'classesOf'>,
+): void {
   const counts = new Map<string, number>();
   const put = (group: number, set: SplitName): void => {
     const change = set === 'train' ? 1 : -1;
@@ -61,9 +64,9 @@ export function learnClasses(sets: SplitName[], { order, classesOf }: Pick<Group
   }
 }
 
-class Division {
+class GroupAssignment {
   /** Groups of each class, in their order. */
-  readonly places = new Map<string, number[]>();
+  readonly groupsByClass = new Map<string, number[]>();
   readonly #sets: SplitName[];
   readonly #groups: Groups;
   readonly #wanted: Sizes;
@@ -81,9 +84,9 @@ class Division {
       const set = sets[group] as SplitName;
       this.#samples[set] += groups.sizes[group] as number;
       for (const label of groups.classesOf(group)) {
-        const places = this.places.get(label);
-        if (places) places.push(group);
-        else this.places.set(label, [group]);
+        const classGroups = this.groupsByClass.get(label);
+        if (classGroups) classGroups.push(group);
+        else this.groupsByClass.set(label, [group]);
         const counts = this.#counts.get(label) ?? { train: 0, validation: 0, test: 0 };
         counts[set] += 1;
         this.#counts.set(label, counts);
@@ -92,15 +95,15 @@ class Division {
   }
 
   /** Returns the splits that lack a class, if the class has enough groups for all splits. */
-  lackedBy(label: string): SplitName[] {
-    const isEnough = (this.places.get(label)?.length ?? 0) >= this.#used.length;
+  splitsWithout(label: string): SplitName[] {
+    const isEnough = (this.groupsByClass.get(label)?.length ?? 0) >= this.#used.length;
     return isEnough ? this.#used.filter((set) => this.#countOf(label)[set] === 0) : [];
   }
 
   /** Returns the group whose move to this split improves class coverage the most; undefined if none improves it. */
-  bestFor(set: SplitName, places: readonly number[]): number | undefined {
+  bestFor(set: SplitName, classGroups: readonly number[]): number | undefined {
     let [best, most, least]: [number | undefined, number, number] = [undefined, 0, 0];
-    for (const group of places) {
+    for (const group of classGroups) {
       const gain = this.#gainOf(group, set);
       const error = this.#errorAfter(group, set);
       if (gain < most || (gain === most && (best === undefined || error >= least))) continue;

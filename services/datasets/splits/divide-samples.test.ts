@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { packRegions } from '@thaw/common/data/regions.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import { type Divided, divideSamples } from './divide-samples.ts';
+import { type AssignedSplits, assignSplits } from './divide-samples.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
@@ -21,7 +21,7 @@ function samples(count: number, more: (i: number) => Partial<ListedSample>): Sam
   return list;
 }
 
-function tornOf({ sets }: Divided, groupOf: (i: number) => string): number {
+function tornOf({ sets }: AssignedSplits, groupOf: (i: number) => string): number {
   const found = new Map<string, Set<SplitName>>();
   for (const [i, set] of sets.entries()) found.set(groupOf(i), (found.get(groupOf(i)) ?? new Set()).add(set));
   return [...found.values()].filter((all) => all.size > 1).length;
@@ -32,22 +32,22 @@ const film = (i: number): string => `film ${i >> 2}`;
 test('a column named group is used automatically, with a warning', () => {
   const likely = samples(64, (i) => ({ likelyGroup: film(i) }));
   likely.groupColumn = 'Group';
-  const divided = divideSamples(likely, { split, of: anySample });
+  const divided = assignSplits(likely, { split, of: anySample });
   const named = samples(64, (i) => ({ group: film(i) }));
-  assert.deepEqual(divided.sets, divideSamples(named, { split: { ...split, group: 'x' }, of: anySample }).sets);
+  assert.deepEqual(divided.sets, assignSplits(named, { split: { ...split, group: 'x' }, of: anySample }).sets);
   assert.equal(tornOf(divided, film), 0);
   assert.match(divided.warnings.join(), /^keeping 16 groups .*"Group".*data\.split/);
-  const earlier = divideSamples(likely, { split, of: anySample, dataRules: 2 });
+  const earlier = assignSplits(likely, { split, of: anySample, dataRules: 2 });
   assert.deepEqual([earlier.warnings, tornOf(earlier, film) > 0], [[], true]);
 });
 
 test('clips that published datasets have cut out of one video stay together', () => {
   const name = (i: number): string => `/data/v_${i % 8 < 4 ? 'Run' : 'Jump'}_g${10 + (i >> 2)}_c0${i % 4}.avi`;
   const list = samples(64, (i) => ({ file: name(i) }));
-  const divided = divideSamples(list, { split, of: clips });
+  const divided = assignSplits(list, { split, of: clipModality });
   assert.equal(tornOf(divided, film), 0);
   assert.match(divided.warnings.join(), /^keeping 16 groups of clips .*"v_Run_g10_c00\.avi"/);
-  const byItself = divideSamples(list, { split: { ...split, group: 'path' }, of: clips });
+  const byItself = assignSplits(list, { split: { ...split, group: 'path' }, of: clipModality });
   assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
 });
 
@@ -59,26 +59,26 @@ test('time ranges of a file stay together whatever their groups are called', () 
     stretch: { start: i % 4, end: (i % 4) + 1 },
   }));
   list.groupColumn = 'group';
-  assert.equal(tornOf(divideSamples(list, { split, of: clips }), film), 0);
+  assert.equal(tornOf(assignSplits(list, { split, of: clipModality }), film), 0);
 });
 
 test('groups that would leave a split empty, or span predefined splits, cause a leakage warning', () => {
   const few = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two' }));
   few.groupColumn = 'group';
-  const divided = divideSamples(few, { split, of: anySample });
+  const divided = assignSplits(few, { split, of: anySample });
   assert.equal(new Set(divided.sets).size, 3);
   const torn = /^2 of 2 groups .*"group" .*several splits \("one"\)/;
   assert.match(divided.warnings.join(), torn);
   const sets = ['train', 'validation', 'test'] as const;
   const listed = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two', set: sets[i % 3] as SplitName }));
   listed.groupColumn = 'group';
-  assert.match(divideSamples(listed, { split, of: anySample }).warnings.join(), torn);
+  assert.match(assignSplits(listed, { split, of: anySample }).warnings.join(), torn);
 });
 
 test('groups are broken up if a class would be missing from training, but not for regression', () => {
   const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
   list.groupColumn = 'film';
-  const wholeBy = (labels: 'classes' | 'numbers') => divideSamples(list, { split, of: anySample, labels }).groupColumn;
+  const wholeBy = (labels: 'classes' | 'numbers') => assignSplits(list, { split, of: anySample, labels }).groupColumn;
   assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
 });
 
@@ -87,7 +87,7 @@ test('samples without a likely group are not counted as a group', () => {
   const warnings = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
     list.groupColumn = 'group';
-    return divideSamples(list, { split, of: anySample }).warnings;
+    return assignSplits(list, { split, of: anySample }).warnings;
   };
   assert.match(warnings(() => ({})).join(), /^keeping 1 group .*"group"/);
   assert.deepEqual(
@@ -105,7 +105,7 @@ for (const [other, counts, warning] of [
 ] as const) {
   test(`data with splits for train and ${other} gets its third one`, () => {
     const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
-    const { sets, warnings, dividedBy } = divideSamples(list, { split, of: anySample });
+    const { sets, warnings, dividedBy } = assignSplits(list, { split, of: anySample });
     assert.deepEqual([countsOf(sets), dividedBy], [counts, 'column']);
     assertMessages(warnings, [warning]);
     assert.equal(countsOf(sets.slice(0, 40))[0], 0);
@@ -116,14 +116,14 @@ for (const [other, counts, warning] of [
 test('likely groups stay whole when the missing split is taken, and no training set is made', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
-  const divided = divideSamples(list, { split, of: anySample });
+  const divided = assignSplits(list, { split, of: anySample });
   assert.deepEqual([tornOf(divided, film), new Set(divided.sets).size], [0, 3]);
   const untrained = samples(8, (i) => ({ set: i < 4 ? 'validation' : 'test' }));
-  assert.deepEqual(countsOf(divideSamples(untrained, { split, of: anySample }).sets), [0, 4, 4]);
+  assert.deepEqual(countsOf(assignSplits(untrained, { split, of: anySample }).sets), [0, 4, 4]);
 });
 
 test('data with a training set alone gets no other', () => {
-  const { sets, warnings } = divideSamples(
+  const { sets, warnings } = assignSplits(
     samples(20, () => ({ set: 'train' })),
     { split, of: anySample },
   );
@@ -133,7 +133,7 @@ test('data with a training set alone gets no other', () => {
 test('in a stable split, a sample stays in the created split whatever is added', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
-    return divideSamples(list, { split: { ...split, isStable: true }, of: anySample }).sets;
+    return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;
   };
   for (const count of [10, 20, 40]) assert.deepEqual(setsOf(80).slice(0, count), setsOf(count));
 });
@@ -144,11 +144,11 @@ test('the validation set that is made of long videos shows their rare classes', 
     return {
       label: '',
       set: i < 60 ? 'train' : 'test',
-      regions: packRegions({ kind: 'boxes', width: 1, height: 1, boxes }),
+      regions: packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes }),
     };
   });
-  list.regionNames = ['usual', 'dive', 'fall', 'flip'];
-  const { sets } = divideSamples(list, { split, of: anySample, labels: 'moments' });
+  list.annotationClasses = ['usual', 'dive', 'fall', 'flip'];
+  const { sets } = assignSplits(list, { split, of: anySample, labels: 'moments' });
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
@@ -158,7 +158,7 @@ test('questions about one text move into the first split that has one of them', 
       group: questions[i]?.[0] as string,
       set: questions[i]?.[1] as SplitName,
     }));
-    const { sets, warnings } = divideSamples(list, { split, of: anySample, labels: 'answers' });
+    const { sets, warnings } = assignSplits(list, { split, of: anySample, labels: 'answers' });
     return [sets.join(' '), ...warnings];
   };
   const apart = [
@@ -178,7 +178,7 @@ const inFold = (number: number, of: number) => ({ ...split, fold: { number, of }
 
 test('samples that have their splits are rejected for cross-validation, with what to change', () => {
   const list = samples(8, () => ({ set: 'train' }));
-  const divide = () => divideSamples(list, { split: inFold(1, 2), of: anySample });
+  const divide = () => assignSplits(list, { split: inFold(1, 2), of: anySample });
   assert.throws(divide, {
     code: 'DataInvalid',
     message: /^spec\.data\.split\.fold: found split folders.*data\.source$/,
@@ -190,9 +190,9 @@ test('samples that have their splits are rejected for cross-validation, with wha
 test('likely groups stay intact in folds if there are enough, or else cause a leakage warning', () => {
   const list = samples(32, (i) => ({ likelyGroup: film(i) }));
   list.groupColumn = 'film';
-  const whole = divideSamples(list, { split: inFold(2, 4), of: anySample });
+  const whole = assignSplits(list, { split: inFold(2, 4), of: anySample });
   assert.deepEqual([tornOf(whole, film), countsOf(whole.sets)[2], whole.groupColumn], [0, 8, 'film']);
-  const torn = divideSamples(list, { split: inFold(2, 16), of: anySample });
+  const torn = assignSplits(list, { split: inFold(2, 16), of: anySample });
   assert.deepEqual([countsOf(torn.sets)[2], torn.groupColumn], [2, undefined]);
   assert.match(torn.warnings.join(), /of 8 groups .*"film" .*several splits/);
 });
@@ -201,26 +201,26 @@ test('rare objects are spread over the folds, and only multi-label classes may b
   const withRare = (count: number): SampleList => {
     const list = samples(24, (i) => {
       const boxes = [{ label: i < count ? 1 : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
-      return { label: '', regions: packRegions({ kind: 'boxes', width: 1, height: 1, boxes }) };
+      return { label: '', regions: packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes }) };
     });
-    list.regionNames = ['usual', 'rare'];
+    list.annotationClasses = ['usual', 'rare'];
     return list;
   };
   const setsOf = (count: number, labels: Objective['labels'], number = 1) =>
-    divideSamples(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
+    assignSplits(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
   for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
   for (const labels of ['boxes', 'points', 'outlines', 'masks', 'entities', 'moments'] as const)
     assert.throws(() => setsOf(1, labels), /"rare" .*one fold/, labels);
   assert.equal(countsOf(setsOf(1, 'tags'))[2], 6);
   // Without folds the objects decide nothing.
-  const plain = (count: number) => divideSamples(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
+  const plain = (count: number) => assignSplits(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
   for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
 });
 
 test('a missing split of regression data is not stratified, except under earlier data rules', () => {
   const counted = (other: SplitName, dataRules?: 3) => {
     const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
-    return countsOf(divideSamples(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
+    return countsOf(assignSplits(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
   };
   assert.deepEqual(counted('validation'), [80, 20, 20]);
   assert.deepEqual(counted('test'), [72, 8, 40]);
@@ -230,17 +230,17 @@ test('a missing split of regression data is not stratified, except under earlier
 test('half of the validation videos become the test set, even if each has a unique action', () => {
   const list = samples(6, (i) => {
     const boxes = [{ label: i % 2, edges: [0, 0, 1, 1], isIgnored: false }] as const;
-    const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes });
+    const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });
     return { label: `${i}`, set: i < 4 ? 'train' : 'validation', regions };
   });
-  list.regionNames = ['dive', 'fall'];
+  list.annotationClasses = ['dive', 'fall'];
   for (const labels of ['moments', 'tags'] as const)
-    assert.deepEqual(countsOf(divideSamples(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
+    assert.deepEqual(countsOf(assignSplits(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
 });
 
 test('a missing split takes its share of each class', () => {
   const list = samples(41, (i) => ({ label: `class ${i % 10}`, set: i < 40 ? 'validation' : 'train' }));
-  const { sets } = divideSamples(list, { split, of: anySample });
+  const { sets } = assignSplits(list, { split, of: anySample });
   const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);
   assert.equal(tested.sort().join(''), '00112233445566778899');
 });

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import fc from 'fast-check';
 import { foldOfEach, hasFolds, splitByFold } from './folds.ts';
-import type { ToDivide } from './units.ts';
+import type { SplitSample } from './units.ts';
 
 const rest = { train: 0.8, validation: 0.1 };
 
-function setsOfAll(samples: readonly ToDivide[], of: number): readonly SplitName[][] {
+function setsOfAll(samples: readonly SplitSample[], of: number): readonly SplitName[][] {
   return Array.from({ length: of }, (_, i) => splitByFold(samples, { ...rest, fold: { number: i + 1, of } }));
 }
 
@@ -20,7 +20,7 @@ const someSamples = fc
     groupSize: fc.integer({ min: 1, max: 5 }),
   })
   .map(({ folds, classes, count, groupSize }) => {
-    const samples = Array.from({ length: count }, (_, i): ToDivide => {
+    const samples = Array.from({ length: count }, (_, i): SplitSample => {
       const group = Math.floor(i / groupSize);
       return { id: `${i}`, label: `class ${group % classes}`, ...(groupSize > 1 && { group: `${group}` }) };
     });
@@ -57,7 +57,7 @@ test('the order of the table changes nothing', () => {
     return { id: `${i}`, label: `class ${i % 4}`, ...(i > 40 && { group: `${i % 17}` }) };
   });
   const indices = samples.map((_, index) => (index * 37) % samples.length);
-  const listed = indices.map((index) => samples[index] as ToDivide);
+  const listed = indices.map((index) => samples[index] as SplitSample);
   for (const [fold, sets] of setsOfAll(samples, 4).entries())
     assert.deepEqual(
       setsOfAll(listed, 4)[fold],
@@ -79,7 +79,7 @@ test('too few groups for the folds, and a class that one fold alone has, are rej
 });
 
 /** One sample for each letter, which is its class. */
-const lettered = (labels: string): ToDivide[] => [...labels].map((label, i) => ({ id: `${i}`, label }));
+const lettered = (labels: string): SplitSample[] => [...labels].map((label, i) => ({ id: `${i}`, label }));
 
 test('there may be as many folds as samples, and at least two are needed', () => {
   assert.deepEqual([...foldOfEach(lettered('abc'), 3)].sort(), [1, 2, 3]);

@@ -9,7 +9,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Fold } from '@thaw/common/job/fold.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Fractions, splitSamples } from './split-samples.ts';
-import { type ToDivide, type Units, unitsOf } from './units.ts';
+import { type SplitSample, type Units, unitsOf } from './units.ts';
 
 export interface Folds {
   readonly fold: Fold;
@@ -22,18 +22,18 @@ export interface Folds {
  * are too few groups or samples for the number of folds.
  */
 export function splitByFold(
-  samples: Column<ToDivide>,
+  samples: Column<SplitSample>,
   { train, validation, ...folds }: Folds & Omit<Fractions, 'test'>,
   dataRules?: EarlierRules,
 ): SplitName[] {
   const units = unitsOf(samples);
   const { number, of } = folds.fold;
-  const dealtTo = dealt(units, of);
-  const problem = problemOf(units, dealtTo, folds);
+  const foldOfUnit = assignFolds(units, of);
+  const problem = problemOf(units, foldOfUnit, folds);
   if (problem !== null) throw new ThawError('DataInvalid', `spec.data.split.fold: ${problem}`);
   const sets: SplitName[] = Array.from(units.ofSamples, () => 'test');
-  const others = [...sets.keys()].filter((index) => dealtTo[units.ofSamples[index] as number] !== number);
-  const part = others.map((index) => samples.at(index) as ToDivide);
+  const others = [...sets.keys()].filter((index) => foldOfUnit[units.ofSamples[index] as number] !== number);
+  const part = others.map((index) => samples.at(index) as SplitSample);
   const taken = splitSamples(part, { train, validation, test: 0 }, dataRules);
   for (const [i, index] of others.entries()) sets[index] = taken[i] as SplitName;
   return sets;
@@ -43,24 +43,24 @@ export function splitByFold(
  * Returns the 1-based fold of each sample, or the reason why `count` folds are impossible. A class may occur in only
  * one fold.
  */
-export function foldOfEach(samples: Column<ToDivide>, count: number): number[] | string {
+export function foldOfEach(samples: Column<SplitSample>, count: number): number[] | string {
   const units = unitsOf(samples);
-  const dealtTo = dealt(units, count);
-  const problem = problemOf(units, dealtTo, { fold: { number: 1, of: count }, mayLack: true });
-  return problem ?? Array.from(units.ofSamples, (unit) => dealtTo[unit] as number);
+  const foldOfUnit = assignFolds(units, count);
+  const problem = problemOf(units, foldOfUnit, { fold: { number: 1, of: count }, mayLack: true });
+  return problem ?? Array.from(units.ofSamples, (unit) => foldOfUnit[unit] as number);
 }
 
 /** Whether the samples can be split into this many folds. */
-export function hasFolds(samples: Column<ToDivide>, folds: Folds): boolean {
+export function hasFolds(samples: Column<SplitSample>, folds: Folds): boolean {
   const units = unitsOf(samples);
-  return problemOf(units, dealt(units, folds.fold.of), folds) === null;
+  return problemOf(units, assignFolds(units, folds.fold.of), folds) === null;
 }
 
 /**
  * Assigns units to 1-based folds, largest first. Each unit goes to the fold with the fewest samples of its classes,
  * with ties broken by fold size.
  */
-function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
+function assignFolds({ order, sizes, countsOf }: Units, count: number): Uint32Array {
   const folds = new Uint32Array(sizes.length);
   const totals = new Map<string, number>();
   for (const unit of order) for (const [label, n] of countsOf(unit)) totals.set(label, (totals.get(label) ?? 0) + n);
@@ -68,14 +68,14 @@ function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
   for (const unit of order.toSorted((a, b) => (sizes[b] as number) - (sizes[a] as number))) {
     // Sort the classes, because floating-point sums depend on the order and the listing order is arbitrary.
     const counts = [...countsOf(unit)].sort(([a], [b]) => (a < b ? -1 : 1));
-    let [best, crowd] = [0, Number.POSITIVE_INFINITY];
+    let [best, bestCost] = [0, Number.POSITIVE_INFINITY];
     for (const [index, { size, classes }] of filled.entries()) {
       // The increase in the fold's squared class fractions. Minimizing it balances the classes.
-      const here = counts.reduce((sum, [label, n]) => {
+      const cost = counts.reduce((sum, [label, n]) => {
         return sum + (n * (classes.get(label) ?? 0)) / (totals.get(label) as number) ** 2;
       }, 0);
-      if (here > crowd || (here === crowd && size >= (filled[best]?.size ?? 0))) continue;
-      [best, crowd] = [index, here];
+      if (cost > bestCost || (cost === bestCost && size >= (filled[best]?.size ?? 0))) continue;
+      [best, bestCost] = [index, cost];
     }
     const fold = filled[best] as (typeof filled)[number];
     fold.size += sizes[unit] as number;
@@ -88,7 +88,7 @@ function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
 /** Returns why cross-validation is impossible, or null. The result is the same for every fold. */
 function problemOf(
   { sizes, order, classesOf, ofSamples }: Units,
-  dealtTo: Uint32Array,
+  foldOfUnit: Uint32Array,
   { fold: { of: count }, mayLack = false }: Folds,
 ): string | null {
   const noun = sizes.length < ofSamples.length ? 'group' : 'sample';
@@ -100,7 +100,7 @@ function problemOf(
   const first = new Map<string, number>();
   const spread = new Set<string>();
   for (const unit of order) {
-    const fold = dealtTo[unit] as number;
+    const fold = foldOfUnit[unit] as number;
     for (const label of classesOf(unit)) {
       if ((first.get(label) ?? fold) !== fold) spread.add(label);
       first.set(label, fold);

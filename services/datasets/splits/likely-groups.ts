@@ -6,7 +6,7 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
 
 /** Value of `spec.data.split.group` that makes every file a group of its own. */
-export const eachByItself = 'path';
+export const noGrouping = 'path';
 
 export interface LikelyGroups {
   /** Words that follow "groups" in a message. */
@@ -22,7 +22,7 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
   if (samples.groupColumn !== undefined) {
     const column = samples.groupColumn;
     const groups = { what: `from the column "${column}"`, column, of: joinedByFile(samples) };
-    if (hasTwoOfOne(samples, groups)) return groups;
+    if (hasMultiFileGroup(samples, groups)) return groups;
   }
   if (!sourceOf) return null;
   let example = '';
@@ -30,7 +30,7 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
   for (const sample of samples)
     if (example === '' && sourceOf(nameOf(sample)) !== null) example = nameOf(sample).replace(/^.*\//, '');
   const groups = { what: `of clips from the same video (based on names such as "${example}")`, of };
-  return example !== '' && hasTwoOfOne(samples, groups, nameOf) ? groups : null;
+  return example !== '' && hasMultiFileGroup(samples, groups, nameOf) ? groups : null;
 }
 
 /** Merges groups that share a file, for tables with several time ranges per file. */
@@ -44,15 +44,15 @@ function joinedByFile(samples: SampleList): LikelyGroups['of'] {
     leaders.set(name, last);
     return last;
   };
-  const ofFiles = new Map<string, string>();
+  const groupByFile = new Map<string, string>();
   for (const { file, likelyGroup } of samples) {
     if (likelyGroup === undefined) continue;
-    const [first, second] = [leaderOf(ofFiles.get(file) ?? likelyGroup), leaderOf(likelyGroup)].sort();
+    const [first, second] = [leaderOf(groupByFile.get(file) ?? likelyGroup), leaderOf(likelyGroup)].sort();
     if (first !== second) leaders.set(second as string, first as string);
-    ofFiles.set(file, first as string);
+    groupByFile.set(file, first as string);
   }
   return ({ file, group }) => {
-    const name = ofFiles.get(file);
+    const name = groupByFile.get(file);
     return name === undefined ? group : leaderOf(name);
   };
 }
@@ -63,7 +63,7 @@ function nameOf({ id, file, offset }: ListedSample): string {
 }
 
 /** Whether any group spans two files. `fileOf` returns a sample's file. */
-function hasTwoOfOne(
+function hasMultiFileGroup(
   samples: SampleList,
   groups: LikelyGroups,
   fileOf = ({ file }: ListedSample): string => file,

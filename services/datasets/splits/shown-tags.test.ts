@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { TagNumbers } from '../formats/tags/tag-numbers.ts';
+import { TagIndices } from '../formats/tags/tag-numbers.ts';
 import { SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import { divideSamples } from './divide-samples.ts';
-import { shownTags } from './shown-tags.ts';
+import { assignSplits } from './divide-samples.ts';
+import { collectTags } from './shown-tags.ts';
 
 /** Samples with these labels, in their order. */
 function listed(labels: readonly (readonly string[])[]): SampleList {
-  const numbers = new TagNumbers();
+  const numbers = new TagIndices();
   const samples = labels.map((tags, i) => {
     const id = `${i}.png`;
     return numbers.tagged({ id, file: `/data/${id}`, label: JSON.stringify(tags) });
   });
   const list = new SampleList('/data', samples);
-  list.regionNames = numbers.names;
+  list.annotationClasses = numbers.names;
   return list;
 }
 
@@ -23,21 +23,21 @@ test('each split gets a sample of a rare label, if there are enough', () => {
   const labels = Array.from({ length: 200 }, (_, i) => [...(i % 2 ? ['run'] : []), ...(i % 60 === 7 ? ['fly'] : [])]);
   const samples = listed(labels);
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
-  const { sets } = divideSamples(samples, { split, labels: 'tags', of: { noun: 'picture', extensions: new Set() } });
+  const { sets } = assignSplits(samples, { split, labels: 'tags', of: { noun: 'picture', extensions: new Set() } });
   const ofFlying = new Set(sets.filter((_, i) => labels[i]?.includes('fly')));
   assert.deepEqual([...ofFlying].sort(), ['test', 'train', 'validation']);
-  assert.deepEqual(shownTags(samples, sets, 'list.csv'), { classes: ['fly', 'run'], warnings: [] });
+  assert.deepEqual(collectTags(samples, sets, 'list.csv'), { classes: ['fly', 'run'], warnings: [] });
 });
 
 test('labels missing from a split are reported, and a table without labels is rejected', () => {
   const sets: readonly SplitName[] = ['train', 'train', 'validation', 'test'];
-  const { classes, warnings } = shownTags(listed([['run'], [], ['run'], ['run', 'fly']]), sets, 'list.csv');
+  const { classes, warnings } = collectTags(listed([['run'], [], ['run'], ['run', 'fly']]), sets, 'list.csv');
   assert.deepEqual(classes, ['fly', 'run']);
   assertMessages(warnings, [
     /^no training sample has fly: .*cannot learn/,
     /^no validation sample has fly: .*threshold/,
   ]);
-  assert.throws(() => shownTags(listed([[], []]), ['train', 'test'], 'list.csv'), {
+  assert.throws(() => collectTags(listed([[], []]), ['train', 'test'], 'list.csv'), {
     code: 'DataInvalid',
     message: /list\.csv has no sample/,
   });
@@ -45,14 +45,14 @@ test('labels missing from a split are reported, and a table without labels is re
 
 test('five of the labels that a split lacks are reported', () => {
   const all = [...'abcdefg'];
-  const { warnings } = shownTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
+  const { warnings } = collectTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
   assertMessages(warnings, [/^no test sample has a, b, c, d, e and 2 more: /]);
-  const five = shownTags(listed([all, all, ['f', 'g']]), ['train', 'validation', 'test'], 'list.csv');
+  const five = collectTags(listed([all, all, ['f', 'g']]), ['train', 'validation', 'test'], 'list.csv');
   assertMessages(five.warnings, [/^no test sample has a, b, c, d, e: /]);
 });
 
 test('labels that differ by their case alone cause a warning', () => {
   const both = ['Run', 'run'];
-  const { warnings } = shownTags(listed([both, both, both]), ['train', 'validation', 'test'], 'list.csv');
+  const { warnings } = collectTags(listed([both, both, both]), ['train', 'validation', 'test'], 'list.csv');
   assert.match(warnings.join(), /^"Run" and "run": .*case/);
 });

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { coverClasses, learnClasses } from './cover-classes.ts';
-import { type ToDivide, type Units, unitName, unitsOf } from './units.ts';
+import { coverClasses, coverTrainingClasses } from './cover-classes.ts';
+import { type SplitSample, type Units, unitName, unitsOf } from './units.ts';
 
 export interface Fractions {
   readonly train: number;
@@ -21,21 +21,25 @@ export interface Fractions {
 }
 
 /** Minimum size of a split as a fraction of its target. A smaller split is the result of per-class rounding. */
-const shareMin = 0.5;
+const sizeFractionMin = 0.5;
 
 /** Splits the samples. `dataRules` are the rules that a resumed run started with. */
-export function splitSamples(samples: Column<ToDivide>, fractions: Fractions, dataRules?: EarlierRules): SplitName[] {
-  if (fractions.isStable) return Array.from(samples, (sample) => setAt(hashPlace(unitName(sample)), fractions));
+export function splitSamples(
+  samples: Column<SplitSample>,
+  fractions: Fractions,
+  dataRules?: EarlierRules,
+): SplitName[] {
+  if (fractions.isStable) return Array.from(samples, (sample) => splitAt(hashToUnit(unitName(sample)), fractions));
   const units = unitsOf(samples);
   let sets = splitByClass(units, fractions);
   if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcross(units, fractions);
-  if (units.showSeveral) learnClasses(sets, units);
+  if (units.showSeveral) coverTrainingClasses(sets, units);
   if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, wantedSizes(units, fractions));
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);
 }
 
 /** Hashes a string to a uniform number in [0, 1). */
-function hashPlace(text: string): number {
+function hashToUnit(text: string): number {
   return createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
 }
 
@@ -47,7 +51,7 @@ function splitByClass({ order, sizes, labels }: Units, fractions: Fractions): Sp
   for (const unit of order) {
     const [label, size] = [labels[unit] as string, sizes[unit] as number];
     const done = before.get(label) ?? 0;
-    sets[unit] = setAt((done + size / 2) / (totals.get(label) as number), fractions);
+    sets[unit] = splitAt((done + size / 2) / (totals.get(label) as number), fractions);
     before.set(label, done + size);
   }
   return sets;
@@ -58,8 +62,8 @@ function isRoundedAway(sets: readonly SplitName[], { sizes, ofSamples, hasGroups
   const counts = { train: 0, validation: 0, test: 0 };
   for (const [unit, set] of sets.entries()) counts[set] += sizes[unit] as number;
   return (['validation', 'test'] as const).some((set) => {
-    const wanted = ofSamples.length * shareOf(set, fractions);
-    return wanted > 0 && (counts[set] === 0 || (!hasGroups && counts[set] < shareMin * wanted));
+    const wanted = ofSamples.length * fractionOf(set, fractions);
+    return wanted > 0 && (counts[set] === 0 || (!hasGroups && counts[set] < sizeFractionMin * wanted));
   });
 }
 
@@ -75,10 +79,10 @@ function splitAcross({ order, sizes, labels, ofSamples }: Units, fractions: Frac
     if (sameClass) sameClass.push(unit);
     else byClass.set(label, [unit]);
   }
-  const queue = inTurns([...byClass.values()].map((units) => units.slice(0, -1)));
+  const queue = roundRobin([...byClass.values()].map((units) => units.slice(0, -1)));
   const sets: SplitName[] = Array.from(sizes, () => 'train');
   for (const set of ['test', 'validation'] as const) {
-    const share = shareOf(set, fractions);
+    const share = fractionOf(set, fractions);
     let wanted = share > 0 ? Math.max(1, Math.round(ofSamples.length * share)) : 0;
     while (wanted > 0) {
       const { value: unit } = queue.next();
@@ -91,7 +95,7 @@ function splitAcross({ order, sizes, labels, ofSamples }: Units, fractions: Frac
 }
 
 /** The first number of each list, then the second of each list that has one, and so on. */
-function* inTurns(lists: readonly (readonly number[])[]): Generator<number, undefined> {
+function* roundRobin(lists: readonly (readonly number[])[]): Generator<number, undefined> {
   for (let left = lists, turn = 0; left.length > 0; turn++) {
     left = left.filter(({ length }) => length > turn);
     for (const list of left) yield list[turn] as number;
@@ -108,15 +112,15 @@ function hasRoom(units: Units, fractions: Fractions): boolean {
 }
 
 function wantedSizes({ ofSamples }: Units, fractions: Fractions): Fractions {
-  const wanted = (set: SplitName): number => ofSamples.length * shareOf(set, fractions);
+  const wanted = (set: SplitName): number => ofSamples.length * fractionOf(set, fractions);
   return { train: wanted('train'), validation: wanted('validation'), test: wanted('test') };
 }
 
-function shareOf(set: SplitName, fractions: Fractions): number {
+function fractionOf(set: SplitName, fractions: Fractions): number {
   return fractions[set] / (fractions.train + fractions.validation + fractions.test);
 }
 
-function setAt(middle: number, { train, validation, test }: Fractions): SplitName {
+function splitAt(middle: number, { train, validation, test }: Fractions): SplitName {
   const total = train + validation + test;
   if (middle < train / total) return 'train';
   return middle < (train + validation) / total ? 'validation' : 'test';

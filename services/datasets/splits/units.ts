@@ -5,7 +5,7 @@ import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import type { ListedSample } from '../sample-list.ts';
 
 /** The fields that determine a sample's split. */
-export interface ToDivide extends Pick<ListedSample, 'id' | 'label' | 'group'> {
+export interface SplitSample extends Pick<ListedSample, 'id' | 'label' | 'group'> {
   /** All classes of a sample that can have several; absent for a single-label sample. */
   readonly shows?: readonly string[];
 }
@@ -32,7 +32,7 @@ export interface Units {
 
 type Counts = Map<string, number>;
 
-export function unitsOf(samples: Column<ToDivide>): Units {
+export function unitsOf(samples: Column<SplitSample>): Units {
   const ofSamples = new Uint32Array(samples.length);
   const sizes: number[] = [];
   const labels: string[] = [];
@@ -66,12 +66,12 @@ export function unitsOf(samples: Column<ToDivide>): Units {
   const classesOf = (unit: number): Iterable<string> => classes.get(unit)?.keys() ?? [labels[unit] as string];
   const countsOf = (unit: number): Iterable<readonly [string, number]> =>
     classes.get(unit) ?? [[labels[unit] as string, 1]];
-  const order = hashOrder(firsts.length, (unit) => unitName(samples.at(firsts[unit] as number) as ToDivide));
+  const order = hashOrder(firsts.length, (unit) => unitName(samples.at(firsts[unit] as number) as SplitSample));
   return { order, sizes, labels, classesOf, countsOf, ofSamples, hasGroups: classes.size > 0, showSeveral };
 }
 
 /** Returns the string whose hash determines the unit's split. Changing it would change every split. */
-export function unitName({ id, group }: ToDivide): string {
+export function unitName({ id, group }: SplitSample): string {
   return group === undefined ? `sample ${id}` : `group ${group}`;
 }
 

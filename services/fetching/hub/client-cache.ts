@@ -40,9 +40,9 @@ function folderOf(cache: string, repository: string): string {
 }
 
 /** A file's size and digests, from its symlink's target; null if the target is not a blob. */
-async function listedAs(name: string, place: string): Promise<ListedFile | null> {
-  const digest = path.basename(await readlink(place));
-  const { size: bytes } = await stat(place);
+async function listedAs(name: string, link: string): Promise<ListedFile | null> {
+  const digest = path.basename(await readlink(link));
+  const { size: bytes } = await stat(link);
   if (/^[0-9a-f]{40}$/.test(digest)) return { name, bytes, sha256: null, blob: digest };
   return /^[0-9a-f]{64}$/.test(digest) ? { name, bytes, sha256: digest, blob: pointerBlob(digest, bytes) } : null;
 }

@@ -5,15 +5,15 @@ import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { constants, copyFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { keepDigestOf, knownDigestOf } from '@thaw/common/data/digest-of-file.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import { cachedDigestOf, rememberDigestOf } from '@thaw/common/data/digest-of-file.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, temporarySuffix } from '@thaw/common/system/write-file.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
 import { type DownloadLimits, download, etagFile } from '../download.ts';
 import { sourcesFolder } from '../fetch-file.ts';
-import type { MayFetch } from '../fetching.ts';
+import type { WithDownloadListener } from '../fetching.ts';
 import { shippedFolder } from '../packages/shipped.ts';
 import { clientBlob } from './client-cache.ts';
 import type { ListedFile } from './hub-listing.ts';
@@ -27,7 +27,7 @@ export interface SnapshotFile {
   readonly sha256: string;
 }
 
-export interface HubFilePlace extends MayFetch {
+export interface HubFileOptions extends WithDownloadListener {
   readonly hub: Hub;
   /** Name of the model on the hub, OWNER/NAME. */
   readonly repository: string;
@@ -51,20 +51,21 @@ const announcedBytesMin = 1024 * 1024;
  * Fetches the file unless it is in the cache. Throws SourceNotFound, ModelInvalid (other bytes than listed) or
  * StorageFailed.
  */
-export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Promise<SnapshotFile> {
+export async function fetchHubFile(listed: ListedFile, options: HubFileOptions): Promise<SnapshotFile> {
   const { name, bytes, sha256, blob } = listed;
-  const file = keptFilePath(place.cacheDirectory, listed);
-  const findings = weightFindings(place);
-  const kept = await listedDigest(file, listed, findings);
-  if (kept !== null) return { name, file, sha256: kept };
+  const file = cachedFilePath(options.cacheDirectory, listed);
+  const digestCache = weightDigestCache(options);
+  const cached = await listedDigest(file, listed, digestCache);
+  if (cached !== null) return { name, file, sha256: cached };
   const leftover = `${file}.begun`;
   const part = `${file}.${randomBytes(6).toString('hex')}${temporarySuffix}`;
-  const { repository } = place;
+  const { repository } = options;
   try {
     await makeFolder(path.dirname(file));
     // Of two processes that try, one gets the partial download.
     await rename(leftover, part).catch(() => undefined);
-    if (!(await isHere(listed, part, place)) && (await sizeOnDisk(part)) !== bytes) await bring(listed, part, place);
+    if (!(await copyLocalFile(listed, part, options)) && (await sizeOnDisk(part)) !== bytes)
+      await downloadFromHub(listed, part, options);
     const found = await listedDigest(part, listed);
     if (found === null) {
       await rm(part, { force: true });
@@ -77,7 +78,7 @@ export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Pro
     }
     await rename(part, file);
     // Renaming changed the file stamp, by which the next run looks up the digest.
-    if (sha256 !== null) await keepDigestOf(file, `sha256:${sha256}`, findings);
+    if (sha256 !== null) await rememberDigestOf(file, `sha256:${sha256}`, digestCache);
     return { name, file, sha256: found };
   } catch (thrown) {
     await rename(part, leftover).catch(() => undefined);
@@ -88,10 +89,10 @@ export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Pro
 }
 
 /** Copies the file from the container image or huggingface_hub's cache. Returns false if neither has it. */
-async function isHere(listed: ListedFile, part: string, place: HubFilePlace): Promise<boolean> {
-  const { clientCache, repository, shipped = shippedFolder('hub') } = place;
+async function copyLocalFile(listed: ListedFile, part: string, options: HubFileOptions): Promise<boolean> {
+  const { clientCache, repository, shipped = shippedFolder('hub') } = options;
   const ofClient = clientCache === undefined ? [] : [clientBlob(clientCache, repository, listed)];
-  for (const file of [keptFilePath(shipped, listed), ...ofClient]) {
+  for (const file of [cachedFilePath(shipped, listed), ...ofClient]) {
     if ((await listedDigest(file, listed)) === null) continue;
     await copyFile(file, part, constants.COPYFILE_FICLONE);
     return true;
@@ -100,12 +101,12 @@ async function isHere(listed: ListedFile, part: string, place: HubFilePlace): Pr
 }
 
 /** The file's path in a cache folder. */
-function keptFilePath(cacheDirectory: string, { name, sha256, blob }: ListedFile): string {
+function cachedFilePath(cacheDirectory: string, { name, sha256, blob }: ListedFile): string {
   return path.join(sourcesFolder(cacheDirectory), sha256 ?? blob, name);
 }
 
-async function bring({ name, bytes }: ListedFile, part: string, place: HubFilePlace): Promise<void> {
-  const { hub, repository, commit, limits, fetching } = place;
+async function downloadFromHub({ name, bytes }: ListedFile, part: string, options: HubFileOptions): Promise<void> {
+  const { hub, repository, commit, limits, fetching } = options;
   if (((await sizeOnDisk(part)) ?? 0) > bytes) await rm(part);
   const url = new URL(
     `${hub.endpoint}/${repository}/resolve/${commit}/${name.split('/').map(encodeURIComponent).join('/')}`,
@@ -120,10 +121,10 @@ async function bring({ name, bytes }: ListedFile, part: string, place: HubFilePl
 async function listedDigest(
   file: string,
   { bytes, sha256, blob }: ListedFile,
-  findings: KeptFindings | null = null,
+  digestCache: DigestCache | null = null,
 ): Promise<string | null> {
   if ((await sizeOnDisk(file)) !== bytes) return null;
-  if (sha256 !== null) return (await knownDigestOf(file, findings)) === `sha256:${sha256}` ? sha256 : null;
+  if (sha256 !== null) return (await cachedDigestOf(file, digestCache)) === `sha256:${sha256}` ? sha256 : null;
   const own = createHash('sha256');
   const ofGit = createHash('sha1').update(`blob ${bytes}\0`);
   for await (const chunk of createReadStream(file)) {

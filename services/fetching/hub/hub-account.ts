@@ -19,8 +19,8 @@ export async function hubAccount({ token, tokenFile }: HubEnvironment): Promise<
     requireSecret('HF_TOKEN', token);
     return { token, from: 'HF_TOKEN', isOfLogin: false };
   }
-  const kept = tokenFile === undefined ? '' : await readFile(tokenFile, 'utf8').catch(() => '');
-  if (kept.trim() === '') return null;
-  requireSecret(`${tokenFile} (from \`hf auth login\`)`, kept.trim());
-  return { token: kept.trim(), from: '`hf auth login`', isOfLogin: true };
+  const stored = tokenFile === undefined ? '' : await readFile(tokenFile, 'utf8').catch(() => '');
+  if (stored.trim() === '') return null;
+  requireSecret(`${tokenFile} (from \`hf auth login\`)`, stored.trim());
+  return { token: stored.trim(), from: '`hf auth login`', isOfLogin: true };
 }

@@ -3,8 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
-import type { MayFetch } from '../fetching.ts';
-import { GivenUp, ServerBusy, tried } from '../try-again.ts';
+import type { WithDownloadListener } from '../fetching.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from '../try-again.ts';
 import { folderOf, type HubName } from './hub-name.ts';
 import { type Hub, noRevision } from './hub-server.ts';
 
@@ -28,9 +28,9 @@ export interface HubCommit {
 }
 
 /** The Hub did not respond; a later retry may succeed. */
-export class HubUnreachable extends GivenUp {}
+export class HubUnreachable extends RetriesExhausted {}
 
-export interface AskOptions extends MayFetch {
+export interface HubRequestOptions extends WithDownloadListener {
   readonly triesMax?: number;
   /** Maximum total seconds to wait while rate-limited. */
   readonly busySecondsMax?: number;
@@ -57,10 +57,10 @@ const treeSchema = z.array(
 );
 
 /** The commit and the license of a revision. Throws SourceNotFound with the reason, or HubUnreachable. */
-export async function commitOf(hub: Hub, name: HubName, options: AskOptions = {}): Promise<HubCommit> {
+export async function commitOf(hub: Hub, name: HubName, options: HubRequestOptions = {}): Promise<HubCommit> {
   const { repository, revision } = name;
   const model = `/api/models/${repository}`;
-  const found = await ask(hub, `${model}/revision/${encodeURIComponent(revision)}`, { ...options, repository });
+  const found = await getJson(hub, `${model}/revision/${encodeURIComponent(revision)}`, { ...options, repository });
   if (found instanceof Response) {
     const isRevision =
       found.status === 404 && revision !== 'main' && (await hasModel(hub, model, { ...options, repository }));
@@ -78,7 +78,7 @@ export async function filesOf(
   hub: Hub,
   name: HubName,
   commit: string,
-  options: AskOptions = {},
+  options: HubRequestOptions = {},
 ): Promise<readonly ListedFile[]> {
   const top = await filesIn(hub, { ...name, folder: '' }, commit, options);
   const folder = folderOf(name);
@@ -89,13 +89,16 @@ async function filesIn(
   hub: Hub,
   name: HubName & { readonly folder: string },
   commit: string,
-  options: AskOptions,
+  options: HubRequestOptions,
 ): Promise<readonly ListedFile[]> {
   const { repository, revision, folder } = name;
   const files: ListedFile[] = [];
   let [at, query] = [commit, ''];
   for (let page = 0; page < pagesMax; page++) {
-    const found = await ask(hub, `/api/models/${repository}/tree/${at}${folder}${query}`, { ...options, repository });
+    const found = await getJson(hub, `/api/models/${repository}/tree/${at}${folder}${query}`, {
+      ...options,
+      repository,
+    });
     if (found instanceof Response) {
       if (found.status === 404 && at === revision && folder !== '') return [];
       if (found.status !== 404 || at === revision) throw refused(name, (await hub.refusal(found)).reason);
@@ -114,46 +117,51 @@ async function filesIn(
 }
 
 /** Whether the model exists. Some mirrors do not distinguish a missing model from a missing revision. */
-async function hasModel(hub: Hub, model: string, question: Question): Promise<boolean> {
-  return !((await ask(hub, model, question)) instanceof Response);
+async function hasModel(hub: Hub, model: string, request: HubRequest): Promise<boolean> {
+  return !((await getJson(hub, model, request)) instanceof Response);
 }
 
-interface Question extends AskOptions {
+interface HubRequest extends HubRequestOptions {
   readonly repository: string;
 }
 
-interface Answer {
+interface JsonPage {
   readonly json: unknown;
   /** Query of the next page of a list; null on the last one. */
   readonly next: string | null;
 }
 
 /** Returns the parsed JSON, or the error response. Throws HubUnreachable. */
-async function ask(hub: Hub, place: string, question: Question): Promise<Answer | Response> {
-  const { triesMax = 4, milliseconds = 60_000, repository, ...patience } = question;
+async function getJson(hub: Hub, route: string, request: HubRequest): Promise<JsonPage | Response> {
+  const { triesMax = 4, milliseconds = 60_000, repository, ...patience } = request;
   try {
     const shown = `the metadata of hf:${repository}`;
-    return await tried(() => askOnce(hub, place, milliseconds), { ...patience, triesMax, pauseMilliseconds, shown });
+    return await retryRequest(() => getJsonOnce(hub, route, milliseconds), {
+      ...patience,
+      triesMax,
+      pauseMilliseconds,
+      shown,
+    });
   } catch (thrown) {
-    if (!(thrown instanceof GivenUp) || thrown instanceof HubUnreachable) throw thrown;
+    if (!(thrown instanceof RetriesExhausted) || thrown instanceof HubUnreachable) throw thrown;
     throw new HubUnreachable(thrown.message, { cause: thrown.cause });
   }
 }
 
-async function askOnce(hub: Hub, place: string, milliseconds: number): Promise<Answer | Response> {
+async function getJsonOnce(hub: Hub, route: string, milliseconds: number): Promise<JsonPage | Response> {
   const { endpoint } = hub;
   const signal = AbortSignal.timeout(milliseconds);
   try {
-    const response = await hub.ask(new URL(endpoint + place), { accept: 'application/json' }, signal);
+    const response = await hub.request(new URL(endpoint + route), { accept: 'application/json' }, signal);
     if (!(response instanceof Response)) {
       throw new HubUnreachable(hub.isOffline ? response.reason : `${endpoint}: ${response.reason}`);
     }
     if (response.ok) return { json: (await response.json()) as unknown, next: nextPage(response) };
     const refusal = await hub.refusal(response);
-    if (!refusal.mayPass) return response;
+    if (!refusal.isRetryable) return response;
     throw new ServerBusy({ ...refusal, reason: `${endpoint}: ${refusal.reason}` });
   } catch (thrown) {
-    if (thrown instanceof ThawError || thrown instanceof GivenUp || thrown instanceof ServerBusy) throw thrown;
+    if (thrown instanceof ThawError || thrown instanceof RetriesExhausted || thrown instanceof ServerBusy) throw thrown;
     throw new Error(`${endpoint} cannot be reached`, { cause: (thrown as Error).cause ?? thrown });
   }
 }

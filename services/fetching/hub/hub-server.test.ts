@@ -18,8 +18,8 @@ async function askedTwice(context: TestContext, words: string, token?: string) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { token: 'login' });
   const hub = await openHub(name, { endpoint, token, tokenFile: `${folder}/token` });
-  await hub.ask(new URL(endpoint), {}, context.signal);
-  const response = await hub.ask(new URL(endpoint), {}, context.signal);
+  await hub.request(new URL(endpoint), {}, context.signal);
+  const response = await hub.request(new URL(endpoint), {}, context.signal);
   assert.ok(response instanceof Response);
   return { askers, reason: (await hub.refusal(response)).reason };
 }

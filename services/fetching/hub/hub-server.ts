@@ -17,7 +17,7 @@ export interface Hub extends FileServer {
 
 const publicEndpoint = 'https://huggingface.co';
 
-const offline: Refusal = { reason: 'HF_HUB_OFFLINE is set, which disables downloads', mayPass: false };
+const offline: Refusal = { reason: 'HF_HUB_OFFLINE is set, which disables downloads', isRetryable: false };
 
 /** Opens the hub for one model. Throws SettingInvalid for an invalid endpoint or token. */
 export async function openHub(name: HubName, environment: HubEnvironment = {}): Promise<Hub> {
@@ -25,24 +25,24 @@ export async function openHub(name: HubName, environment: HubEnvironment = {}): 
   requireEndpoint(endpoint);
   let account = isOffline ? null : await hubAccount(environment);
   let refusedLogin: HubAccount | null = null;
-  const askAs = (who: HubAccount | null, ...[url, headers, signal]: Parameters<FileServer['ask']>) =>
-    webServer.ask(url, who ? { ...headers, authorization: `Bearer ${who.token}` } : headers, signal);
+  const requestAs = (who: HubAccount | null, ...[url, headers, signal]: Parameters<FileServer['request']>) =>
+    webServer.request(url, who ? { ...headers, authorization: `Bearer ${who.token}` } : headers, signal);
   return {
     ...webServer,
     endpoint: endpoint.replace(/\/+$/, ''),
     isOffline,
-    async ask(...asked) {
+    async request(...asked) {
       if (isOffline) return offline;
-      const response = await askAs(account, ...asked);
-      if (!account?.isOfLogin || !(response instanceof Response) || !isOfToken(response)) return response;
+      const response = await requestAs(account, ...asked);
+      if (!account?.isOfLogin || !(response instanceof Response) || !isTokenRejected(response)) return response;
       await response.body?.cancel();
       refusedLogin = account;
       account = null;
-      return askAs(null, ...asked);
+      return requestAs(null, ...asked);
     },
     async refusal(response) {
-      const refusal = meaningOf(response, name, account);
-      if (refusedLogin === null || refusal.mayPass) return refusal;
+      const refusal = explainRefusal(response, name, account);
+      if (refusedLogin === null || refusal.isRetryable) return refusal;
       return { ...refusal, reason: `${refusal.reason}. The Hub rejected the token from ${refusedLogin.from}` };
     },
   };
@@ -59,16 +59,16 @@ function requireEndpoint(endpoint: string): void {
 }
 
 /** Whether the hub refused the token itself; it does that for public models too. */
-function isOfToken({ status, headers }: Response): boolean {
+function isTokenRejected({ status, headers }: Response): boolean {
   return status === 401 && /invalid credentials|token.*(expired|invalid)/i.test(headers.get('x-error-message') ?? '');
 }
 
 /** Explains an error response. The Hub also returns 401 for a nonexistent model, to hide private ones. */
-function meaningOf(response: Response, { repository, revision }: HubName, account: HubAccount | null): Refusal {
+function explainRefusal(response: Response, { repository, revision }: HubName, account: HubAccount | null): Refusal {
   const { status, statusText, headers } = response;
   const code = headers.get('x-error-code');
-  const final = (reason: string): Refusal => ({ reason, mayPass: false });
-  if (account && isOfToken(response)) {
+  const final = (reason: string): Refusal => ({ reason, isRetryable: false });
+  if (account && isTokenRejected(response)) {
     return final(`the Hub rejected ${account.from}, which may have expired; use a valid token, or none`);
   }
   if (code === 'GatedRepo') {

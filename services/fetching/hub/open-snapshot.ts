@@ -6,18 +6,18 @@ import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { makeFolder, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
 import type { DownloadLimits } from '../download.ts';
 import { sourcesFolder } from '../fetch-file.ts';
-import type { MayFetch } from '../fetching.ts';
+import type { WithDownloadListener } from '../fetching.ts';
 import { shippedFolder } from '../packages/shipped.ts';
 import { clientCommit } from './client-cache.ts';
-import { fetchHubFile, type HubFilePlace, type SnapshotFile } from './fetch-hub-file.ts';
+import { fetchHubFile, type HubFileOptions, type SnapshotFile } from './fetch-hub-file.ts';
 import {
-  type AskOptions,
   commitOf,
   filesOf,
+  type HubRequestOptions,
   HubUnreachable,
   type ListedFile,
   listedFileSchema,
@@ -25,7 +25,7 @@ import {
 import { folderOf, type HubName, isCommit, parseHubName } from './hub-name.ts';
 import { type Hub, openHub } from './hub-server.ts';
 
-export interface SnapshotOptions extends MayFetch, Pick<HubFilePlace, 'keepsDigests'> {
+export interface SnapshotOptions extends WithDownloadListener, Pick<HubFileOptions, 'keepsDigests'> {
   readonly cacheDirectory: string;
   readonly hub?: HubEnvironment | undefined;
   /** Overrides the source's revision, so that a resumed run uses the model it started with. */
@@ -35,7 +35,7 @@ export interface SnapshotOptions extends MayFetch, Pick<HubFilePlace, 'keepsDige
   /** Folder of bundled models, with the cache's layout. Default: that of this container image. */
   readonly shipped?: string;
   readonly limits?: Partial<DownloadLimits>;
-  readonly asking?: AskOptions;
+  readonly asking?: HubRequestOptions;
 }
 
 export interface Snapshot {
@@ -54,13 +54,13 @@ export interface Snapshot {
   fetch(name: string): Promise<SnapshotFile | null>;
 }
 
-const keptSchema = z.object({
+const listingSchema = z.object({
   version: z.literal(1),
   commit: z.string(),
   licence: z.string().nullable(),
   files: z.array(listedFileSchema),
 });
-type Kept = z.infer<typeof keptSchema>;
+type CachedListing = z.infer<typeof listingSchema>;
 
 /** Opens hf:OWNER/NAME[@REVISION]. Throws JobInvalid, SettingInvalid, SourceNotFound or StorageFailed. */
 export async function openSnapshot(source: string, options: SnapshotOptions): Promise<Snapshot> {
@@ -88,10 +88,10 @@ async function findCommit(
   hub: Hub,
   name: HubName,
   { cacheDirectory, shipped = shippedFolder('hub'), hub: { clientCache } = {}, fetching, ...options }: SnapshotOptions,
-): Promise<Kept & Pick<Snapshot, 'warning'>> {
-  const noteAt = (revision: string): string => noteOf(cacheDirectory, { ...name, revision });
+): Promise<CachedListing & Pick<Snapshot, 'warning'>> {
+  const listingAt = (revision: string): string => listingPath(cacheDirectory, { ...name, revision });
   const asking = { fetching, ...options.asking };
-  const known = (await readKept(noteAt(name.revision))) ?? (await readKept(noteOf(shipped, name)));
+  const known = (await readListing(listingAt(name.revision))) ?? (await readListing(listingPath(shipped, name)));
   if (known && isCommit(name.revision)) return { ...known, warning: null };
   try {
     // With a cached commit to fall back on, try the Hub only once and do not wait for rate limits.
@@ -100,9 +100,13 @@ async function findCommit(
       name,
       known ? { milliseconds: 10_000, ...asking, triesMax: 1, busySecondsMax: 0 } : asking,
     );
-    const kept = known?.commit === found.commit ? known : await readKept(noteAt(found.commit));
-    const now: Kept = kept ?? { version: 1, ...found, files: [...(await filesOf(hub, name, found.commit, asking))] };
-    for (const revision of new Set([name.revision, found.commit])) await keep(noteAt(revision), now);
+    const cached = known?.commit === found.commit ? known : await readListing(listingAt(found.commit));
+    const now: CachedListing = cached ?? {
+      version: 1,
+      ...found,
+      files: [...(await filesOf(hub, name, found.commit, asking))],
+    };
+    for (const revision of new Set([name.revision, found.commit])) await writeListing(listingAt(revision), now);
     return { ...now, warning: null };
   } catch (thrown) {
     if (!(thrown instanceof HubUnreachable)) throw thrown;
@@ -125,30 +129,30 @@ async function findCommit(
 }
 
 /** Caches a revision's listing, for `openSnapshot` to use if the Hub is unreachable. Returns the file's path. */
-export async function noteSnapshot(
+export async function cacheListing(
   cacheDirectory: string,
   name: HubName,
   { commit, licence, files }: Pick<Snapshot, 'commit' | 'licence' | 'files'>,
 ): Promise<string> {
-  const note = noteOf(cacheDirectory, name);
-  await keep(note, { version: 1, commit, licence, files: [...files] });
+  const note = listingPath(cacheDirectory, name);
+  await writeListing(note, { version: 1, commit, licence, files: [...files] });
   return note;
 }
 
-function noteOf(cacheDirectory: string, name: HubName): string {
+function listingPath(cacheDirectory: string, name: HubName): string {
   const key = digestOf(`${name.repository}${folderOf(name)}@${name.revision}`).slice('sha256:'.length);
   return path.join(sourcesFolder(cacheDirectory), 'hub', `${key}.json`);
 }
 
-async function keep(file: string, kept: Kept): Promise<void> {
+async function writeListing(file: string, cached: CachedListing): Promise<void> {
   await makeFolder(path.dirname(file));
-  await writeFileWhole(file, `${JSON.stringify(kept)}\n`, "caching the Hub's file listing");
+  await writeFileAtomic(file, `${JSON.stringify(cached)}\n`, "caching the Hub's file listing");
 }
 
 /** Reads a cached listing; null if it is missing or corrupt, in which case it is downloaded again. */
-async function readKept(file: string): Promise<Kept | null> {
+async function readListing(file: string): Promise<CachedListing | null> {
   const note = await readFile(file, 'utf8')
     .then((text) => JSON.parse(text) as unknown)
     .catch(() => null);
-  return keptSchema.safeParse(note).data ?? null;
+  return listingSchema.safeParse(note).data ?? null;
 }

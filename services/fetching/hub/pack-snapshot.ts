@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parseHubName } from './hub-name.ts';
-import { noteSnapshot, openSnapshot, type Snapshot, type SnapshotOptions } from './open-snapshot.ts';
+import { cacheListing, openSnapshot, type Snapshot, type SnapshotOptions } from './open-snapshot.ts';
 
 export interface PackedFile {
   /** Path from the cache folder, with '/' between its parts. */
@@ -29,8 +29,8 @@ export interface PackOptions extends SnapshotOptions {
  * Lists the files to send. Listings come last, because a reader that finds one expects the files to exist. Errors of
  * `openSnapshot` and its `fetch` propagate.
  */
-export async function packSnapshot(source: string, wishes: PackOptions): Promise<PackedFile[]> {
-  const { names, namesInstead, scratch, ...options } = wishes;
+export async function packSnapshot(source: string, packOptions: PackOptions): Promise<PackedFile[]> {
+  const { names, namesInstead, scratch, ...options } = packOptions;
   const named = parseHubName(source);
   const snapshot = await openSnapshot(source, options);
   const packed: PackedFile[] = [];
@@ -42,7 +42,7 @@ export async function packSnapshot(source: string, wishes: PackOptions): Promise
     packed.push({ path: below(options.cacheDirectory, place), place, bytes: listed.bytes, sha256 });
   }
   for (const revision of new Set([snapshot.commit, named.revision])) {
-    const place = await noteSnapshot(scratch, { ...named, revision }, snapshot);
+    const place = await cacheListing(scratch, { ...named, revision }, snapshot);
     const text = await readFile(place);
     const sha256 = createHash('sha256').update(text).digest('hex');
     packed.push({ path: below(scratch, place), place, bytes: text.length, sha256 });

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { downloadWithPip } from '../../setup/pip.mjs';
 import { run } from '../../setup/run.mjs';
-import type { MayFetch } from '../fetching.ts';
+import type { WithDownloadListener } from '../fetching.ts';
 import type { PinnedPackage } from './package-pins.ts';
 
 const fetchSecondsMax = 10 * 60;
@@ -16,7 +16,7 @@ const fetchSecondsMax = 10 * 60;
 /** A package could not be downloaded on this machine, although another machine might succeed. */
 export class PackageUnreachable extends Error {}
 
-export interface PackageUse extends MayFetch {
+export interface PackageUse extends WithDownloadListener {
   /** Name of the example, for messages. */
   readonly what: string;
 }

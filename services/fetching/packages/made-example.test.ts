@@ -3,14 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { uploadBegins, uploadIsWhole } from '../begun-uploads.ts';
-import { madeExample } from './made-example.ts';
+import { markUploadComplete, markUploadStarted } from '../begun-uploads.ts';
+import { ensureExample } from './made-example.ts';
 
 test('an example that is being uploaded is not taken before all of it is there', async (context) => {
   const cache = await temporaryFolder(context);
   const make = (work: string): Promise<void> => writeFile(path.join(work, 'list.csv'), 'path,label\n');
-  await uploadBegins(cache, 'cache/examples/letters-v1');
-  await assert.rejects(madeExample('letters-v1', cache, make), { code: 'NotUploaded' });
-  await uploadIsWhole(cache, 'cache/examples/letters-v1');
-  assert.equal(await madeExample('letters-v1', cache, make), path.join(cache, 'examples', 'letters-v1'));
+  await markUploadStarted(cache, 'cache/examples/letters-v1');
+  await assert.rejects(ensureExample('letters-v1', cache, make), { code: 'NotUploaded' });
+  await markUploadComplete(cache, 'cache/examples/letters-v1');
+  assert.equal(await ensureExample('letters-v1', cache, make), path.join(cache, 'examples', 'letters-v1'));
 });

@@ -5,11 +5,11 @@ import path from 'node:path';
 import { workspaceCache } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isUploading } from '../begun-uploads.ts';
-import { madeOnce } from './made-once.ts';
+import { buildOnce } from './made-once.ts';
 import { shippedFolder } from './shipped.ts';
 
 /** Returns the folder of the example `name`. On first use, `make` fills an empty folder. */
-export async function madeExample(
+export async function ensureExample(
   name: string,
   cacheDirectory: string,
   make: (work: string) => Promise<void>,
@@ -19,5 +19,5 @@ export async function madeExample(
   if (await isUploading(cacheDirectory, path.posix.join(workspaceCache, 'examples', name))) {
     throw new ThawError('NotUploaded', `${name} is not fully uploaded to the workspace yet; the job starts when it is`);
   }
-  return madeOnce(path.join(cacheDirectory, 'examples', name), make);
+  return buildOnce(path.join(cacheDirectory, 'examples', name), make);
 }

@@ -3,7 +3,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { madeOnce } from './made-once.ts';
+import { buildOnce } from './made-once.ts';
 
 test('two that make it at once both get a whole folder, and the third makes nothing', async (context) => {
   const parent = await temporaryFolder(context);
@@ -13,10 +13,10 @@ test('two that make it at once both get a whole folder, and the third makes noth
     made += 1;
     await writeFile(path.join(work, 'one'), 'picture');
   };
-  const places = await Promise.all([madeOnce(folder, make), madeOnce(folder, make)]);
+  const places = await Promise.all([buildOnce(folder, make), buildOnce(folder, make)]);
   assert.deepEqual(places, [folder, folder]);
   assert.equal(made, 2);
-  await madeOnce(folder, make);
+  await buildOnce(folder, make);
   assert.equal(made, 2);
   assert.equal(await readFile(path.join(folder, 'one'), 'utf8'), 'picture');
   assert.deepEqual(await readdir(parent), ['pictures']);
@@ -24,7 +24,7 @@ test('two that make it at once both get a whole folder, and the third makes noth
 
 test('one that fails leaves nothing behind', async (context) => {
   const parent = await temporaryFolder(context);
-  const failing = madeOnce(path.join(parent, 'pictures'), async (work) => {
+  const failing = buildOnce(path.join(parent, 'pictures'), async (work) => {
     await writeFile(path.join(work, 'half'), '');
     throw new Error('disk full');
   });
@@ -35,7 +35,7 @@ test('one that fails leaves nothing behind', async (context) => {
 test('a failed rename is an error', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'pictures');
   await assert.rejects(
-    madeOnce(folder, (work) => rm(work, { recursive: true })),
+    buildOnce(folder, (work) => rm(work, { recursive: true })),
     { code: 'ENOENT' },
   );
 });

@@ -5,14 +5,14 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, rename, rm, stat } from 'node:fs/promises';
 
 /** Returns the folder; `make` fills an empty one when it does not exist yet. */
-export async function madeOnce(folder: string, make: (work: string) => Promise<void>): Promise<string> {
-  if (await isThere(folder)) return folder;
+export async function buildOnce(folder: string, make: (work: string) => Promise<void>): Promise<string> {
+  if (await exists(folder)) return folder;
   const work = `${folder}.${randomBytes(6).toString('hex')}.part`;
   try {
     await mkdir(work, { recursive: true });
     await make(work);
     await rename(work, folder).catch(async (error: NodeJS.ErrnoException) => {
-      if (!(await isThere(folder))) throw error; // else another process was first
+      if (!(await exists(folder))) throw error; // else another process was first
     });
   } finally {
     await rm(work, { recursive: true, force: true });
@@ -20,6 +20,6 @@ export async function madeOnce(folder: string, make: (work: string) => Promise<v
   return folder;
 }
 
-async function isThere(folder: string): Promise<boolean> {
+async function exists(folder: string): Promise<boolean> {
   return (await stat(folder).catch(() => null)) !== null;
 }

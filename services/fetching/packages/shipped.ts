@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url';
 
 /** The pretrained model of the digits examples. */
-export const exampleNetwork = 'hf:timm/mobilenetv2_100.ra_in1k';
+export const exampleModelSource = 'hf:timm/mobilenetv2_100.ra_in1k';
 
 /** The example dataset bundled in container images. */
 export const shippedData = 'mnist-digits';

@@ -9,14 +9,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 const pollMilliseconds = 5;
 
 /** Sends `bytes` and breaks the connection once they are in a file below `folder` whose name ends in `.part`. */
-export async function breakOff(response: ServerResponse, bytes: Uint8Array, folder: string): Promise<void> {
-  const wanted = (await bytesBegun(folder)) + bytes.length;
+export async function dropConnection(response: ServerResponse, bytes: Uint8Array, folder: string): Promise<void> {
+  const wanted = (await partialBytes(folder)) + bytes.length;
   response.write(bytes);
-  while (!response.destroyed && (await bytesBegun(folder)) < wanted) await delay(pollMilliseconds);
+  while (!response.destroyed && (await partialBytes(folder)) < wanted) await delay(pollMilliseconds);
   response.destroy();
 }
 
-async function bytesBegun(folder: string): Promise<number> {
+async function partialBytes(folder: string): Promise<number> {
   const names = await readdir(folder, { recursive: true });
   const parts = names.filter((name) => name.endsWith('.part'));
   const sizes = await Promise.all(parts.map((name) => stat(path.join(folder, name)).then(({ size }) => size)));

@@ -1,10 +1,10 @@
 // The `builtin:NAME` architectures, with their pixel normalization and the image size of their published weights.
 
 import type { BuiltinName } from '@thaw/common/job/builtin-networks.ts';
-import { type PixelValues, pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import { type PixelNormalization, pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { resnet50 as torchResnet50 } from '../torch/families/resnet.ts';
-import type { TorchNetwork } from '../torch/torch-network.ts';
+import type { TorchArchitecture } from '../torch/torch-network.ts';
 import { arePublished, efficientnetB0 } from './efficientnet-b0.ts';
 import { inceptionV3 } from './inception-v3.ts';
 import { mobilenetV2 } from './mobilenet-v2.ts';
@@ -15,7 +15,7 @@ import { vgg16, vgg19 } from './vgg.ts';
 export interface Architecture {
   /** Builds the graph for an image size (padding depends on whether a dimension is odd). Throws ModelInvalid. */
   readonly build: (options: BuildOptions & { readonly published?: boolean }) => Graph;
-  readonly preprocessing: PixelValues;
+  readonly preprocessing: PixelNormalization;
   /** Image height and width that the published weights were trained at. */
   readonly size: number;
   /** Whether weights need the graph that `published` builds. */
@@ -25,14 +25,14 @@ export interface Architecture {
 }
 
 export interface TorchVariant extends Pick<Architecture, 'preprocessing'> {
-  readonly build: TorchNetwork;
+  readonly build: TorchArchitecture;
   /** Name of a tensor that identifies a weights file of this architecture. */
   readonly typical: string;
 }
 
 const { caffe, tf, torch } = pixelPresets;
 /** Bytes without any scaling. */
-const bytes: PixelValues = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
+const bytes: PixelNormalization = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
 
 export const architectures = {
   vgg16: { build: vgg16, preprocessing: caffe, size: 224 },

@@ -9,7 +9,7 @@ import { matchLayers } from '../keras/match-layers.ts';
 import { lastName, type StoredLayer } from '../keras/stored-layer.ts';
 import { classifierCut } from '../sources/classifier-cut.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
-import { digestOfNetwork } from '../sources/network-digest.ts';
+import { digestOfModel } from '../sources/network-digest.ts';
 import { readTorchWeights } from '../torch/torch-weights.ts';
 import { type Architecture, architectureOf } from './architectures.ts';
 import { readStoredWeights } from './builtin-weights.ts';
@@ -50,20 +50,29 @@ export async function openBuiltinModel(name: string, options: OpenOptions): Prom
   const { architecture, size: inputSize, graph, preprocessing, defaultCut } = builtinTopology(name, options.inputShape);
   const common = { preprocessing, defaultCut };
   if (weights?.source !== undefined) {
-    const stored = await aboutWeights(() => readStoredWeights(weights.source as string, options));
+    const stored = await withWeightsField(() => readStoredWeights(weights.source as string, options));
     const { layers, torch, what, warnings = [] } = stored;
-    const said = warnings.length > 0 ? { warnings } : {};
+    const warningFields = warnings.length > 0 ? { warnings } : {};
     if (torch) {
       return {
-        ...(await aboutWeights(async () => torchModel(name, { architecture, inputSize, torch, what }))),
-        ...said,
+        ...(await withWeightsField(async () => torchModel(name, { architecture, inputSize, torch, what }))),
+        ...warningFields,
       };
     }
-    const values = await aboutWeights(async () => matchLayers(graph, withoutClassifier(layers, architecture), what));
+    const values = await withWeightsField(async () =>
+      matchLayers(graph, withoutClassifier(layers, architecture), what),
+    );
     const published = architecture.arePublished?.(values) === true;
     const fitting = published ? architecture.build({ ...inputSize, published }) : graph;
     const origin = `${name} as in keras.applications, with the weights of ${what}`;
-    return { ...common, graph: fitting, weights: values, digest: digestOfNetwork(fitting, values), origin, ...said };
+    return {
+      ...common,
+      graph: fitting,
+      weights: values,
+      digest: digestOfModel(fitting, values),
+      origin,
+      ...warningFields,
+    };
   }
   if (weights?.none === undefined) {
     throw new ThawError('JobInvalid', `spec.model: found builtin:${name} without weights; expected source or none`);
@@ -72,7 +81,7 @@ export async function openBuiltinModel(name: string, options: OpenOptions): Prom
   const values = initialWeights(graph.layers, options.seed);
   const warning = `builtin:${name} starts from random weights (spec.model.weights: none): the model is not pretrained, and frozen layers stay random`;
   const origin = `${name} as in keras.applications, from random weights (seed ${options.seed}): not pretrained`;
-  return { ...common, graph, weights: values, digest: digestOfNetwork(graph, values), origin, warnings: [warning] };
+  return { ...common, graph, weights: values, digest: digestOfModel(graph, values), origin, warnings: [warning] };
 }
 
 interface TorchModel {
@@ -99,7 +108,7 @@ function torchModel(name: string, { architecture, inputSize, torch, what }: Torc
   return {
     graph,
     weights,
-    digest: digestOfNetwork(graph, weights),
+    digest: digestOfModel(graph, weights),
     preprocessing: variant.preprocessing,
     defaultCut: classifierCut(graph),
     origin: `${name} as in torchvision, with the weights of ${what}`,
@@ -107,7 +116,7 @@ function torchModel(name: string, { architecture, inputSize, torch, what }: Torc
 }
 
 /** Attributes errors from the model file readers to `spec.model.weights.source` instead of `spec.model.source`. */
-async function aboutWeights<T>(read: () => Promise<T>): Promise<T> {
+async function withWeightsField<T>(read: () => Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (thrown) {
@@ -121,7 +130,7 @@ async function aboutWeights<T>(read: () => Promise<T>): Promise<T> {
 function withoutClassifier(stored: readonly StoredLayer[], { build, size }: Architecture): StoredLayer[] {
   const names = (graph: Graph): string[] => graph.layers.map(({ path }) => lastName(path));
   const square = { height: size, width: size };
-  const kept = new Set(names(build(square)));
-  const classifier = new Set(names(build({ ...square, classes: 1 })).filter((name) => !kept.has(name)));
+  const backbone = new Set(names(build(square)));
+  const classifier = new Set(names(build({ ...square, classes: 1 })).filter((name) => !backbone.has(name)));
   return stored.filter(({ name, kind }) => (name === null ? kind !== 'dense' : !classifier.has(lastName(name))));
 }

@@ -6,7 +6,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
-import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
 import { isRemote } from '@thaw/fetching/remote-address.ts';
 import { isKerasFile, readKerasWeights } from '../keras/keras-file.ts';
 import { readLayersModelFile } from '../keras/layers-model-file.ts';
@@ -27,7 +27,7 @@ export interface StoredWeights {
   readonly what: string;
 }
 
-export interface WeightsPlaces extends MayFetch {
+export interface WeightsLocations extends WithDownloadListener {
   /** Folder against which relative `file:` paths are resolved. */
   readonly baseDirectory: string;
   /** Cache folder for examples and downloads. */
@@ -36,18 +36,18 @@ export interface WeightsPlaces extends MayFetch {
 }
 
 /** Reads weights from file:PATH, the web, S3 or example:NAME. Throws SourceNotFound or ModelInvalid. */
-export async function readStoredWeights(source: string, places: WeightsPlaces): Promise<StoredWeights> {
-  const { baseDirectory, cacheDirectory, s3, fetching } = places;
+export async function readStoredWeights(source: string, locations: WeightsLocations): Promise<StoredWeights> {
+  const { baseDirectory, cacheDirectory, s3, fetching } = locations;
   const [, example] = /^example:(.*)$/.exec(source) ?? [];
   if (example !== undefined) {
     invariant(cacheDirectory !== undefined, 'examples are written to a cache folder');
     const file = await exampleWeights(example, cacheDirectory, fetching);
-    return { ...(await readStoredWeights(`file:${file}`, places)), what: source };
+    return { ...(await readStoredWeights(`file:${file}`, locations)), what: source };
   }
   if (isRemote(source)) {
     invariant(cacheDirectory !== undefined, 'downloads need a cache folder');
     const { file, shown, warning } = await fetchSource(source, { cacheDirectory, s3, fetching });
-    return { ...(await readStoredWeights(`file:${file}`, places)), what: shown, warnings: warning ? [warning] : [] };
+    return { ...(await readStoredWeights(`file:${file}`, locations)), what: shown, warnings: warning ? [warning] : [] };
   }
   const location = source.replace(/^file:/, '');
   const file = path.resolve(baseDirectory, location);
@@ -87,5 +87,5 @@ function byLayer(tensors: Weights, file: string): StoredLayer[] {
     const layer = name.slice(0, Math.max(0, name.lastIndexOf('/'))).replace(/^backbone\//, '');
     layers.set(layer, [...(layers.get(layer) ?? []), { name: lastName(name), tensor }]);
   }
-  return [...layers].map(([name, arrays]) => ({ name, kind: null, counter: 0, place: `${file}: ${name}`, arrays }));
+  return [...layers].map(([name, arrays]) => ({ name, kind: null, counter: 0, location: `${file}: ${name}`, arrays }));
 }

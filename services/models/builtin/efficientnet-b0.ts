@@ -4,7 +4,7 @@
 // normalized pixels, pads symmetrically and uses an epsilon of 1e-5.
 
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, correctPad, evenPad, type Network, network } from './network.ts';
+import { type BuildOptions, correctPad, type LayerBuilder, layerBuilder, symmetricPad } from './network.ts';
 
 /** The input "variance" in the published weights, which is really ImageNet's standard deviation. */
 const publishedVariance = [0.229, 0.224, 0.225] as const;
@@ -23,7 +23,7 @@ interface Variant {
 }
 
 const keras: Variant = { normalization: { axis: 3, epsilon: 1e-3 }, pad: correctPad };
-const torch: Variant = { normalization: { axis: 3, epsilon: 1e-5, momentum: 0.9 }, pad: evenPad };
+const torch: Variant = { normalization: { axis: 3, epsilon: 1e-5, momentum: 0.9 }, pad: symmetricPad };
 
 const kernel_initializer = {
   class_name: 'VarianceScaling',
@@ -55,7 +55,7 @@ const dropConnectRate = 0.2;
 const squeezeRatio = 0.25;
 
 export function efficientnetB0(options: BuildOptions & { readonly published?: boolean }): Graph {
-  const net = network(options);
+  const net = layerBuilder(options);
   let x = net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0 });
   x = net.add('Normalization', x, { axis: 3 });
   if (options.published) {
@@ -65,11 +65,15 @@ export function efficientnetB0(options: BuildOptions & { readonly published?: bo
 }
 
 export function timmEfficientnetB0(options: BuildOptions): Graph {
-  const net = network(options);
+  const net = layerBuilder(options);
   return build(net, net.input, { ...options, variant: torch });
 }
 
-function build(net: Network, input: string, { variant, classes }: BuildOptions & { readonly variant: Variant }): Graph {
+function build(
+  net: LayerBuilder,
+  input: string,
+  { variant, classes }: BuildOptions & { readonly variant: Variant },
+): Graph {
   const { normalization, pad } = variant;
   let x = net.add('ZeroPadding2D', input, { padding: pad(net.shapeOf(input), 3), name: 'stem_conv_pad' });
   x = net.add('Conv2D', x, { ...convolution, filters: 32, kernel_size: [3, 3], strides: [2, 2], name: 'stem_conv' });
@@ -102,7 +106,7 @@ interface InvertedResidual extends Stage {
   readonly variant: Variant;
 }
 
-function invertedResidual(net: Network, input: string, block: InvertedResidual): string {
+function invertedResidual(net: LayerBuilder, input: string, block: InvertedResidual): string {
   const { kernelSize, filtersIn, filtersOut, expandRatio, stride, name, dropRate, variant } = block;
   const filters = filtersIn * expandRatio;
   const add = (kind: string, inputs: string | string[], part: string, settings: object = {}): string =>

@@ -4,10 +4,10 @@
 // with the n-th here. Batch normalization has no scale, and convolutions have no bias.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, type Network, network } from './network.ts';
+import { type BuildOptions, type LayerBuilder, layerBuilder } from './network.ts';
 
 export function inceptionV3(options: BuildOptions): Graph {
-  const net = network(options);
+  const net = layerBuilder(options);
   let x = convolve(net, net.input, [32, 3, 3, 2]);
   x = convolve(net, x, [32, 3, 3, 'valid']);
   x = convolve(net, x, [64, 3, 3]);
@@ -31,7 +31,7 @@ export function inceptionV3(options: BuildOptions): Graph {
 type Convolution = readonly [filters: number, rows: number, columns: number, how?: 'valid' | 2];
 
 /** Adds a sequence of convolutions, each like Keras' conv2d_bn. */
-function convolve(net: Network, input: string, ...convolutions: readonly Convolution[]): string {
+function convolve(net: LayerBuilder, input: string, ...convolutions: readonly Convolution[]): string {
   let x = input;
   for (const [filters, rows, columns, how] of convolutions) {
     const stride = how === 2 ? 2 : 1;
@@ -44,20 +44,20 @@ function convolve(net: Network, input: string, ...convolutions: readonly Convolu
   return x;
 }
 
-function maxPool(net: Network, x: string): string {
+function maxPool(net: LayerBuilder, x: string): string {
   return net.add('MaxPooling2D', x, { pool_size: [3, 3], strides: [2, 2] });
 }
 
-function averagePool(net: Network, x: string): string {
+function averagePool(net: LayerBuilder, x: string): string {
   return net.add('AveragePooling2D', x, { pool_size: [3, 3], strides: [1, 1], padding: 'same' });
 }
 
-function join(net: Network, branches: readonly string[], name?: string): string {
+function join(net: LayerBuilder, branches: readonly string[], name?: string): string {
   return net.add('Concatenate', branches, { axis: 3, ...(name !== undefined && { name }) });
 }
 
 /** The blocks mixed 0 to 2, at 35 x 35. */
-function mixed5x5(net: Network, x: string, { pooled, name }: { pooled: number; name: string }): string {
+function mixed5x5(net: LayerBuilder, x: string, { pooled, name }: { pooled: number; name: string }): string {
   const branch1x1 = convolve(net, x, [64, 1, 1]);
   const branch5x5 = convolve(net, x, [48, 1, 1], [64, 5, 5]);
   const branch3x3 = convolve(net, x, [64, 1, 1], [96, 3, 3], [96, 3, 3]);
@@ -66,14 +66,14 @@ function mixed5x5(net: Network, x: string, { pooled, name }: { pooled: number; n
 }
 
 /** The block mixed 3, which downsamples to 17 x 17. */
-function mixed3(net: Network, x: string): string {
+function mixed3(net: LayerBuilder, x: string): string {
   const branch3x3 = convolve(net, x, [384, 3, 3, 2]);
   const branchTwice = convolve(net, x, [64, 1, 1], [96, 3, 3], [96, 3, 3, 2]);
   return join(net, [branch3x3, branchTwice, maxPool(net, x)], 'mixed3');
 }
 
 /** The blocks mixed 4 to 7, at 17 x 17. */
-function mixed7x7(net: Network, x: string, { inner, name }: { inner: number; name: string }): string {
+function mixed7x7(net: LayerBuilder, x: string, { inner, name }: { inner: number; name: string }): string {
   const branch1x1 = convolve(net, x, [192, 1, 1]);
   const branch7x7 = convolve(net, x, [inner, 1, 1], [inner, 1, 7], [192, 7, 1]);
   const branchTwice = convolve(net, x, [inner, 1, 1], [inner, 7, 1], [inner, 1, 7], [inner, 7, 1], [192, 1, 7]);
@@ -82,14 +82,14 @@ function mixed7x7(net: Network, x: string, { inner, name }: { inner: number; nam
 }
 
 /** The block mixed 8, which downsamples to 8 x 8. */
-function mixed8(net: Network, x: string): string {
+function mixed8(net: LayerBuilder, x: string): string {
   const branch3x3 = convolve(net, x, [192, 1, 1], [320, 3, 3, 2]);
   const branch7x7 = convolve(net, x, [192, 1, 1], [192, 1, 7], [192, 7, 1], [192, 3, 3, 2]);
   return join(net, [branch3x3, branch7x7, maxPool(net, x)], 'mixed8');
 }
 
 /** The blocks mixed 9 and 10, at 8 x 8, whose branches split again. */
-function mixedSplit(net: Network, x: string, index: number): string {
+function mixedSplit(net: LayerBuilder, x: string, index: number): string {
   const branch1x1 = convolve(net, x, [320, 1, 1]);
   const parted = (from: string): string[] => [convolve(net, from, [384, 1, 3]), convolve(net, from, [384, 3, 1])];
   const branch3x3 = join(net, parted(convolve(net, x, [384, 1, 1])), `mixed9_${index}`);

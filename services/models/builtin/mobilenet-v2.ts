@@ -3,7 +3,14 @@
 // only matters when batch normalization is trained.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, correctPad, evenPad, type Network, network, roundedFilters } from './network.ts';
+import {
+  type BuildOptions,
+  correctPad,
+  type LayerBuilder,
+  layerBuilder,
+  roundedFilters,
+  symmetricPad,
+} from './network.ts';
 
 const relu6 = { max_value: 6, negative_slope: 0, threshold: 0 };
 const pointwise = { kernel_size: [1, 1], use_bias: false };
@@ -28,7 +35,7 @@ const keras: Variant = {
   normalization: { axis: -1, epsilon: 1e-3, momentum: 0.999 },
   pad: correctPad,
 };
-const torch: Variant = { ...keras, normalization: { axis: -1, epsilon: 1e-5, momentum: 0.9 }, pad: evenPad };
+const torch: Variant = { ...keras, normalization: { axis: -1, epsilon: 1e-5, momentum: 0.9 }, pad: symmetricPad };
 
 /** Variants with pretrained timm weights, by timm name. */
 export const timmMobilenets = {
@@ -63,20 +70,24 @@ export function mobilenetDepths({ depth, keepsEnds }: Pick<Variant, 'depth' | 'k
 }
 
 export function mobilenetV2(options: BuildOptions): Graph {
-  const net = network(options);
+  const net = layerBuilder(options);
   const stem = { filters: 32, kernel_size: [3, 3], strides: [2, 2], padding: 'same', use_bias: false };
   return build(net, net.add('Conv2D', net.input, { ...stem, name: 'Conv1' }), { ...options, variant: keras });
 }
 
 export function timmMobilenetV2(variant: Variant, options: BuildOptions): Graph {
-  const net = network(options);
+  const net = layerBuilder(options);
   const filters = variant.keepsEnds ? 32 : roundedFilters(32 * variant.width);
-  const padded = net.add('ZeroPadding2D', net.input, { padding: evenPad([], 3), name: 'Conv1_pad' });
+  const padded = net.add('ZeroPadding2D', net.input, { padding: symmetricPad([], 3), name: 'Conv1_pad' });
   const stem = { filters, kernel_size: [3, 3], strides: [2, 2], use_bias: false };
   return build(net, net.add('Conv2D', padded, { ...stem, name: 'Conv1' }), { ...options, variant });
 }
 
-function build(net: Network, stem: string, { variant, classes }: BuildOptions & { readonly variant: Variant }): Graph {
+function build(
+  net: LayerBuilder,
+  stem: string,
+  { variant, classes }: BuildOptions & { readonly variant: Variant },
+): Graph {
   const { width, normalization, keepsEnds } = variant;
   let x = net.add('BatchNormalization', stem, { ...normalization, name: 'bn_Conv1' });
   x = net.add('ReLU', x, { ...relu6, name: 'Conv1_relu' });
@@ -105,7 +116,7 @@ interface InvertedResidual {
   readonly variant: Variant;
 }
 
-function invertedResidual(net: Network, input: string, block: InvertedResidual): string {
+function invertedResidual(net: LayerBuilder, input: string, block: InvertedResidual): string {
   const { index, filters, stride, variant } = block;
   const channels = net.shapeOf(input).at(-1) as number;
   const prefix = index === 0 ? 'expanded_conv' : `block_${index}`;

@@ -18,7 +18,7 @@ export interface BuildOptions {
 /** A layer's Keras config, with snake_case keys. Omit `name` for an automatic one: `conv2d`, `conv2d_1`, … */
 export type LayerSettings = Readonly<Record<string, unknown>> & { readonly name?: string };
 
-export interface Network {
+export interface LayerBuilder {
   /** Path of the input layer. */
   readonly input: string;
   /** Adds a layer and returns its path. */
@@ -30,11 +30,11 @@ export interface Network {
   graph(output: string): Graph;
 }
 
-export function network({ height, width, onLayer }: BuildOptions): Network {
+export function layerBuilder({ height, width, onLayer }: BuildOptions): LayerBuilder {
   const layers = new Map<string, Layer>();
   const counts = new Map<string, number>();
-  const add: Network['add'] = (kind, inputs, { name, ...config } = {}) => {
-    const path = `backbone/${name ?? countedName(counts, kind)}`;
+  const add: LayerBuilder['add'] = (kind, inputs, { name, ...config } = {}) => {
+    const path = `backbone/${name ?? autoName(counts, kind)}`;
     invariant(!layers.has(path), `duplicate layer path ${path}`);
     const layer = addLayer(layers, { path, kind, config, inputs: [inputs].flat() });
     onLayer?.(layer);
@@ -51,7 +51,7 @@ export function network({ height, width, onLayer }: BuildOptions): Network {
 }
 
 /** The name that Keras gives to a layer without one, as keras.src.utils.naming.auto_name does. */
-function countedName(counts: Map<string, number>, kind: string): string {
+function autoName(counts: Map<string, number>, kind: string): string {
   const base = snakeCase(kind);
   const count = counts.get(base) ?? 0;
   counts.set(base, count + 1);
@@ -65,13 +65,13 @@ export function correctPad([height = 0, width = 0]: readonly number[], kernelSiz
 }
 
 /** Symmetric zero padding as in PyTorch, independent of the image size. */
-export function evenPad(_size: readonly number[], kernelSize: number): number[][] {
+export function symmetricPad(_size: readonly number[], kernelSize: number): number[][] {
   const half = Math.floor(kernelSize / 2);
   return [0, 1].map(() => [half, half]);
 }
 
-/** Rounds a filter count to the nearest multiple of 8, but not below `kept` times the count (make_divisible). */
-export function roundedFilters(wanted: number, kept = 0.9): number {
+/** Rounds a filter count to the nearest multiple of 8, but not below `roundLimit` times the count (make_divisible). */
+export function roundedFilters(wanted: number, roundLimit = 0.9): number {
   const rounded = Math.max(8, Math.floor((wanted + 4) / 8) * 8);
-  return rounded < kept * wanted ? rounded + 8 : rounded;
+  return rounded < roundLimit * wanted ? rounded + 8 : rounded;
 }

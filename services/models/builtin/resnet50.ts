@@ -3,17 +3,17 @@
 // model's digest.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, evenPad, type Network, network } from './network.ts';
+import { type BuildOptions, type LayerBuilder, layerBuilder, symmetricPad } from './network.ts';
 
 const normalization = { axis: 3, epsilon: 1.001e-5 };
 
 export function resnet50(options: BuildOptions): Graph {
-  const net = network(options);
-  let x = net.add('ZeroPadding2D', net.input, { padding: evenPad([], 7), name: 'conv1_pad' });
+  const net = layerBuilder(options);
+  let x = net.add('ZeroPadding2D', net.input, { padding: symmetricPad([], 7), name: 'conv1_pad' });
   x = net.add('Conv2D', x, { filters: 64, kernel_size: [7, 7], strides: [2, 2], name: 'conv1_conv' });
   x = net.add('BatchNormalization', x, { ...normalization, name: 'conv1_bn' });
   x = net.add('Activation', x, { activation: 'relu', name: 'conv1_relu' });
-  x = net.add('ZeroPadding2D', x, { padding: evenPad([], 3), name: 'pool1_pad' });
+  x = net.add('ZeroPadding2D', x, { padding: symmetricPad([], 3), name: 'pool1_pad' });
   x = net.add('MaxPooling2D', x, { pool_size: [3, 3], strides: [2, 2], name: 'pool1_pool' });
   for (const [stage, depth] of [3, 4, 6, 3].entries()) {
     for (let index = 0; index < depth; index++) x = residualBlock(net, x, stage, index);
@@ -23,7 +23,7 @@ export function resnet50(options: BuildOptions): Graph {
   return net.graph(net.add('Dense', x, { units: options.classes, activation: 'softmax', name: 'predictions' }));
 }
 
-function residualBlock(net: Network, input: string, stage: number, index: number): string {
+function residualBlock(net: LayerBuilder, input: string, stage: number, index: number): string {
   const name = `conv${stage + 2}_block${index + 1}`;
   const filters = 64 * 2 ** stage;
   const strides = stage > 0 && index === 0 ? [2, 2] : [1, 1];

@@ -1,7 +1,7 @@
 // VGG16 and VGG19 (Simonyan and Zisserman, 2014), as in keras.applications.vgg16 and vgg19.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, network } from './network.ts';
+import { type BuildOptions, layerBuilder } from './network.ts';
 
 export const vgg16 = (options: BuildOptions): Graph => vgg([2, 2, 3, 3, 3], options);
 export const vgg19 = (options: BuildOptions): Graph => vgg([2, 2, 4, 4, 4], options);
@@ -10,7 +10,7 @@ const filters = [64, 128, 256, 512, 512];
 
 /** Builds the graph. `convolutions`: how many each of the five blocks has. */
 function vgg(convolutions: readonly number[], options: BuildOptions): Graph {
-  const net = network(options);
+  const net = layerBuilder(options);
   let x = net.input;
   for (const [index, count] of convolutions.entries()) {
     const block = `block${index + 1}`;

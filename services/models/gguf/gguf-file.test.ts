@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ggufPieces } from './gguf-file.ts';
+import { ggufChunks } from './gguf-file.ts';
 import { readGguf } from './testing/read-gguf.ts';
 
 it('writes typed metadata, and chunked tensors aligned to 32 bytes', () => {
@@ -10,7 +10,7 @@ it('writes typed metadata, and chunked tensors aligned to 32 bytes', () => {
   };
   const numbers = Float32Array.from({ length: 8 }, (_, i) => i + 1);
   const file = Buffer.concat([
-    ...ggufPieces(settings, [
+    ...ggufChunks(settings, [
       { name: 'matrix', shape: [2, 3], values: () => [numbers.subarray(0, 2), numbers.subarray(2, 6)] },
       { name: 'full', shape: [8], values: () => [numbers] },
       { name: 'last', shape: [1], values: () => [numbers.subarray(7)] },
@@ -27,5 +27,5 @@ it('writes typed metadata, and chunked tensors aligned to 32 bytes', () => {
 
 it('rejects a tensor with fewer values than its shape, which would shift all later tensors', () => {
   const short = { name: 'short', shape: [2], values: () => [new Float32Array(1)] };
-  assert.throws(() => [...ggufPieces({}, [short])], /\bshort\b.*shape/);
+  assert.throws(() => [...ggufChunks({}, [short])], /\bshort\b.*shape/);
 });

@@ -29,7 +29,7 @@ const valueTypes = { uint32: 4, int32: 5, float32: 6, bool: 7, string: 8, array:
 const float32Tensor = 0;
 
 /** Yields the bytes of the file in chunks. */
-export function* ggufPieces(settings: GgufSettings, tensors: readonly GgufTensor[]): Generator<Uint8Array> {
+export function* ggufChunks(settings: GgufSettings, tensors: readonly GgufTensor[]): Generator<Uint8Array> {
   const entries = Object.entries(settings);
   const head = [Buffer.from('GGUF'), uint32(version), uint64(tensors.length), uint64(entries.length)];
   for (const [key, value] of entries) head.push(text(key), typed(value));

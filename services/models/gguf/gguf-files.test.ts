@@ -8,7 +8,11 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
-import { type MadeDecoder, madeDecoders, writeMadeDecoder } from '../../../test/support/fixtures/made-decoders.ts';
+import {
+  type SyntheticDecoder,
+  syntheticDecoders,
+  writeSyntheticDecoder,
+} from '../../../test/support/fixtures/made-decoders.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { possibleFormats, requireFormats } from '../require-formats.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
@@ -16,9 +20,9 @@ import { writeFormats } from '../write-model.ts';
 import { ggufProblem } from './gguf-files.ts';
 import { readGguf } from './testing/read-gguf.ts';
 
-async function finished(context: TestContext, made: MadeDecoder) {
+async function finished(context: TestContext, made: SyntheticDecoder) {
   const out = await temporaryFolder(context);
-  await writeMadeDecoder(out, made);
+  await writeSyntheticDecoder(out, made);
   const { defaultCut: cut, ...source } = await openModelSource('file:made', { baseDirectory: out });
   const head = [{ kind: 'vocabulary' }, { kind: 'activation', activation: 'softmax' }] as const;
   const graph = replaceHead(source.graph, { cut, head, inputShape: [8] });
@@ -26,7 +30,7 @@ async function finished(context: TestContext, made: MadeDecoder) {
   return { out, network: { ...source, ...about, graph, preprocessing: { tokens: 8 } } };
 }
 
-async function written(context: TestContext, made: MadeDecoder) {
+async function written(context: TestContext, made: SyntheticDecoder) {
   const { out, network } = await finished(context, made);
   const { modelFolder, gguf, modelfile } = resultFiles(out);
   await mkdir(modelFolder);
@@ -41,7 +45,7 @@ async function written(context: TestContext, made: MadeDecoder) {
 }
 
 it('writes a Llama’s hyperparameters, and its tensors in PyTorch layout under GGUF names', async (context) => {
-  const { settings, tensors, ofSource, modelfile } = await written(context, madeDecoders['Llama for texts']);
+  const { settings, tensors, ofSource, modelfile } = await written(context, syntheticDecoders['Llama for texts']);
   assert.deepEqual(Object.fromEntries(Object.entries(settings).filter(([key]) => !key.startsWith('tokenizer.'))), {
     'general.architecture': 'llama',
     'general.file_type': { whole: 0 },
@@ -82,7 +86,7 @@ it('writes a Llama’s hyperparameters, and its tensors in PyTorch layout under 
 });
 
 it('fuses GPT-2’s query, key and value matrices, and writes its tied embedding once', async (context) => {
-  const { settings, tensors, ofSource } = await written(context, madeDecoders['GPT-2']);
+  const { settings, tensors, ofSource } = await written(context, syntheticDecoders['GPT-2']);
   assert.deepEqual(settings['gpt2.attention.layer_norm_epsilon'], { float: Math.fround(1e-5) });
   for (const [name, expected] of Object.entries({
     'position_embd.weight': ofSource('transformer.wpe.weight'),
@@ -101,13 +105,13 @@ it('fuses GPT-2’s query, key and value matrices, and writes its tied embedding
 });
 
 it('writes Llama 3’s RoPE frequency factors as a tensor', async (context) => {
-  const { tensors } = await written(context, madeDecoders['Llama 3']);
+  const { tensors } = await written(context, syntheticDecoders['Llama 3']);
   assert.deepEqual(tensors.get('rope_freqs.weight')?.shape, [4]);
 });
 
 it('rejects an unsupported setting or family before training', async (context) => {
   const config = { model_type: 'qwen3', head_dim: 8, attention_bias: true };
-  const { network } = await finished(context, { ...madeDecoders.Qwen3, config });
+  const { network } = await finished(context, { ...syntheticDecoders.Qwen3, config });
   assert.throws(() => requireFormats(network, ['gguf']), {
     code: 'NotSupported',
     message: /^spec\.output\.formats: gguf .*attention_bias.*Qwen3; .*safetensors$/,
@@ -117,7 +121,7 @@ it('rejects an unsupported setting or family before training', async (context) =
 });
 
 it('checks the tokenizer if there is one, and lists only exportable families', async (context) => {
-  const { network } = await finished(context, madeDecoders['GPT-2']);
+  const { network } = await finished(context, syntheticDecoders['GPT-2']);
   await writeFile(network.tokenizer?.tokenizer ?? '', JSON.stringify({ model: { type: 'Unigram' } }));
   assert.match(ggufProblem(network) ?? '', /Unigram, not BPE/);
   assert.equal(ggufProblem({ graph: network.graph, transformersConfig: network.transformersConfig }), null);
@@ -125,7 +129,7 @@ it('checks the tokenizer if there is one, and lists only exportable families', a
 });
 
 it('writes a chat model’s stop tokens and system message for Ollama', async (context) => {
-  const { out, network } = await finished(context, madeDecoders.Qwen2);
+  const { out, network } = await finished(context, syntheticDecoders.Qwen2);
   const { modelFolder, modelfile } = resultFiles(out);
   await mkdir(modelFolder);
   const { vocab } = JSON.parse(await readFile(network.tokenizer?.tokenizer ?? '', 'utf8')).model;

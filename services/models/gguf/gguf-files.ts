@@ -6,13 +6,13 @@ import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileBy, writeFileWhole } from '@thaw/common/system/write-file.ts';
-import type { FinishedNetwork } from '../finished-network.ts';
+import { writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import type { ExportableModel } from '../finished-network.ts';
 import { writePieces } from '../large-fields.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import { families } from '../transformers/families.ts';
 import type { TextFacts } from '../transformers/family.ts';
-import { ggufPieces } from './gguf-file.ts';
+import { ggufChunks } from './gguf-file.ts';
 import { type GgufLayout, ggufTensors } from './gguf-layout.ts';
 import { vocabularyProblem } from './gguf-vocabulary.ts';
 import { modelfile } from './modelfile.ts';
@@ -21,17 +21,17 @@ const doing = 'writing the model';
 /** The value of `general.file_type` for a file whose tensors all are float32. */
 const allFloat32 = 0;
 
-type Network = Pick<FinishedNetwork, 'graph' | 'transformersConfig' | 'tokenizer'>;
+type Model = Pick<ExportableModel, 'graph' | 'transformersConfig' | 'tokenizer'>;
 
 /** Returns why the model cannot be exported, as a clause that follows "a model …", or null if it can. */
-export function ggufProblem(network: Network): string | null {
-  const form = formOf(network);
+export function ggufProblem(model: Model): string | null {
+  const form = layoutOf(model);
   if (typeof form === 'string') return form;
-  const { tokenizer: files } = network;
+  const { tokenizer: files } = model;
   return files ? vocabularyProblem(JSON.parse(readFileSync(files.tokenizer, 'utf8'))) : null;
 }
 
-function formOf({ graph, transformersConfig: source }: Network): { facts: TextFacts; layout: GgufLayout } | string {
+function layoutOf({ graph, transformersConfig: source }: Model): { facts: TextFacts; layout: GgufLayout } | string {
   const facts = (source && exportedConfig(graph, source, [])?.facts) as TextFacts | undefined;
   const layout = facts?.family.gguf?.(facts);
   if (typeof layout === 'string') return `with ${layout}, which llama.cpp does not support for ${facts?.family.title}`;
@@ -41,14 +41,14 @@ function formOf({ graph, transformersConfig: source }: Network): { facts: TextFa
 }
 
 /** Writes both files. The model must have passed ggufProblem(). */
-export async function writeGguf(out: string, network: FinishedNetwork): Promise<void> {
-  const form = formOf(network);
-  invariant(typeof form !== 'string' && network.tokenizer !== undefined, 'the model can be exported as GGUF');
+export async function writeGguf(out: string, model: ExportableModel): Promise<void> {
+  const form = layoutOf(model);
+  invariant(typeof form !== 'string' && model.tokenizer !== undefined, 'the model can be exported as GGUF');
   const { facts, layout } = form;
   const { ggufTokenizer } = await import('./gguf-tokenizer.ts');
-  const { chat } = network.preprocessing as TextSettings;
-  const tokenizer = await ggufTokenizer(network.tokenizer, facts.tokens, chat);
-  const ofNetwork = Object.entries({
+  const { chat } = model.preprocessing as TextSettings;
+  const tokenizer = await ggufTokenizer(model.tokenizer, facts.tokens, chat);
+  const hyperparameters = Object.entries({
     context_length: { whole: facts.places },
     block_count: { whole: facts.blocks },
     embedding_length: { whole: facts.width },
@@ -59,12 +59,12 @@ export async function writeGguf(out: string, network: FinishedNetwork): Promise<
   const settings = {
     'general.architecture': layout.architecture,
     'general.file_type': { whole: allFloat32 },
-    'thaw.weights_digest': network.weightsDigest,
-    ...Object.fromEntries(ofNetwork.map(([key, value]) => [`${layout.architecture}.${key}`, value])),
+    'thaw.weights_digest': model.weightsDigest,
+    ...Object.fromEntries(hyperparameters.map(([key, value]) => [`${layout.architecture}.${key}`, value])),
     ...tokenizer.settings,
   };
   const files = resultFiles(out);
-  const pieces = ggufPieces(settings, ggufTensors(network.graph, network.weights, layout));
-  await writeFileBy(files.gguf, doing, (temporary) => writePieces(temporary, pieces));
-  await writeFileWhole(files.modelfile, modelfile({ ...tokenizer, file: path.basename(files.gguf) }), doing);
+  const pieces = ggufChunks(settings, ggufTensors(model.graph, model.weights, layout));
+  await writeAtomicWith(files.gguf, doing, (temporary) => writePieces(temporary, pieces));
+  await writeFileAtomic(files.modelfile, modelfile({ ...tokenizer, file: path.basename(files.gguf) }), doing);
 }

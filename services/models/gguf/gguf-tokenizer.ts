@@ -3,12 +3,12 @@
 
 import { readFile } from 'node:fs/promises';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import { openTemplate, portableTemplate, signOf } from '@thaw/common/modalities/texts/chat-template.ts';
-import { turnsBefore } from '@thaw/common/modalities/texts/conversation.ts';
-import { answerEnds, type ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { openTemplate, portableTemplate, specialTokenOf } from '@thaw/common/modalities/texts/chat-template.ts';
+import { promptTurns } from '@thaw/common/modalities/texts/conversation.ts';
+import { type ChatSettings, stopTokensOf } from '@thaw/common/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import type { GgufSettings } from './gguf-file.ts';
-import { hasPieces, spaceSign, type TokenizerJson, tokenNames, vocabularySettings } from './gguf-vocabulary.ts';
+import { isSentencePiece, metaspace, type TokenizerJson, tokenNames, vocabularySettings } from './gguf-vocabulary.ts';
 import type { ModelfileFacts } from './modelfile.ts';
 
 export interface GgufTokenizer extends Omit<ModelfileFacts, 'file'> {
@@ -27,21 +27,21 @@ export async function ggufTokenizer(
   const names = tokenNames(json, rows);
   const idOf = (name: string): number | undefined => (names.includes(name) ? names.indexOf(name) : undefined);
   const template = chat && openTemplate(config);
-  const asked = template ? encodePart(template(turnsBefore('a', chat), true)) : encode('a');
+  const prompt = template ? encodePart(template(promptTurns('a', chat), true)) : encode('a');
   const [whole, part] = [encode('a'), encodePart('a')];
   const added = whole[0] === part[0] ? undefined : whole[0];
   // A conversation contains only the tokens that its template renders. llama.cpp drops a duplicate BOS token.
-  const begin = added !== undefined && asked[0] === added ? added : undefined;
+  const begin = added !== undefined && prompt[0] === added ? added : undefined;
   // The first entry is the template's eos_token.
-  const ends = [...new Set([end, ...(chat ? answerEnds(chat) : [])])].filter((id) => id !== undefined);
+  const ends = [...new Set([end, ...(chat ? stopTokensOf(chat) : [])])].filter((id) => id !== undefined);
   // In a conversation, text follows a special token, and some tokenizers add no prefix space there.
   const letter = encodePart(`${chat ? (names[ends[0] ?? -1] ?? '') : ''}a`).slice(chat ? 1 : 0);
   // llama.cpp has keys for three stop tokens and recognizes common ones by name. Ollama reads the whole list.
   const special = {
-    bos: added ?? idOf(signOf(config.bos_token)) ?? end,
+    bos: added ?? idOf(specialTokenOf(config.bos_token)) ?? end,
     ...{ eos: ends[0], eot: ends[1], eom: ends[2] },
-    unknown: idOf(signOf(config.unk_token)),
-    padding: idOf(signOf(config.pad_token)),
+    unknown: idOf(specialTokenOf(config.unk_token)),
+    padding: idOf(specialTokenOf(config.pad_token)),
   };
   const known = Object.entries(special).flatMap(([name, id]) => (id === undefined ? [] : [[name, id] as const]));
   const source = portableTemplate(config);
@@ -51,7 +51,7 @@ export async function ggufTokenizer(
     'tokenizer.ggml.eos_token_ids': { wholes: ends },
     'tokenizer.ggml.add_bos_token': begin !== undefined,
     'tokenizer.ggml.add_eos_token': !chat && whole.at(-1) !== part.at(-1),
-    'tokenizer.ggml.add_space_prefix': hasPieces(json) && names[letter[0] ?? -1]?.startsWith(spaceSign) === true,
+    'tokenizer.ggml.add_space_prefix': isSentencePiece(json) && names[letter[0] ?? -1]?.startsWith(metaspace) === true,
     ...(source !== null && { 'tokenizer.chat_template': source }),
   };
   const named = ends.flatMap((id) => names[id] ?? []);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { dividing } from '../../../test/support/fixtures/made-decoders.ts';
+import { preTokenizers } from '../../../test/support/fixtures/made-decoders.ts';
 import { type TokenizerJson, tokenNames, vocabularyProblem, vocabularySettings } from './gguf-vocabulary.ts';
 
 const model = { type: 'BPE', vocab: { a: 0, b: 1, ab: 2 }, merges: [['a', 'b']] };
-const usual = { pre_tokenizer: dividing['gpt-2'], model };
+const usual = { pre_tokenizer: preTokenizers['gpt-2'], model };
 
 for (const [json, problem] of [
   [{ ...usual, model: { ...model, type: 'Unigram' } }, /Unigram, not BPE$/],
   [{ ...usual, normalizer: { type: 'Lowercase' } }, /normalizer Lowercase/],
   [
-    { ...usual, pre_tokenizer: { ...dividing['gpt-2'], add_prefix_space: true } },
+    { ...usual, pre_tokenizer: { ...preTokenizers['gpt-2'], add_prefix_space: true } },
     /pre_tokenizer \(ByteLevel\) that is not/,
   ],
   [{ ...usual, model: { ...model, ignore_merges: true } }, /pre_tokenizer \(ByteLevel\) that is not/],
@@ -38,7 +38,7 @@ it('lists a token and its type for each embedding row', () => {
 });
 
 it('maps each known pre-tokenizer to its llama.cpp name', () => {
-  for (const [name, pre_tokenizer] of Object.entries(dividing)) {
+  for (const [name, pre_tokenizer] of Object.entries(preTokenizers)) {
     const ignore_merges = name === 'llama-bpe' || name === 'tekken';
     const json = { normalizer: { type: 'NFC' }, pre_tokenizer, model: { ...model, ignore_merges } } as TokenizerJson;
     assert.equal(vocabularyProblem(json), null, name);
@@ -47,11 +47,11 @@ it('maps each known pre-tokenizer to its llama.cpp name', () => {
 });
 
 it('rejects a known pattern with different split behavior, and a missing pre-tokenizer', () => {
-  const [split, bytes] = dividing.qwen2.pretokenizers;
+  const [split, bytes] = preTokenizers.qwen2.pretokenizers;
   for (const steps of [
     [{ ...split, invert: true }, bytes],
     [{ ...split, behavior: 'Removed' }, bytes],
-    [{ type: 'Digits', individual_digits: false }, dividing['gpt-2']],
+    [{ type: 'Digits', individual_digits: false }, preTokenizers['gpt-2']],
   ]) {
     const json = { model, pre_tokenizer: { type: 'Sequence', pretokenizers: steps } } as TokenizerJson;
     assert.match(vocabularyProblem(json) ?? '', /pre_tokenizer \(\w+, ByteLevel\) that is not/);

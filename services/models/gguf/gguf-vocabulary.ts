@@ -33,21 +33,22 @@ export interface TokenizerJson {
 }
 
 /** The character that SentencePiece uses for a space. */
-export const spaceSign = '▁';
+export const metaspace = '▁';
 
-const endings = "(?i:'s|'t|'re|'ve|'m|'ll|'d)";
+const contractions = "(?i:'s|'t|'re|'ve|'m|'ll|'d)";
 const lead = String.raw`[^\r\n\p{L}\p{N}]?`;
 const [upper, lower] = [String.raw`[\p{Lu}\p{Lt}\p{Lm}\p{Lo}\p{M}]`, String.raw`[\p{Ll}\p{Lm}\p{Lo}\p{M}]`];
-const signs = String.raw` ?[^\s\p{L}\p{N}]+`;
+const punctuation = String.raw` ?[^\s\p{L}\p{N}]+`;
 const spaces = String.raw`\s*[\r\n]+|\s+(?!\S)|\s+`;
-const wordsWith = (number: string): string => String.raw`${endings}|${lead}\p{L}+|${number}|${signs}[\r\n]*|${spaces}`;
-const casedWords = String.raw`${lead}${upper}*${lower}+|${lead}${upper}+${lower}*|\p{N}|${signs}[\r\n/]*|${spaces}`;
+const wordsWith = (number: string): string =>
+  String.raw`${contractions}|${lead}\p{L}+|${number}|${punctuation}[\r\n]*|${spaces}`;
+const casedWords = String.raw`${lead}${upper}*${lower}+|${lead}${upper}+${lower}*|\p{N}|${punctuation}[\r\n/]*|${spaces}`;
 
 /**
  * Byte-level pre-tokenizers, by llama.cpp name. `areWordsWhole` is BPE's `ignore_merges`: a word that is in the
  * vocabulary skips merging.
  */
-const divisions = [
+const preTokenizers = [
   { name: 'gpt-2', steps: ['words'], areWordsWhole: false },
   { name: 'smollm', steps: ['each digit', 'words'], areWordsWhole: false },
   { name: 'qwen2', steps: [wordsWith(String.raw`\p{N}`), 'bytes'], areWordsWhole: false },
@@ -62,20 +63,20 @@ const tokenTypes = { normal: 1, unknown: 2, control: 3, added: 4, unused: 5, byt
 export function vocabularyProblem(json: TokenizerJson): string | null {
   const { type = 'BPE' } = json.model;
   if (type !== 'BPE') return `whose tokenizer type is ${type}, not BPE`;
-  const normalising = stepsOf(json.normalizer);
-  const dividing = stepsOf(json.pre_tokenizer);
-  const isOfPieces = hasPieces(json);
+  const normalizers = stepsOf(json.normalizer);
+  const preTokenizer = stepsOf(json.pre_tokenizer);
+  const usesSentencePiece = isSentencePiece(json);
   // NFC is accepted because typed text is already composed, so NFC does not change it.
-  const odd = normalising.find((step) => !(isOfPieces ? isOfSpaces(step) : step.type === 'NFC'));
+  const odd = normalizers.find((step) => !(usesSentencePiece ? isWhitespaceStep(step) : step.type === 'NFC'));
   if (odd) return `whose tokenizer.json has the normalizer ${odd.type}, which llama.cpp does not support`;
-  if (isOfPieces ? dividing.every(isOfSpaces) : divisionOf(json)) return null;
-  const found = dividing.map((step) => step.type).join(', ') || 'none';
+  if (usesSentencePiece ? preTokenizer.every(isWhitespaceStep) : preTokenizerName(json)) return null;
+  const found = preTokenizer.map((step) => step.type).join(', ') || 'none';
   const known = "GPT-2's, SmolLM's, Qwen2's, Llama 3's, Tekken's or SentencePiece's";
   return `whose tokenizer.json has a pre_tokenizer (${found}) that is not ${known}`;
 }
 
 /** Whether this is a SentencePiece-style vocabulary, with byte fallback. */
-export function hasPieces({ model }: TokenizerJson): boolean {
+export function isSentencePiece({ model }: TokenizerJson): boolean {
   return model.byte_fallback === true;
 }
 
@@ -85,18 +86,18 @@ function stepsOf(step: Step | null | undefined): readonly Step[] {
 }
 
 /** Whether a step only implements SentencePiece's whitespace handling. */
-function isOfSpaces({ type, pattern }: Step): boolean {
+function isWhitespaceStep({ type, pattern }: Step): boolean {
   return type === 'Metaspace' || type === 'Prepend' || (['Replace', 'Split'].includes(type) && pattern?.String === ' ');
 }
 
-function divisionOf({ pre_tokenizer: dividing, model }: TokenizerJson): string | undefined {
-  const steps = stepsOf(dividing).map((step) => {
+function preTokenizerName({ pre_tokenizer: preTokenizer, model }: TokenizerJson): string | undefined {
+  const steps = stepsOf(preTokenizer).map((step) => {
     if (step.type === 'Digits' && step.individual_digits) return 'each digit';
     if (step.type === 'ByteLevel' && !step.add_prefix_space) return step.use_regex === false ? 'bytes' : 'words';
     return step.type === 'Split' && step.behavior === 'Isolated' && !step.invert ? step.pattern?.Regex : undefined;
   });
   const areWordsWhole = model.ignore_merges === true;
-  return divisions.find((one) => one.areWordsWhole === areWordsWhole && isDeepStrictEqual(one.steps, steps))?.name;
+  return preTokenizers.find((one) => one.areWordsWhole === areWordsWhole && isDeepStrictEqual(one.steps, steps))?.name;
 }
 
 /** Returns the token for each embedding row. The embedding table is often larger than the vocabulary. */
@@ -109,21 +110,21 @@ export function tokenNames({ model, added_tokens: added = [] }: TokenizerJson, r
 
 /** Returns the GGUF metadata of a tokenizer that has passed vocabularyProblem(). */
 export function vocabularySettings(json: TokenizerJson, names: readonly (string | undefined)[]): GgufSettings {
-  const isOfPieces = hasPieces(json);
+  const usesSentencePiece = isSentencePiece(json);
   const added = new Map(json.added_tokens?.map(({ id, special }) => [id, special]));
   const types = names.map((name, id) => {
     if (name === undefined) return tokenTypes.unused;
-    if (isOfPieces && name === json.model.unk_token) return tokenTypes.unknown;
+    if (usesSentencePiece && name === json.model.unk_token) return tokenTypes.unknown;
     if (added.has(id)) return added.get(id) ? tokenTypes.control : tokenTypes.added;
-    return isOfPieces && /^<0x[\dA-F]{2}>$/.test(name) ? tokenTypes.byte : tokenTypes.normal;
+    return usesSentencePiece && /^<0x[\dA-F]{2}>$/.test(name) ? tokenTypes.byte : tokenTypes.normal;
   });
   const merges = (json.model.merges ?? []).map((pair) => (typeof pair === 'string' ? pair.split(' ') : pair));
   return {
-    'tokenizer.ggml.model': isOfPieces ? 'llama' : 'gpt2',
-    'tokenizer.ggml.pre': divisionOf(json) ?? 'default',
+    'tokenizer.ggml.model': usesSentencePiece ? 'llama' : 'gpt2',
+    'tokenizer.ggml.pre': preTokenizerName(json) ?? 'default',
     'tokenizer.ggml.tokens': { texts: names.map((name, id) => name ?? `[PAD${id}]`) },
     'tokenizer.ggml.token_type': { wholes: types },
-    ...(isOfPieces
+    ...(usesSentencePiece
       ? { 'tokenizer.ggml.scores': { floats: scoresOf(names, merges) } }
       : { 'tokenizer.ggml.merges': { texts: merges.map((pair) => pair.join(' ')) } }),
   };
@@ -131,6 +132,6 @@ export function vocabularySettings(json: TokenizerJson, names: readonly (string 
 
 /** SentencePiece merges the highest-scoring token first, so a token's score is its negated merge rank. */
 function scoresOf(names: readonly (string | undefined)[], merges: readonly (readonly string[])[]): number[] {
-  const places = new Map(merges.map((pair, place) => [pair.join(''), place] as const).reverse());
-  return names.map((name) => -(places.get(name ?? '') ?? merges.length));
+  const ranks = new Map(merges.map((pair, rank) => [pair.join(''), rank] as const).reverse());
+  return names.map((name) => -(ranks.get(name ?? '') ?? merges.length));
 }

@@ -37,15 +37,15 @@ export function modelfile({ file, ends, template, begin, system }: ModelfileFact
 }
 
 /** Placeholder content for a turn, marked with a private-use character that no template contains. */
-const said = (place: number): string => `\u{e000}${place}\u{e000}`;
+const placeholder = (index: number): string => `\u{e000}${index}\u{e000}`;
 
 /** Returns the delimiters around turns with these roles, or null if the template rejects or reorders the turns. */
-function around(template: ChatTemplate, roles: readonly string[]): string[] | null {
+function delimitersOf(template: ChatTemplate, roles: readonly string[]): string[] | null {
   try {
-    const turns = roles.map((role, place) => ({ role, content: said(place) }));
+    const turns = roles.map((role, index) => ({ role, content: placeholder(index) }));
     const parts = template(turns, true).split('\u{e000}');
-    const places = parts.filter((_, i) => i % 2 === 1);
-    return places.join() === [...roles.keys()].join() ? parts.filter((_, i) => i % 2 === 0) : null;
+    const indices = parts.filter((_, i) => i % 2 === 1);
+    return indices.join() === [...roles.keys()].join() ? parts.filter((_, i) => i % 2 === 0) : null;
   } catch (thrown) {
     if (thrown instanceof BadSample) return null;
     throw thrown;
@@ -55,17 +55,19 @@ function around(template: ChatTemplate, roles: readonly string[]): string[] | nu
 /** Builds the Go template. Returns null if fixed delimiters cannot reproduce the model's chat template. */
 function goTemplate(template: ChatTemplate, begin: string): string | null {
   const turns = ['user', 'assistant', 'user'];
-  const [first = '', answer = '', later = '', asking = ''] = around(template, turns) ?? [];
-  const [system = '', afterSystem = ''] = around(template, ['system', 'user']) ?? [];
+  const [first = '', answer = '', later = '', generationPrompt = ''] = delimitersOf(template, turns) ?? [];
+  const [system = '', afterSystem = ''] = delimitersOf(template, ['system', 'user']) ?? [];
   const fixed: readonly [roles: string[], words: string[]][] = [
-    [['user'], [first, asking]],
-    [[...turns, 'assistant', 'user'], [first, answer, later, answer, later, asking]],
-    [['system', ...turns], [system, afterSystem, answer, later, asking]],
+    [['user'], [first, generationPrompt]],
+    [[...turns, 'assistant', 'user'], [first, answer, later, answer, later, generationPrompt]],
+    [['system', ...turns], [system, afterSystem, answer, later, generationPrompt]],
   ]; // biome-ignore format: a table
-  if (fixed.some(([roles, words]) => JSON.stringify(around(template, roles)) !== JSON.stringify(words))) return null;
+  if (fixed.some(([roles, delimiters]) => JSON.stringify(delimitersOf(template, roles)) !== JSON.stringify(delimiters)))
+    return null;
   // Go accepts JSON string literals. Quoted this way, a delimiter cannot start an action or end the Modelfile string.
-  const put = (words: string): string => `{{ ${JSON.stringify(words)} }}`;
-  const opening = (words: string): string => put(words.startsWith(begin) ? words.slice(begin.length) : words);
+  const put = (delimiters: string): string => `{{ ${JSON.stringify(delimiters)} }}`;
+  const opening = (delimiters: string): string =>
+    put(delimiters.startsWith(begin) ? delimiters.slice(begin.length) : delimiters);
   return [
     '{{- $before := "" }}',
     '{{- range .Messages }}',
@@ -75,6 +77,6 @@ function goTemplate(template: ChatTemplate, begin: string): string | null {
     `{{- else if eq $before "system" }}${put(afterSystem)}`,
     `{{- else }}${put(later)}`,
     '{{- end }}{{ .Content }}{{ $before = .Role }}',
-    `{{- end }}${put(asking)}`,
+    `{{- end }}${put(generationPrompt)}`,
   ].join('\n');
 }

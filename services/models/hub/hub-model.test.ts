@@ -6,8 +6,8 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { writeTinyWriter } from '../../../test/support/fixtures/tiny-gemma.ts';
-import { madeTensors } from '../../../test/support/made-timm.ts';
+import { writeTinyDecoder } from '../../../test/support/fixtures/tiny-gemma.ts';
+import { syntheticTensors } from '../../../test/support/made-timm.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
 import { requireKnownModel } from './hub-model.ts';
@@ -18,7 +18,7 @@ const swin = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], wi
 
 /** The files of a Swin as transformers writes them. Without a classifier, names have no prefix. */
 function swinFiles(classes?: number): Record<string, Buffer> {
-  const made = [...madeTensors(readTorchConfig(swin, 'a test').build({ height: 8, width: 8, classes }))];
+  const made = [...syntheticTensors(readTorchConfig(swin, 'a test').build({ height: 8, width: 8, classes }))];
   const tensors = new Map(made.map(([name, tensor]) => [classes ? name : name.replace(/^swin\./, ''), tensor]));
   return {
     'config.json': json(swin),
@@ -57,7 +57,7 @@ test('a model without a classifier opens at the job’s size, with the warnings 
 
 test('a language model opens with its tokenizer, and offline with a warning', async (context) => {
   const folder = await temporaryFolder(context);
-  await writeTinyWriter(folder, gpt2);
+  await writeTinyDecoder(folder, gpt2);
   const files = (await readdir(folder)).map(async (name) => [name, await readFile(`${folder}/${name}`)]);
   const { options, commit } = await hubWith(context, Object.fromEntries(await Promise.all(files)));
   const { origin, tokenizer } = await openModelSource('hf:owner/net', options);

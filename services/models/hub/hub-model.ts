@@ -8,7 +8,7 @@ import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
-import { openTorchNetwork } from '../torch/open-torch-network.ts';
+import { openTorchModel } from '../torch/open-torch-network.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
 import { transformerFacts } from '../transformers/families.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';
@@ -46,9 +46,9 @@ export async function openHubModel(
   const { cacheDirectory, keepsDigests } = options;
   const wanted = { what, inputShape, frames, arePairs, isChat, cacheDirectory, keepsDigests };
   const transformer = await openTransformer(fetch, wanted);
-  const opened = transformer ? { ...transformer, kind: undefined } : await openTorchNetwork(config, fetch, wanted);
-  const { kind, files, warnings: ofNetwork = [], ...model } = opened;
-  const warnings = [...(warning === null ? [] : [warning]), ...ofNetwork];
+  const opened = transformer ? { ...transformer, kind: undefined } : await openTorchModel(config, fetch, wanted);
+  const { kind, files, warnings: modelWarnings = [], ...model } = opened;
+  const warnings = [...(warning === null ? [] : [warning]), ...modelWarnings];
   const pretrained = filesOf(snapshot, files);
   return { ...model, origin: originOf(snapshot, kind), pretrained, ...(warnings.length > 0 && { warnings }) };
 }

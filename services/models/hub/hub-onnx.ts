@@ -6,7 +6,7 @@ import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import type { Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { processorName } from '../onnx/reading/onnx-places.ts';
-import { type OnnxNetwork, openOnnx } from '../onnx/reading/open-onnx.ts';
+import { type ImportedOnnxModel, openOnnx } from '../onnx/reading/open-onnx.ts';
 
 const namesShownMax = 5;
 
@@ -23,7 +23,7 @@ export async function openHubOnnx(
   snapshot: Snapshot,
   name: string,
   inputShape: readonly number[],
-): Promise<OnnxNetwork & { readonly files: readonly SnapshotFile[] }> {
+): Promise<ImportedOnnxModel & { readonly files: readonly SnapshotFile[] }> {
   const what = `spec.model.source: hf:${snapshot.repository}/${name}`;
   const files: SnapshotFile[] = [];
   const optional = async (wanted: string): Promise<string | null> => {
@@ -45,7 +45,7 @@ export async function openHubOnnx(
     );
   };
   const beside = (other: string) => required(path.posix.join(path.posix.dirname(name), other));
-  const place = { what, file: await required(name), beside, processor: () => optional(processorName) };
-  const { warnings, ...network } = await openOnnx(place, inputShape);
-  return { ...network, files, warnings: [...(snapshot.warning === null ? [] : [snapshot.warning]), ...warnings] };
+  const location = { what, file: await required(name), dataFile: beside, processor: () => optional(processorName) };
+  const { warnings, ...model } = await openOnnx(location, inputShape);
+  return { ...model, files, warnings: [...(snapshot.warning === null ? [] : [snapshot.warning]), ...warnings] };
 }

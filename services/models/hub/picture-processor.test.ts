@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPictureProcessor, scaledOtherwise } from './picture-processor.ts';
+import { interpolationWarnings, readImageProcessor } from './picture-processor.ts';
 
 const [image_mean, image_std] = [
   [0.5, 0.5, 0.5],
@@ -58,14 +58,14 @@ const forms: readonly (readonly [what: string, file: object, expected: object])[
 
 for (const [what, file, { size, ...fit }] of forms as readonly (readonly [string, object, { size: number }])[]) {
   test(`images are resized as for ${what}`, () => {
-    const found = readPictureProcessor(file, 'p');
+    const found = readImageProcessor(file, 'p');
     const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean: image_mean, std: image_std, ...fit };
     assert.deepEqual(found, { size, preprocessing, interpolation: 'bicubic' });
   });
 }
 
 test('without normalization, pixels are only rescaled', () => {
-  const { preprocessing } = readPictureProcessor({ size: 224, do_normalize: false }, 'p');
+  const { preprocessing } = readImageProcessor({ size: 224, do_normalize: false }, 'p');
   assert.deepEqual(
     [preprocessing.mean, preprocessing.std],
     [
@@ -76,27 +76,27 @@ test('without normalization, pixels are only rescaled', () => {
 });
 
 test('rejects a non-square size, naming the field', () => {
-  assert.throws(() => readPictureProcessor({ size: { height: 224, width: 320 } }, 'p'), {
+  assert.throws(() => readImageProcessor({ size: { height: 224, width: 320 } }, 'p'), {
     code: 'NotSupported',
     message: /^p: size: /,
   });
 });
 
 test('rejects a model without the file, and explains how to create it', () => {
-  assert.throws(() => readPictureProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
+  assert.throws(() => readImageProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
 });
 
 test('warns about non-bicubic interpolation, naming the PIL filter', () => {
   const warnings = (resample: number) =>
-    scaledOtherwise('n', readPictureProcessor({ size: 8, resample }, 'p').interpolation);
+    interpolationWarnings('n', readImageProcessor({ size: 8, resample }, 'p').interpolation);
   assert.match(warnings(2).join('\n'), /^n .*bilinear.*bicubic$/);
   assert.deepEqual(warnings(3), []);
-  const names = [0, 1, 4, 5, 9].map((resample) => readPictureProcessor({ size: 8, resample }, 'p').interpolation);
+  const names = [0, 1, 4, 5, 9].map((resample) => readImageProcessor({ size: 8, resample }, 'p').interpolation);
   assert.deepEqual(names, ['nearest', 'lanczos', 'box', 'hamming', '9']);
 });
 
 test('mean and std default to ImageNet’s, applied after the file’s rescale factor', () => {
-  const { scale, mean, std } = readPictureProcessor({ size: 4096, rescale_factor: 0.5 }, 'p').preprocessing;
+  const { scale, mean, std } = readImageProcessor({ size: 4096, rescale_factor: 0.5 }, 'p').preprocessing;
   assert.deepEqual([scale, mean, std], [0.5, [0.485, 0.456, 0.406], [0.229, 0.224, 0.225]]);
 });
 
@@ -111,10 +111,10 @@ test('rejects invalid values, naming the field', () => {
     ['image_std', [1, 1, 0]],
     ['image_mean', [0.5]],
   ] as const) {
-    assert.throws(() => readPictureProcessor({ size: 8, [field]: value }, 'p'), {
+    assert.throws(() => readImageProcessor({ size: 8, [field]: value }, 'p'), {
       code: 'NotSupported',
       message: new RegExp(`^p: ${field}`),
     });
   }
-  for (const file of [[], 'text']) assert.throws(() => readPictureProcessor(file, 'p'), /expected object/);
+  for (const file of [[], 'text']) assert.throws(() => readImageProcessor(file, 'p'), /expected object/);
 });

@@ -3,13 +3,13 @@
 // and an optional crop size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { StatedSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
 import { z } from 'zod';
 
-export interface PictureProcessor {
+export interface ImageProcessor {
   /** Height and width of the model's input images, in pixels. */
   readonly size: number;
-  readonly preprocessing: StatedSettings;
+  readonly preprocessing: DeclaredSettings;
   /** Name of the interpolation used to resize images in pretraining. */
   readonly interpolation: string;
 }
@@ -50,7 +50,7 @@ const interpolations = ['nearest', 'lanczos', 'bilinear', 'bicubic', 'box', 'ham
 const squashedFrom = 384;
 
 /** Reads a parsed preprocessor_config.json; `what` names the file in errors. Throws NotSupported. */
-export function readPictureProcessor(file: unknown, what: string): PictureProcessor {
+export function readImageProcessor(file: unknown, what: string): ImageProcessor {
   if (file === null) {
     const remedy = 'create it with `processor.save_pretrained(FOLDER)` in transformers';
     throw new ThawError('NotSupported', `${what}: file not found next to config.json; ${remedy}`);
@@ -61,7 +61,7 @@ export function readPictureProcessor(file: unknown, what: string): PictureProces
     throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
   }
   const { do_normalize: isNormalized, image_mean: mean, image_std: std, rescale_factor: scale, resample } = data;
-  const { size, ...fit } = isConvNexts(data) ? fitOfConvNext(data) : fitOfOthers(data);
+  const { size, ...fit } = isConvNextProcessor(data) ? fitOfConvNext(data) : fitOfOthers(data);
   return {
     size,
     preprocessing: {
@@ -82,34 +82,34 @@ function withoutNulls(file: unknown): unknown {
 }
 
 /** Returns a warning if the model `name` was pretrained with a different interpolation than Thaw uses. */
-export function scaledOtherwise(name: string, interpolation: string): string[] {
+export function interpolationWarnings(name: string, interpolation: string): string[] {
   if (interpolation === 'bicubic') return [];
   return [`${name} was pretrained with ${interpolation} interpolation; Thaw resizes images with bicubic`];
 }
 
-type Fit = Pick<StatedSettings, 'resize' | 'cropFraction'> & { readonly size: number };
+type Fit = Pick<DeclaredSettings, 'resize' | 'cropFraction'> & { readonly size: number };
 
-function isConvNexts({
-  crop_pct: kept,
+function isConvNextProcessor({
+  crop_pct: cropped,
   image_processor_type: type,
   feature_extractor_type: older,
 }: Processor): boolean {
-  return typeof kept === 'number' || /^ConvNext/.test(type ?? older ?? '');
+  return typeof cropped === 'number' || /^ConvNext/.test(type ?? older ?? '');
 }
 
-function fitOfConvNext({ size: given, crop_pct: kept }: Processor): Fit {
+function fitOfConvNext({ size: given, crop_pct: cropped }: Processor): Fit {
   const size = lengthOf(given);
   if (size >= squashedFrom) return { size, resize: 'squash' };
-  return { size, resize: 'crop', cropFraction: kept ?? 224 / 256 };
+  return { size, resize: 'crop', cropFraction: cropped ?? 224 / 256 };
 }
 
 function fitOfOthers({ size, crop_size: crop, do_center_crop: isCropped = crop !== undefined }: Processor): Fit {
   const scaled = lengthOf(size);
   if (!isCropped && typeof size === 'object' && 'shortest_edge' in size) return { size: scaled, resize: 'crop' };
   if (!isCropped) return { size: scaled, resize: 'squash' };
-  const kept = crop === undefined ? scaled : lengthOf(crop);
+  const cropped = crop === undefined ? scaled : lengthOf(crop);
   // Squashing followed by cropping would be a third mode, but images wide enough for that to matter are rare.
-  return { size: kept, resize: 'crop', ...(kept < scaled && { cropFraction: kept / scaled }) };
+  return { size: cropped, resize: 'crop', ...(cropped < scaled && { cropFraction: cropped / scaled }) };
 }
 
 function lengthOf(size: Processor['size']): number {

@@ -3,7 +3,7 @@
 // input.
 
 import { axesOf, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf } from '@thaw/common/layers/layer-config.ts';
-import { edgesOf, sameSliding } from '@thaw/common/layers/window.ts';
+import { edgePadding, sameSliding } from '@thaw/common/layers/window.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 
@@ -22,18 +22,18 @@ function addPadded(layers: Map<string, Layer>, layer: Layer): void {
   const { path, kind, config } = layer;
   const { time_padding: _, ...settings } = config;
   const [input = ''] = layer.inputs;
-  const [frames = 0, ...picture] = layers.get(input)?.outputShape ?? [];
+  const [frames = 0, ...image] = layers.get(input)?.outputShape ?? [];
   const add = (part: string, made: string, how: object, from: readonly string[]): string =>
     addLayer(layers, { path: `${path}_${part}`, kind: made, config: { ...how }, inputs: from }).path;
   const without = (before: number, after: number): object => ({ cropping: [[before, after], [0, 0], [0, 0]] }); // biome-ignore format: one pair an axis
   const first = add('first', 'Cropping3D', without(0, frames - 1), [input]);
   const last = add('last', 'Cropping3D', without(frames - 1, 0), [input]);
   const [window = 1] = extentsOf(layer);
-  const [before, after] = edgesOf(window);
+  const [before, after] = edgePadding(window);
   const edges = [...Array<string>(before).fill(first), input, ...Array<string>(after).fill(last)];
   let x = add('frames', 'Concatenate', { axis: 1 }, edges);
   if (paddingOf(layer) === 'same')
-    x = add('pad', 'ZeroPadding3D', { padding: [[0, 0], ...samePads(layer, picture)] }, [x]);
+    x = add('pad', 'ZeroPadding3D', { padding: [[0, 0], ...samePads(layer, image)] }, [x]);
   addLayer(layers, { path, kind, config: { ...settings, padding: 'valid' }, inputs: [x] });
 }
 

@@ -27,7 +27,7 @@ interface Walk {
 /** Appends a group's layers to `found`. `path` lists the names of the enclosing models, with null for unnamed ones. */
 function walk(group: Group, path: readonly (string | null)[], { names, found }: Walk): void {
   const vars = group.group('vars');
-  if (vars) found.push(...layerOf(group.place, vars, path));
+  if (vars) found.push(...layerOf(group.path, vars, path));
   for (const key of group.keys()) {
     if (key === 'vars' || notWeights.has(key) || group.isArray(key)) continue;
     const inner = group.group(key) as Group;
@@ -44,20 +44,20 @@ function walk(group: Group, path: readonly (string | null)[], { names, found }: 
 
 function nameOf(group: Group, names: GroupNames): string | null {
   const name = group.group('vars')?.attribute('name');
-  return typeof name === 'string' ? name : (names.get(group.place) ?? null);
+  return typeof name === 'string' ? name : (names.get(group.path) ?? null);
 }
 
-function layerOf(place: string, vars: Group, path: readonly (string | null)[]): StoredLayer[] {
+function layerOf(groupPath: string, vars: Group, path: readonly (string | null)[]): StoredLayer[] {
   const keys = vars.keys().sort((a, b) => Number(a) - Number(b));
   if (keys.length === 0) return [];
-  const { base, counter } = splitCounter(place.slice(place.lastIndexOf('/') + 1));
+  const { base, counter } = splitCounter(groupPath.slice(groupPath.lastIndexOf('/') + 1));
   const named = path.length > 0 && path.every((name) => name !== null);
   return [
     {
       name: named ? path.join('/') : null,
       kind: base,
       counter,
-      place,
+      location: groupPath,
       arrays: keys.map((key) => ({ name: key, tensor: vars.array(key) })),
     },
   ];

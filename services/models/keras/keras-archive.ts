@@ -25,10 +25,10 @@ export interface KerasArchive {
 
 /** Opens the archive in `file`; `what` names it in errors. Throws ModelInvalid. */
 export async function openKerasArchive(file: OpenFile, what: string): Promise<KerasArchive> {
-  const zip = await damageIsSaid(what, () =>
+  const zip = await reportingCorruption(what, () =>
     yauzl.fromFdPromise(file.descriptor, { autoClose: false, strictFileNames: true }),
   );
-  const entries = await damageIsSaid(what, () => checkedEntries(zip, what));
+  const entries = await reportingCorruption(what, () => checkedEntries(zip, what));
   const text = async (name: string): Promise<unknown> => {
     const entry = entryOf(entries, name, what);
     if (entry.uncompressedSize > textBytesMax) throw tooLarge(what, entry, textBytesMax);
@@ -40,7 +40,9 @@ export async function openKerasArchive(file: OpenFile, what: string): Promise<Ke
   if (weights.compressionMethod !== 0) {
     return { config, metadata, weights: bytesInMemory(await unpacked(zip, weights, what)) };
   }
-  const { fileDataStart } = await damageIsSaid(what, () => zip.readLocalFileHeaderPromise(weights, { minimal: true }));
+  const { fileDataStart } = await reportingCorruption(what, () =>
+    zip.readLocalFileHeaderPromise(weights, { minimal: true }),
+  );
   const stored = file.part(fileDataStart, weights.uncompressedSize);
   requireChecksum(checksum(stored), weights, what);
   return { config, metadata, weights: stored };
@@ -78,7 +80,7 @@ function entryOf(entries: ReadonlyMap<string, yauzl.Entry>, name: string, what: 
 
 async function unpacked(zip: yauzl.ZipFile, entry: yauzl.Entry, what: string): Promise<Uint8Array> {
   if (entry.uncompressedSize > unpackedBytesMax) throw tooLarge(what, entry, unpackedBytesMax);
-  return damageIsSaid(what, async () => {
+  return reportingCorruption(what, async () => {
     const bytes = new Uint8Array(entry.uncompressedSize);
     let at = 0;
     for await (const chunk of await zip.openReadStreamPromise(entry)) {
@@ -103,7 +105,7 @@ function requireChecksum(found: number, { fileName, crc32: expected }: yauzl.Ent
   if (found !== expected) throw invalid(`${what}: ${fileName}: found checksum ${found}; expected ${expected}`);
 }
 
-async function damageIsSaid<T>(what: string, read: () => Promise<T>): Promise<T> {
+async function reportingCorruption<T>(what: string, read: () => Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (cause) {

@@ -67,7 +67,7 @@ async function archive(change: (entries: readonly ZipEntry[]) => readonly ZipEnt
     ]),
   );
 }
-const saying = (name: string, said: Partial<ZipEntry>): Promise<Uint8Array> =>
+const withEntry = (name: string, said: Partial<ZipEntry>): Promise<Uint8Array> =>
   archive((entries) => entries.map((entry) => (entry.name === name ? { ...entry, ...said } : entry)));
 const withEntries = (...more: ZipEntry[]): Promise<Uint8Array> => archive((entries) => [...entries, ...more]);
 
@@ -197,28 +197,28 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   ],
   [
     'an archive with weights in the older layout',
-    async () => saying('model.weights.h5', { content: await hdf5Bytes(legacy()) }),
+    async () => withEntry('model.weights.h5', { content: await hdf5Bytes(legacy()) }),
     /^m\.h5: model\.weights\.h5: .*"layers".*Keras 3/,
   ],
   [
     'an oversized config',
-    () => saying('config.json', { content: randomBytes(340_000), said: { unpackedBytes: 2 ** 26 + 1 } }),
+    () => withEntry('config.json', { content: randomBytes(340_000), said: { unpackedBytes: 2 ** 26 + 1 } }),
     /^m\.h5: config\.json: found 67108865 bytes; expected at most 67108864$/,
   ],
   ['an archive without a config', () => archive(([one]) => (one ? [one] : [])), /expected config\.json/],
   [
     'a config that is cut off',
-    () => saying('config.json', { content: '{"class_name": ' }),
+    () => withEntry('config.json', { content: '{"class_name": ' }),
     /^m\.h5: config\.json .*valid JSON: /,
   ],
   [
     'a config in an archive that is nested too deeply',
-    () => saying('config.json', { content: nested(100_000), deflate: false }),
+    () => withEntry('config.json', { content: nested(100_000), deflate: false }),
     /^m\.h5: config\.json: .*nested 200\b/,
   ],
   [
     'a function that Keras 3 defines differently',
-    () => saying('config.json', { content: JSON.stringify(topology).replace('{', '{"activation":"hard_sigmoid",') }),
+    () => withEntry('config.json', { content: JSON.stringify(topology).replace('{', '{"activation":"hard_sigmoid",') }),
     /^m\.h5: .*hard_sigmoid .*Keras 3\.0\.0/,
   ],
   [
@@ -239,26 +239,34 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   ],
   [
     'an entry longer than its declared size',
-    () => saying('config.json', { said: { unpackedBytes: 100 } }),
+    () => withEntry('config.json', { said: { unpackedBytes: 100 } }),
     /^m\.h5 .*valid zip archive: too many bytes in the stream/,
   ],
   [
     'a wrong checksum of compressed text',
-    () => saying('config.json', { said: { crc: 1 } }),
+    () => withEntry('config.json', { said: { crc: 1 } }),
     /^m\.h5: config\.json: found checksum \d+; expected 1$/,
   ],
   [
     'a wrong checksum of the weights',
-    () => saying('model.weights.h5', { said: { crc: 1 } }),
+    () => withEntry('model.weights.h5', { said: { crc: 1 } }),
     /^m\.h5: model\.weights\.h5: found checksum \d+; expected 1$/,
   ],
-  ['an encrypted entry', () => saying('config.json', { said: { flags: 0x801 } }), /^m\.h5: config\.json: .*encrypted/],
+  [
+    'an encrypted entry',
+    () => withEntry('config.json', { said: { flags: 0x801 } }),
+    /^m\.h5: config\.json: .*encrypted/,
+  ],
   [
     'too many entries',
     () => withEntries(...Array.from({ length: 1000 }, (_, i) => ({ name: `assets/${i}`, content: '' }))),
     /^m\.h5: found 1003 entries; expected at most 1000$/,
   ],
-  ['weights that are not HDF5', () => saying('model.weights.h5', { content: 'weights' }), /^m\.h5 .*valid HDF5 file: /],
+  [
+    'weights that are not HDF5',
+    () => withEntry('model.weights.h5', { content: 'weights' }),
+    /^m\.h5 .*valid HDF5 file: /,
+  ],
 ];
 
 for (const [what, bytes, message] of refused) {
@@ -291,7 +299,7 @@ const whole: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>]
       ),
   ],
   ['an archive', () => archive()],
-  ['an archive with compressed weights', () => saying('model.weights.h5', { deflate: true })],
+  ['an archive with compressed weights', () => withEntry('model.weights.h5', { deflate: true })],
   [
     'names as Keras 1 wrote them',
     () =>

@@ -57,7 +57,7 @@ export async function readKerasWeights(file: string, asWritten = file): Promise<
   try {
     const what = path.basename(file);
     const { withHdf5 } = await import('./keras-hdf5.ts'); // imported lazily because it loads WebAssembly
-    const { topology, layers, metadata } = startsAs(bytes, archiveStart)
+    const { topology, layers, metadata } = startsWith(bytes, archiveStart)
       ? await readArchive(bytes, what)
       : await withHdf5(bytes, what, (root) => readHdf5(root, what));
     return { topology, layers, metadata, digest: digestOf(topology, layers), what };
@@ -107,17 +107,17 @@ function requireKnownFunctions(topology: unknown, version: unknown, what: string
   );
 }
 
-function startsAs(bytes: Bytes, start: string): boolean {
+function startsWith(bytes: Bytes, start: string): boolean {
   const first = new Uint8Array(start.length);
   return bytes.read(first, 0) === start.length && Buffer.from(first).toString('latin1') === start;
 }
 
 function digestOf(topology: unknown, layers: readonly StoredLayer[]): Digest {
   const hash = createHash('sha256').update(JSON.stringify(topology));
-  for (const { name, place, arrays } of layers) {
+  for (const { name, location, arrays } of layers) {
     for (const { name: array, tensor } of arrays) {
       const { data, shape } = tensor;
-      hash.update(JSON.stringify([name ?? place, array, shape]));
+      hash.update(JSON.stringify([name ?? location, array, shape]));
       hash.update(viewBytes(data));
     }
   }

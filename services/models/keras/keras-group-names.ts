@@ -17,14 +17,14 @@ export function groupNames(topology: unknown): GroupNames {
   return names;
 }
 
-function nameGroups({ config }: Listed, place: string, names: Map<string, string>): void {
+function nameGroups({ config }: Listed, groupPath: string, names: Map<string, string>): void {
   const counters = new Map<string, number>();
   for (const layer of Array.isArray(config.layers) ? (config.layers as unknown[]) : []) {
     if (!isListed(layer)) continue;
     const kind = snakeCase(layer.class_name);
     const counter = counters.get(kind) ?? 0;
     counters.set(kind, counter + 1);
-    const group = `${place}/${kind}${counter > 0 ? `_${counter}` : ''}`;
+    const group = `${groupPath}/${kind}${counter > 0 ? `_${counter}` : ''}`;
     names.set(group, String(layer.name ?? layer.config.name));
     nameGroups(layer, `${group}/layers`, names);
   }

@@ -7,7 +7,7 @@ import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import * as hdf5 from 'h5wasm';
 import type { Bytes } from './keras-bytes.ts';
 
-const pieceBytes = 16 * 1024 * 1024;
+const chunkBytes = 16 * 1024 * 1024;
 const attributeBytesMax = 64 * 1024 * 1024;
 const depthMax = 32;
 const openedMax = 200_000;
@@ -16,7 +16,7 @@ const inflationMax = 100;
 
 export interface Group {
   /** Path from the root, without a leading slash; empty for the root. */
-  readonly place: string;
+  readonly path: string;
   keys(): string[];
   has(key: string): boolean;
   /** The group with this name; null if there is none. Throws ModelInvalid for anything but a group. */
@@ -34,9 +34,11 @@ export async function withHdf5<T>(bytes: Bytes, what: string, use: (root: Group)
   library.activate_throwing_error_handler();
   const name = mount(library, bytes);
   try {
-    const file = damageIsSaid(what, () => new hdf5.File(name, 'r'));
+    const file = reportingCorruption(what, () => new hdf5.File(name, 'r'));
     try {
-      return damageIsSaid(what, () => use(new CheckedGroup(file, '', { what, opened: 0, bytesLeft: bytes.length })));
+      return reportingCorruption(what, () =>
+        use(new CheckedGroup(file, '', { what, opened: 0, bytesLeft: bytes.length })),
+      );
     } finally {
       file.close();
     }
@@ -67,7 +69,7 @@ function mount({ FS }: typeof hdf5.Module, bytes: Bytes): string {
 }
 
 /** Converts library errors to ModelInvalid. Only the last line of the HDF5 error stack is useful to a user. */
-function damageIsSaid<T>(what: string, read: () => T): T {
+function reportingCorruption<T>(what: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
@@ -89,18 +91,16 @@ interface Budget {
 class CheckedGroup implements Group {
   readonly #group: hdf5.Group;
   readonly #budget: Budget;
-  readonly place: string;
+  readonly path: string;
 
-  constructor(group: hdf5.Group, place: string, budget: Budget) {
+  constructor(group: hdf5.Group, path: string, budget: Budget) {
     this.#group = group;
     this.#budget = budget;
-    this.place = place;
+    this.path = path;
     budget.opened += 1;
     if (budget.opened > openedMax) throw invalid(`${budget.what}: found over ${openedMax} groups; expected fewer`);
-    if (place.split('/').length > depthMax) {
-      throw invalid(
-        `${budget.what}: ${place}: found groups nested over ${depthMax} levels deep; expected fewer levels`,
-      );
+    if (path.split('/').length > depthMax) {
+      throw invalid(`${budget.what}: ${path}: found groups nested over ${depthMax} levels deep; expected fewer levels`);
     }
   }
 
@@ -169,7 +169,7 @@ class CheckedGroup implements Group {
   }
 
   #below(key: string): string {
-    return this.place === '' ? key : `${this.place}/${key}`;
+    return this.path === '' ? key : `${this.path}/${key}`;
   }
 
   #unfit(key: string, found: string, expected: string): ThawError {
@@ -191,7 +191,7 @@ function readFloats(dataset: hdf5.Dataset, shape: readonly number[], count: numb
   const data = new Float32Array(count);
   if (shape.length === 0) return data.fill(dataset.value as number);
   const rowFloats = count / Math.max(1, rows);
-  const rowsAtOnce = Math.max(1, Math.floor(pieceBytes / 4 / Math.max(1, rowFloats)));
+  const rowsAtOnce = Math.max(1, Math.floor(chunkBytes / 4 / Math.max(1, rowFloats)));
   for (let row = 0; row < rows && count > 0; row += rowsAtOnce) {
     data.set(dataset.slice([[row, Math.min(rows, row + rowsAtOnce)]]) as Float32Array, row * rowFloats);
   }

@@ -38,7 +38,7 @@ function layersOf(outer: string, group: Group): StoredLayer[] {
     name: layer,
     kind: null,
     counter: 0,
-    place: `${group.place} (${layer})`,
+    location: `${group.path} (${layer})`,
     arrays,
   }));
 }

@@ -65,7 +65,7 @@ test('an operation that no layer computes is refused by its name', () => {
 });
 
 test('augmentation layers are skipped, but a cropping layer is not', () => {
-  const { graph, passedOver } = read(
+  const { graph, skipped: passedOver } = read(
     kerasLayer('RandomFlip', 'flip', ['input']),
     kerasLayer('Flatten', 'flat', ['flip']),
   );

@@ -18,7 +18,7 @@ export const channelOrderKind = 'order of channels';
 interface Operation {
   readonly name: string;
   /** The operation's TensorFlow function name, such as `truediv`. */
-  readonly does: string;
+  readonly op: string;
   readonly operands: readonly unknown[];
 }
 
@@ -41,14 +41,14 @@ function operationOf({ class_name: kind, module, name, config, inbound_nodes: no
   const called = String(name ?? config.name);
   if (/^keras\.(src\.)?ops\./.test(String(module))) {
     const { args } = (node ?? {}) as { args?: unknown };
-    const does = kind === 'TrueDivide' ? 'truediv' : kind.toLowerCase();
-    return Array.isArray(args) ? [{ name: called, does, operands: args }] : null;
+    const op = kind === 'TrueDivide' ? 'truediv' : kind.toLowerCase();
+    return Array.isArray(args) ? [{ name: called, op, operands: args }] : null;
   }
   if (kind !== 'TFOpLambda' && kind !== 'SlicingOpLambda') return null;
   const [from, , , options] = (Array.isArray(node) ? node : []) as unknown[];
   const { name: _, data_format: _format, ...others } = (options ?? {}) as Readonly<Record<string, unknown>>;
-  const does = String(config.function).split('.').at(-1) as string;
-  return [{ name: called, does, operands: [[from, 0, 0], ...Object.values(others)] }];
+  const op = String(config.function).split('.').at(-1) as string;
+  return [{ name: called, op, operands: [[from, 0, 0], ...Object.values(others)] }];
 }
 
 /** Name of the layer that an operand comes from; null for a constant. */
@@ -86,21 +86,21 @@ const scalings: Readonly<Record<string, Scaling>> = {
 };
 
 /** Scale and offset equivalent to `constant op x`. */
-const turnedScalings: typeof scalings = {
+const swappedScalings: typeof scalings = {
   add: scalings.add as Scaling,
   multiply: scalings.multiply as Scaling,
   subtract: (constant) => ({ scale: -1, offset: constant }),
 };
 
-function rescaling({ name, does, operands }: Operation): KerasLayer | null {
-  if (does === 'negative' && operands.length === 1)
-    return rescaling({ name, does: 'multiply', operands: [...operands, -1] });
+function rescaling({ name, op, operands }: Operation): KerasLayer | null {
+  if (op === 'negative' && operands.length === 1)
+    return rescaling({ name, op: 'multiply', operands: [...operands, -1] });
   const [left, right] = operands;
-  const isTurned = sourceOf(left) === null;
-  const from = sourceOf(isTurned ? right : left);
-  const constant = constantOf(isTurned ? left : right);
-  const known = isTurned ? turnedScalings : scalings;
-  const scaling = Object.hasOwn(known, does) ? known[does] : undefined;
+  const isSwapped = sourceOf(left) === null;
+  const from = sourceOf(isSwapped ? right : left);
+  const constant = constantOf(isSwapped ? left : right);
+  const known = isSwapped ? swappedScalings : scalings;
+  const scaling = Object.hasOwn(known, op) ? known[op] : undefined;
   if (operands.length !== 2 || from === null || constant === null || !scaling) return null;
   const parts = [constant].flat().map(scaling);
   const values = (key: 'scale' | 'offset'): number | number[] => {
@@ -113,18 +113,18 @@ function rescaling({ name, does, operands }: Operation): KerasLayer | null {
 /** Functions that become an Activation layer. Softmax has the same name as its layer and is read as that layer. */
 const activations = new Set(['relu', 'relu6', 'sigmoid', 'tanh', 'silu', 'elu']);
 
-function activation({ name, does, operands }: Operation): KerasLayer | null {
+function activation({ name, op, operands }: Operation): KerasLayer | null {
   const [from] = operands.map(sourceOf);
-  return activations.has(does) && typeof from === 'string' && operands.length === 1
-    ? layer('Activation', name, from, { activation: does })
+  return activations.has(op) && typeof from === 'string' && operands.length === 1
+    ? layer('Activation', name, from, { activation: op })
     : null;
 }
 
 /** Recognizes x[..., ::-1] as a channel permutation. */
-function reversed({ name, does, operands }: Operation): KerasLayer | null {
+function reversed({ name, op, operands }: Operation): KerasLayer | null {
   const [x, slices] = operands;
   const from = sourceOf(x);
-  const [rest, last, ...more] = does === 'getitem' && Array.isArray(slices) ? (slices as unknown[]) : [];
+  const [rest, last, ...more] = op === 'getitem' && Array.isArray(slices) ? (slices as unknown[]) : [];
   const { start, stop, step } = ((last as { config?: object } | undefined)?.config ?? last ?? {}) as Record<
     string,
     unknown
@@ -139,11 +139,11 @@ const isEllipsis = (part: unknown): boolean => (part as { class_name?: unknown }
 
 /** The channel that x[..., k] takes. */
 function channelOf({
-  does,
+  op,
   operands: [x, slices],
 }: Operation): { readonly from: string; readonly channel: number } | null {
   const from = sourceOf(x);
-  const [rest, channel, ...more] = does === 'getitem' && Array.isArray(slices) ? (slices as unknown[]) : [];
+  const [rest, channel, ...more] = op === 'getitem' && Array.isArray(slices) ? (slices as unknown[]) : [];
   return from !== null && isEllipsis(rest) && Number.isInteger(channel) && more.length === 0
     ? { from, channel: channel as number }
     : null;
@@ -151,11 +151,11 @@ function channelOf({
 
 /** Recognizes a stack of single-channel slices as a channel permutation, and adds the slices' names to `joined`. */
 function stacked(
-  { name, does, operands: [parts] }: Operation,
+  { name, op, operands: [parts] }: Operation,
   operations: ReadonlyMap<string, Operation>,
   joined: Set<string>,
 ): KerasLayer | null {
-  if (does !== 'stack' || !Array.isArray(parts)) return null;
+  if (op !== 'stack' || !Array.isArray(parts)) return null;
   const names = parts.map(sourceOf);
   const taken = names.map((one) => {
     const operation = one === null ? undefined : operations.get(one);
@@ -163,7 +163,7 @@ function stacked(
   });
   const order = taken.map((one) => one?.channel ?? -1);
   const [first] = taken;
-  const isWhole = order.toSorted((a, b) => a - b).every((channel, place) => channel === place);
+  const isWhole = order.toSorted((a, b) => a - b).every((channel, position) => channel === position);
   if (!first || !isWhole || taken.some((one) => one?.from !== first.from)) return null;
   for (const one of names) joined.add(one as string);
   return layer(channelOrderKind, name, first.from, { order });

@@ -6,28 +6,28 @@ import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 
 export function kerasOrder(graph: Graph): Layer[] {
   const byPath = new Map(graph.layers.map((layer) => [layer.path, layer]));
-  const met = meetings(graph, byPath);
+  const visited = visitOrder(graph, byPath);
   const depth = new Map<string, number>();
   for (const { path, inputs } of graph.layers.toReversed()) {
-    if (!met.has(path)) continue;
+    if (!visited.has(path)) continue;
     const own = depth.get(path) ?? 0;
     depth.set(path, own);
     for (const input of inputs) depth.set(input, Math.max(depth.get(input) ?? 0, own + 1));
   }
   const rank = (layer: Layer): number => depth.get(layer.path) as number;
   return graph.layers
-    .filter(({ path }) => met.has(path))
-    .sort((a, b) => rank(b) - rank(a) || (met.get(a.path) as number) - (met.get(b.path) as number));
+    .filter(({ path }) => visited.has(path))
+    .sort((a, b) => rank(b) - rank(a) || (visited.get(a.path) as number) - (visited.get(b.path) as number));
 }
 
 /** Numbers the output and its ancestors in depth-first order. */
-function meetings(graph: Graph, byPath: ReadonlyMap<string, Layer>): Map<string, number> {
-  const met = new Map<string, number>();
+function visitOrder(graph: Graph, byPath: ReadonlyMap<string, Layer>): Map<string, number> {
+  const visited = new Map<string, number>();
   const waiting = [graph.output];
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
-    if (met.has(path)) continue;
-    met.set(path, met.size);
+    if (visited.has(path)) continue;
+    visited.set(path, visited.size);
     waiting.push(...(byPath.get(path)?.inputs ?? []).toReversed());
   }
-  return met;
+  return visited;
 }

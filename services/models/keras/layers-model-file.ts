@@ -21,7 +21,7 @@ interface ManifestGroup {
 export async function readLayersModelFile(location: string, baseDirectory: string): Promise<RawLayersModel> {
   refuseByName(location);
   const file = await modelJsonAt(path.resolve(baseDirectory, location), location);
-  const { modelTopology, weightsManifest, ...said } = modelOf(await readModelJson(file), file);
+  const { modelTopology, weightsManifest, ...metadata } = modelOf(await readModelJson(file), file);
   const names = pathsOf(weightsManifest);
   const shards = await readShards(path.dirname(file), names);
   return {
@@ -30,7 +30,7 @@ export async function readLayersModelFile(location: string, baseDirectory: strin
     weightBytes: Buffer.concat(shards),
     weightsName: names.map((name) => path.join(path.dirname(file), name)).join(', '),
     origin: `${path.basename(path.dirname(file))}/${path.basename(file)}`,
-    ...said,
+    ...metadata,
   };
 }
 
@@ -70,8 +70,8 @@ function modelOf(parsed: unknown, file: string): ModelJson {
     Array.isArray(group.paths) &&
     group.paths.every((name) => typeof name === 'string');
   if (modelTopology && Array.isArray(weightsManifest) && weightsManifest.every(isGroup)) {
-    const said = generatedBy === 'thaw' ? thawMetadata(userDefinedMetadata, `${file}: userDefinedMetadata`) : {};
-    return { modelTopology, weightsManifest, ...said };
+    const metadata = generatedBy === 'thaw' ? thawMetadata(userDefinedMetadata, `${file}: userDefinedMetadata`) : {};
+    return { modelTopology, weightsManifest, ...metadata };
   }
   throw new ThawError(
     'ModelInvalid',
@@ -97,8 +97,8 @@ async function modelJsonAt(resolved: string, asWritten: string): Promise<string>
 
 /** Finds model.json in the folder itself, or in `model`, where `thaw run` writes it. */
 async function modelJsonIn(folder: string): Promise<string> {
-  const places = ['model.json', path.join('model', 'model.json')].map((place) => path.join(folder, place));
-  for (const place of places) if (await stat(place).catch(() => null)) return place;
+  const candidates = ['model.json', path.join('model', 'model.json')].map((candidate) => path.join(folder, candidate));
+  for (const candidate of candidates) if (await stat(candidate).catch(() => null)) return candidate;
   throw new ThawError(
     'SourceNotFound',
     `${folder}: found neither model.json nor model/model.json; expected a tfjs layers-model or the output folder of \`thaw run\``,

@@ -18,7 +18,7 @@ export interface ReadOptions {
 export interface ReadModel {
   readonly graph: Graph;
   /** Paths of the training-only layers, which are omitted from the graph. */
-  readonly passedOver: readonly string[];
+  readonly skipped: readonly string[];
   /** Channel permutations omitted from the graph. withChannelOrder() folds them into the weights. */
   readonly channelOrders: readonly ChannelOrder[];
 }
@@ -33,7 +33,7 @@ export function readLayersModel(topology: unknown, options: ReadOptions): ReadMo
   const root = (topology as { model_config?: unknown } | null)?.model_config ?? topology;
   const model = asModel(root, 'the model');
   const layers = new Map<string, Layer>();
-  const left = { passedOver: [], channelOrders: [] };
+  const left = { skipped: [], channelOrders: [] };
   const output = inline(model, { path: options.prefix, layers, inputs: [], inputShape: options.inputShape, left });
   const [input, ...others] = [...layers.values()].filter(({ kind }) => kind === 'InputLayer');
   if (!input) throw invalid('the model has no InputLayer; give the first layer a batch_input_shape');
@@ -51,7 +51,7 @@ interface Scope {
   readonly inputs: readonly string[];
   readonly inputShape?: ReadOptions['inputShape'];
   /** Collects the layers and channel permutations that are omitted from the graph. */
-  readonly left: { readonly passedOver: string[]; readonly channelOrders: ChannelOrder[] };
+  readonly left: { readonly skipped: string[]; readonly channelOrders: ChannelOrder[] };
 }
 
 /** Adds the model's layers to the scope and returns the path of its output. */
@@ -68,12 +68,12 @@ function inlineSequential(model: KerasLayer, scope: Scope): string {
     const name = nameOf(layer, scope.path);
     if (last === undefined && layer.class_name !== 'InputLayer' && !nestedKinds.has(layer.class_name)) {
       const config = { batch_input_shape: layer.config.batch_input_shape ?? layer.config.batch_shape };
-      last = place({ class_name: 'InputLayer', config: { ...config, name: `${name}_input` } }, scope, []);
+      last = addToScope({ class_name: 'InputLayer', config: { ...config, name: `${name}_input` } }, scope, []);
     }
     last =
       layer.class_name === 'InputLayer' && last !== undefined
         ? last
-        : place(layer, scope, last === undefined ? [] : [last]);
+        : addToScope(layer, scope, last === undefined ? [] : [last]);
   }
   return last as string;
 }
@@ -96,7 +96,7 @@ function inlineFunctional(model: KerasLayer, scope: Scope): string {
     if (layer.class_name === 'InputLayer' && fed !== undefined) outputs.set(name, fed);
     else {
       const inputs = inbound.map((from) => outputs.get(from) as string);
-      outputs.set(name, place(layer, scope, inputs));
+      outputs.set(name, addToScope(layer, scope, inputs));
     }
   }
   const [output, ...more] = namesOf(model.config.output_layers, scope.path);
@@ -108,12 +108,12 @@ function inlineFunctional(model: KerasLayer, scope: Scope): string {
 }
 
 /** Adds one layer, or the layers of a nested model, and returns the path of the output. */
-function place(layer: KerasLayer, scope: Scope, inputs: readonly string[]): string {
+function addToScope(layer: KerasLayer, scope: Scope, inputs: readonly string[]): string {
   const path = `${scope.path}/${nameOf(layer, scope.path)}`;
   if (nestedKinds.has(layer.class_name)) return inline(layer, { ...scope, path, inputs });
   const [input] = inputs;
   if (input !== undefined && isOnlyInTraining(classOf(layer))) {
-    scope.left.passedOver.push(path);
+    scope.left.skipped.push(path);
     return input;
   }
   if (input !== undefined && layer.class_name === channelOrderKind) {

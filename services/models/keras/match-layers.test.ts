@@ -26,7 +26,7 @@ function stored(
 ): StoredLayer {
   const { channels = 4, ...rest } = changes;
   const arrays = [array('kernel', [3, 3, channels, 4], value), array('bias', [4], value)];
-  return { name, kind: null, counter: 0, place: `layers/${name}`, arrays, ...rest };
+  return { name, kind: null, counter: 0, location: `layers/${name}`, arrays, ...rest };
 }
 
 const first = { channels: 3 };
@@ -106,7 +106,7 @@ test('arrays are matched by name, or by position if the names differ', () => {
 });
 
 test('missing, unexpected and mismatched layers are reported together', () => {
-  const layers = [stored('a', 1), stored('other', 2), stored(null, 3, { kind: 'dense', place: 'layers/dense' })];
+  const layers = [stored('a', 1), stored('other', 2), stored(null, 3, { kind: 'dense', location: 'layers/dense' })];
   assert.throws(
     () => matchLayers(chainOf('a', 'b'), layers, 'm.h5'),
     (thrown) => {
@@ -121,8 +121,8 @@ test('missing, unexpected and mismatched layers are reported together', () => {
 });
 
 test('unnamed layers with the same counter in several nested models are not matched', () => {
-  const inner = stored(null, 1, { kind: 'conv2d', place: 'layers/functional/layers/conv2d', ...first });
-  const outer = stored(null, 2, { kind: 'conv2d', place: 'layers/conv2d' });
+  const inner = stored(null, 1, { kind: 'conv2d', location: 'layers/functional/layers/conv2d', ...first });
+  const outer = stored(null, 2, { kind: 'conv2d', location: 'layers/conv2d' });
   assert.throws(
     () => matchLayers(chainOf('a', 'b'), [inner, outer], 'm.h5'),
     /a is missing[\s\S]*layers\/conv2d .*no layer/,
@@ -153,7 +153,7 @@ test('layers without names count class by class, and one without weights takes n
   const { graph } = readLayersModel(functional(layers), { prefix: 'backbone' });
   const file = [
     stored(null, 1, { kind: 'conv2d', ...first }),
-    stored(null, 2, { kind: 're_lu', place: 'layers/re_lu' }),
+    stored(null, 2, { kind: 're_lu', location: 'layers/re_lu' }),
   ];
   assert.throws(() => matchLayers(graph, file, 'm.h5'), {
     message: /^m\.h5: .*\n {2}layers\/re_lu .*no layer$/,

@@ -4,7 +4,7 @@
 // are reported together.
 
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import { misfit } from '@thaw/common/model/weights/match-weights.ts';
+import { weightMismatchError } from '@thaw/common/model/weights/match-weights.ts';
 import { kerasOrder } from './keras-order.ts';
 import { lastName, type StoredArray, type StoredLayer, snakeCase, splitCounter } from './stored-layer.ts';
 
@@ -31,8 +31,8 @@ export function matchLayers(graph: Graph, stored: readonly StoredLayer[], what: 
     if (found) problems.push(...takeArrays(layer, found, matched));
     else problems.push(`${layer.path} is missing (${layer.weights.map(({ name }) => lastName(name)).join(', ')})`);
   }
-  for (const { name, place } of left) problems.push(`${name ?? place} matches no layer`);
-  if (problems.length > 0) throw misfit(what, problems);
+  for (const { name, location } of left) problems.push(`${name ?? location} matches no layer`);
+  if (problems.length > 0) throw weightMismatchError(what, problems);
   return matched;
 }
 
@@ -99,7 +99,7 @@ function byName({ path }: Layer, stored: ReadonlySet<StoredLayer>, test: NameTes
 
 /** Assigns a layer's arrays by name if the names match, otherwise by position: Keras' weight order is fixed. */
 function takeArrays(layer: Layer, stored: StoredLayer, into: Map<string, Tensor>): string[] {
-  const arrays = layer.kind === 'Normalization' ? stored.arrays.filter(isNoCounter) : stored.arrays;
+  const arrays = layer.kind === 'Normalization' ? stored.arrays.filter(isWeight) : stored.arrays;
   const expected = layer.weights.map(({ name }) => lastName(name));
   if (arrays.length !== expected.length) {
     const found = arrays.map(({ name, tensor }) => `${name} [${tensor.shape}]`).join(', ');
@@ -115,6 +115,6 @@ function takeArrays(layer: Layer, stored: StoredLayer, into: Map<string, Tensor>
 }
 
 /** Whether an array is a weight rather than the sample count of a Normalization layer, which Keras never uses. */
-function isNoCounter({ tensor }: StoredArray): boolean {
+function isWeight({ tensor }: StoredArray): boolean {
   return tensor.shape.length > 0;
 }

@@ -13,7 +13,7 @@ export interface StoredLayer {
   /** Index among the layers of this class in its model; 0 if the file has no counters. */
   readonly counter: number;
   /** Location of the layer in the file, for error messages. */
-  readonly place: string;
+  readonly location: string;
   /** The layer's weights in the file's order, which is Keras' own. */
   readonly arrays: readonly StoredArray[];
 }

@@ -27,7 +27,7 @@ export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array
   const weights = new Map<string, Tensor>();
   let offset = 0;
   for (const weight of stored) {
-    requireSound(weight, what);
+    requireValidEntry(weight, what);
     if (weights.has(weight.name)) throw invalid(`${what}: two tensors are called ${weight.name}`);
     const type = weight.quantization?.dtype ?? weight.dtype;
     const size = bytesPerElement.get(type);
@@ -51,7 +51,7 @@ export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array
 }
 
 /** Validates an untrusted manifest entry. */
-function requireSound(weight: StoredWeight | null, what: string): void {
+function requireValidEntry(weight: StoredWeight | null, what: string): void {
   const { name, shape, dtype } = weight ?? {};
   const isSize = (size: unknown): boolean => Number.isSafeInteger(size) && (size as number) >= 0;
   if (typeof name === 'string' && typeof dtype === 'string' && Array.isArray(shape) && shape.every(isSize)) return;

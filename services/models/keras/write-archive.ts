@@ -45,11 +45,11 @@ function writeWeights(file: string, graph: Graph, weights: Weights): Promise<voi
     root.group('vars').text('name', 'thaw');
     const layers = root.group('layers');
     const counts = new Map<string, number>();
-    for (const layer of kerasOrder(graph)) writeLayer(layers.group(countedName(layer, counts)), layer, weights);
+    for (const layer of kerasOrder(graph)) writeLayer(layers.group(autoName(layer, counts)), layer, weights);
   });
 }
 
-function countedName({ kind }: Layer, counts: Map<string, number>): string {
+function autoName({ kind }: Layer, counts: Map<string, number>): string {
   const base = snakeCase(kind);
   const count = counts.get(base) ?? 0;
   counts.set(base, count + 1);

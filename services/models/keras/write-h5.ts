@@ -27,10 +27,10 @@ export function writeKerasH5(file: string, content: KerasModelContent): Promise<
   const graph = inKerasLayers(content.graph);
   return writeHdf5File(file, (root) => {
     const about = { keras_version: kerasVersion, backend: 'tensorflow' };
-    writeTexts(root, { ...about, model_config: JSON.stringify(legacyTopology(graph)) });
-    writeTexts(root, { thaw: JSON.stringify(metadata) });
+    writeStringAttributes(root, { ...about, model_config: JSON.stringify(legacyTopology(graph)) });
+    writeStringAttributes(root, { thaw: JSON.stringify(metadata) });
     const group = root.group('model_weights');
-    writeTexts(group, about);
+    writeStringAttributes(group, about);
     const layers = kerasOrder(graph);
     group.list(
       'layer_names',
@@ -65,6 +65,6 @@ export function arraysOf(layer: Layer, weights: Weights): [name: string, tensor:
   });
 }
 
-function writeTexts(group: GroupWriter, texts: Readonly<Record<string, string>>): void {
+function writeStringAttributes(group: GroupWriter, texts: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(texts)) group.text(name, text);
 }

@@ -16,8 +16,8 @@ export interface LayersModelFiles {
 
 export const weightsFileName = 'weights.bin';
 
-export function writeLayersModel(network: Graph, weights: Weights, metadata: object): LayersModelFiles {
-  const graph = inKerasLayers(network);
+export function writeLayersModel(model: Graph, weights: Weights, metadata: object): LayersModelFiles {
+  const graph = inKerasLayers(model);
   const specs: object[] = [];
   const tensors: Tensor[] = [];
   for (const layer of graph.layers) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { axisIn, byAxis, constantFirst, kernelByChannel, orderOfLast } from './channels-first.ts';
+import { axisIn, byAxis, channelsFirstConstant, channelsLastOrder, depthwiseKernel } from './channels-first.ts';
 
 const counting = (...shape: number[]) => ({
   shape,
@@ -11,7 +11,7 @@ test('the channel axis moves between the frame axis and the height, and back', (
   const first = byAxis([...'nthwc'], 'first');
   assert.equal(first.join(''), 'ntchw');
   assert.equal(
-    orderOfLast(5)
+    channelsLastOrder(5)
       .map((axis) => first[axis])
       .join(''),
     'nthwc',
@@ -23,15 +23,15 @@ test('the channel axis moves between the frame axis and the height, and back', (
 });
 
 test('a constant is transposed image by image, and a vector is per channel', () => {
-  assert.deepEqual(constantFirst(counting(2, 1, 1, 2, 3)), {
+  assert.deepEqual(channelsFirstConstant(counting(2, 1, 1, 2, 3)), {
     shape: [2, 1, 3, 1, 2],
     data: Float32Array.of(0, 3, 1, 4, 2, 5, 6, 9, 7, 10, 8, 11),
   });
-  assert.deepEqual(constantFirst(counting(3)), counting(3, 1, 1));
+  assert.deepEqual(channelsFirstConstant(counting(3)), counting(3, 1, 1));
 });
 
 test('a depthwise kernel has one window per output channel', () => {
-  assert.deepEqual(kernelByChannel(counting(1, 2, 2, 2)), {
+  assert.deepEqual(depthwiseKernel(counting(1, 2, 2, 2)), {
     shape: [4, 1, 1, 2],
     data: Float32Array.of(0, 4, 1, 5, 2, 6, 3, 7),
   });

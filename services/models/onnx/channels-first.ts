@@ -9,43 +9,43 @@ import { channelsFirst } from '../transformers/layouts.ts';
 export type Layout = 'last' | 'first';
 
 /** The permutation from channels-last to channels-first. */
-export function orderOfFirst(rank: number): readonly number[] {
+export function channelsFirstOrder(rank: number): readonly number[] {
   return [...Array.from({ length: rank - 3 }, (_, axis) => axis), rank - 1, rank - 3, rank - 2];
 }
 
 /** The permutation from channels-first to channels-last. */
-export function orderOfLast(rank: number): readonly number[] {
+export function channelsLastOrder(rank: number): readonly number[] {
   return [...Array.from({ length: rank - 3 }, (_, axis) => axis), rank - 2, rank - 1, rank - 3];
 }
 
 /** Reorders per-axis attributes for a layout. */
 export function byAxis<T>(values: readonly T[], layout: Layout): readonly T[] {
-  return layout === 'last' ? values : orderOfFirst(values.length).map((axis) => values[axis] as T);
+  return layout === 'last' ? values : channelsFirstOrder(values.length).map((axis) => values[axis] as T);
 }
 
 /** Returns the index of a channels-last axis in a layout. */
 export function axisIn(axis: number, rank: number, layout: Layout): number {
-  return layout === 'last' ? axis : orderOfFirst(rank).indexOf(axis);
+  return layout === 'last' ? axis : channelsFirstOrder(rank).indexOf(axis);
 }
 
 /** Transposes a constant, such as a per-channel value, to broadcast over channels-first images. */
-export function constantFirst({ shape, data }: Tensor): Tensor {
+export function channelsFirstConstant({ shape, data }: Tensor): Tensor {
   if (shape.length === 0) return { shape, data };
   const [channels = 1, width = 1, height = 1, ...others] = shape.toReversed();
   const size = height * width * channels;
-  const turned = new Float32Array(data.length);
+  const permuted = new Float32Array(data.length);
   for (let start = 0; start < data.length; start += size) {
-    const picture = { shape: [height * width, channels], data: data.subarray(start, start + size) };
-    turned.set(transposed(picture).data, start);
+    const image = { shape: [height * width, channels], data: data.subarray(start, start + size) };
+    permuted.set(transposed(image).data, start);
   }
-  return { shape: [...others.toReversed(), channels, height, width], data: turned };
+  return { shape: [...others.toReversed(), channels, height, width], data: permuted };
 }
 
 /** Converts a kernel [height, width, inputs, outputs] to ONNX's [outputs, inputs, height, width]. */
-export const kernelFirst = channelsFirst;
+export const channelsFirstKernel = channelsFirst;
 
 /** Converts a depthwise kernel [height, width, channels, multiplier] to ONNX's [outputs, 1, height, width]. */
-export function kernelByChannel({ shape: [height = 0, width = 0, ...outputs], data }: Tensor): Tensor {
+export function depthwiseKernel({ shape: [height = 0, width = 0, ...outputs], data }: Tensor): Tensor {
   const count = outputs.reduce((product, size) => product * size, 1);
   return { shape: [count, 1, height, width], data: transposed({ shape: [height * width, count], data }).data };
 }

@@ -33,10 +33,10 @@ export function externalData(model: string, fileBytesMax: number): ExternalData 
       const offset = Math.ceil(used / alignmentBytes) * alignmentBytes;
       files.get(location)?.push(new Uint8Array(offset - used), bytes);
       used = offset + bytes.length;
-      const place = Object.entries({ location, offset, length: bytes.length });
+      const entries = Object.entries({ location, offset, length: bytes.length });
       return {
         dataLocation: externalLocation,
-        externalData: place.map(([key, value]) => ({ key, value: String(value) })),
+        externalData: entries.map(([key, value]) => ({ key, value: String(value) })),
       };
     },
   };

@@ -6,7 +6,7 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { constantNames, uniqueNames } from '../program/file-names.ts';
 import type { Value, Values } from '../program/program.ts';
 import { constantValue, integers } from '../program/values.ts';
-import { constantFirst, type Layout, orderOfFirst, orderOfLast } from './channels-first.ts';
+import { channelsFirstConstant, channelsFirstOrder, channelsLastOrder, type Layout } from './channels-first.ts';
 import { type Attribute, attributeMessage, type elementTypes } from './messages.ts';
 
 export interface StoredConstant {
@@ -36,7 +36,7 @@ export interface GraphBuilder {
   number(value: number): string;
   /** Registers the name of a value in a layout. */
   register(value: Value, layout: Layout, name: string): void;
-  isHeld(value: Value, layout: Layout): boolean;
+  hasLayout(value: Value, layout: Layout): boolean;
   /** Name of a value in a layout. */
   nameOf(value: Value, layout: Layout): string;
 }
@@ -57,18 +57,18 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   };
   const constant: GraphBuilder['constant'] = (value, form) =>
     nameOfConstant(value, form?.name ?? '', () => {
-      const { name: called, made, shape, type } = value;
-      invariant(made.kind === 'constant', `${called} is defined before it is read`);
-      const data = made.read();
+      const { name: called, producer, shape, type } = value;
+      invariant(producer.kind === 'constant', `${called} is defined before it is read`);
+      const data = producer.read();
       const changed = form && data instanceof Float32Array ? form({ shape, data }) : { shape, data };
       const name = freeName(called);
       constants.push({ name, type, ...changed });
       return name;
     });
-  const turned = (value: Value, layout: Layout): string => {
+  const addTranspose = (value: Value, layout: Layout): string => {
     const from = held.get(value)?.[layout === 'first' ? 'last' : 'first'];
     invariant(from !== undefined, `${value.name} is defined before it is read`);
-    const perm = layout === 'first' ? orderOfFirst(value.rank) : orderOfLast(value.rank);
+    const perm = layout === 'first' ? channelsFirstOrder(value.rank) : channelsLastOrder(value.rank);
     return add(`${value.name}/channels_${layout}`, { type: 'Transpose', inputs: [from], attributes: { perm } });
   };
   const register: GraphBuilder['register'] = (value, layout, name) => {
@@ -82,10 +82,11 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
     integers: (numbers) => constant(integers(numbers)),
     number: (value) => constant(constantValue({ name: String(value), shape: [] }, () => Float32Array.of(value))),
     register,
-    isHeld: (value, layout) => held.get(value)?.[layout] !== undefined,
+    hasLayout: (value, layout) => held.get(value)?.[layout] !== undefined,
     nameOf(value, layout) {
-      if (value.made.kind === 'constant') return constant(value, layout === 'first' ? constantFirst : undefined);
-      const name = held.get(value)?.[layout] ?? turned(value, layout);
+      if (value.producer.kind === 'constant')
+        return constant(value, layout === 'first' ? channelsFirstConstant : undefined);
+      const name = held.get(value)?.[layout] ?? addTranspose(value, layout);
       register(value, layout, name);
       return name;
     },

@@ -17,12 +17,12 @@ const networks: readonly (readonly [what: string, turns: number, ...layers: Chai
 ];
 
 // A Transpose copies the whole feature map, which takes about as long as a small convolution.
-for (const [what, turns, ...layers] of networks) {
-  test(`a convolution needs ${turns} transposes with ${what}`, () => {
+for (const [what, transposes, ...layers] of networks) {
+  test(`a convolution needs ${transposes} transposes with ${what}`, () => {
     const graph = layerChain([3, 2, 3], conv('first'), ...layers);
     const about = { task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
     const program = onnxProgram({ graph, weights: initialWeights(graph.layers, 1), ...about });
     const { nodes } = decodeModel(Buffer.concat(onnxFile(program, {})), 'net.onnx');
-    assert.equal(nodes.filter(({ opType }) => opType === 'Transpose').length, turns);
+    assert.equal(nodes.filter(({ opType }) => opType === 'Transpose').length, transposes);
   });
 }

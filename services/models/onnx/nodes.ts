@@ -1,18 +1,18 @@
 // Converts the operations of a traced program to ONNX nodes.
 
-import type { NumberOperation, Result, Value } from '../program/program.ts';
+import type { MathOperation, Result, Value } from '../program/program.ts';
 import { axisIn, type Layout } from './channels-first.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 import { elementTypes } from './messages.ts';
-import { type Placed, shapeNode } from './shape-nodes.ts';
-import { slidingNode } from './sliding-nodes.ts';
+import { type ResultInLayout, shapeNode } from './shape-nodes.ts';
+import { convPoolNode } from './sliding-nodes.ts';
 
 /** The ONNX opset of the exported nodes. */
-export const operatorsVersion = 17;
+export const opsetVersion = 17;
 
 /** Adds the nodes that compute an operation's result. */
 export function addResult(builder: GraphBuilder, result: Result): void {
-  const { operation, node } = result.made;
+  const { operation, node } = result.producer;
   const layout = layoutOf(builder, result);
   const name = builder.add(result.name, { ...nodeOf(builder, result, layout), name: node });
   const dropsAxes = 'keepsAxes' in operation && !operation.keepsAxes;
@@ -20,10 +20,10 @@ export function addResult(builder: GraphBuilder, result: Result): void {
 }
 
 /** Chooses an operation's layout: the layout of its inputs, unless it requires a specific one. */
-function layoutOf(builder: GraphBuilder, { shape, made: { operation, inputs } }: Result): Layout {
+function layoutOf(builder: GraphBuilder, { shape, producer: { operation, inputs } }: Result): Layout {
   const [x] = inputs as [Value];
-  const own = inputs.filter(({ made, type }) => made.kind !== 'constant' && type === 'float32');
-  const isFirst = own.some((input) => builder.isHeld(input, 'first') && !builder.isHeld(input, 'last'));
+  const own = inputs.filter(({ producer, type }) => producer.kind !== 'constant' && type === 'float32');
+  const isFirst = own.some((input) => builder.hasLayout(input, 'first') && !builder.hasLayout(input, 'last'));
   switch (operation.kind) {
     case 'conv':
     case 'convByChannel':
@@ -39,8 +39,8 @@ function layoutOf(builder: GraphBuilder, { shape, made: { operation, inputs } }:
       return isFirst && shape.length > 3 && shape.slice(-3).join() === x.shape.slice(-3).join() ? 'first' : 'last';
     case 'mean':
     case 'max': {
-      const isOfPlaces = [x.rank - 3, x.rank - 2].every((axis) => operation.axes.includes(axis));
-      return isFirst && (operation.keepsAxes || isOfPlaces) ? 'first' : 'last';
+      const isSpatial = [x.rank - 3, x.rank - 2].every((axis) => operation.axes.includes(axis));
+      return isFirst && (operation.keepsAxes || isSpatial) ? 'first' : 'last';
     }
     default:
       return isFirst && own.every(({ rank }) => rank > 3) ? 'first' : 'last';
@@ -48,13 +48,13 @@ function layoutOf(builder: GraphBuilder, { shape, made: { operation, inputs } }:
 }
 
 function nodeOf(builder: GraphBuilder, result: Result, layout: Layout): NewNode {
-  const { operation, inputs } = result.made;
+  const { operation, inputs } = result.producer;
   switch (operation.kind) {
     case 'conv':
     case 'convByChannel':
     case 'maxPool':
     case 'averagePool':
-      return slidingNode(builder, operation, inputs);
+      return convPoolNode(builder, operation, inputs);
     case 'onnx': {
       const names = inputs.map((input, i) => (i === 0 ? builder.nameOf(input, layout) : builder.constant(input)));
       return { type: operation.type, inputs: names, attributes: operation.attributes };
@@ -70,7 +70,7 @@ function nodeOf(builder: GraphBuilder, result: Result, layout: Layout): NewNode 
     case 'above':
       return shapeNode(builder, operation, { result, layout });
     default:
-      return numberNode(builder, operation, { result, layout });
+      return mathNode(builder, operation, { result, layout });
   }
 }
 
@@ -97,10 +97,10 @@ const plainTypes = {
   minimum: 'Min',
 } as const;
 
-function numberNode(builder: GraphBuilder, operation: NumberOperation, { result, layout }: Placed): NewNode {
-  const { name, type, rank, made } = result;
-  if (operation.kind === 'matMul') return productNode(builder, made.inputs, operation.isTransposed);
-  const inputs = made.inputs.map((input) => builder.nameOf(input, layout));
+function mathNode(builder: GraphBuilder, operation: MathOperation, { result, layout }: ResultInLayout): NewNode {
+  const { name, type, rank, producer } = result;
+  if (operation.kind === 'matMul') return matmulNode(builder, producer.inputs, operation.isTransposed);
+  const inputs = producer.inputs.map((input) => builder.nameOf(input, layout));
   switch (operation.kind) {
     case 'softmax':
       return { type: 'Softmax', inputs, attributes: { axis: axisIn(rank - 1, rank, layout) } };
@@ -116,7 +116,7 @@ function numberNode(builder: GraphBuilder, operation: NumberOperation, { result,
       return { type: 'Cast', inputs, attributes: { to: elementTypes[type] } };
     case 'mean':
     case 'max': {
-      const from = made.inputs[0]?.rank ?? 0;
+      const from = producer.inputs[0]?.rank ?? 0;
       const axes = operation.axes.map((axis) => axisIn(axis, from, layout));
       const attributes = { axes, keepdims: Number(operation.keepsAxes) };
       return { type: operation.kind === 'mean' ? 'ReduceMean' : 'ReduceMax', inputs, attributes };
@@ -127,17 +127,17 @@ function numberNode(builder: GraphBuilder, operation: NumberOperation, { result,
 }
 
 /** Builds a matmul. Gemm supports a transposed operand, and MatMul supports batches. */
-function productNode(builder: GraphBuilder, inputs: readonly Value[], isTransposed: boolean): NewNode {
+function matmulNode(builder: GraphBuilder, inputs: readonly Value[], isTransposed: boolean): NewNode {
   const [left, right] = inputs as [Value, Value];
   const names = [left, right].map((one) => builder.nameOf(one, 'last')) as [string, string];
   if (!isTransposed) return { type: 'MatMul', inputs: names };
   if (left.rank === 2) return { type: 'Gemm', inputs: names, attributes: { transB: 1 } };
-  const { made, name, rank } = right;
+  const { producer, name, rank } = right;
   // If the operand comes from a transpose, fuse the two transposes.
-  const before = made.kind === 'operation' && made.operation.kind === 'transpose' ? made : null;
+  const before = producer.kind === 'operation' && producer.operation.kind === 'transpose' ? producer : null;
   const order = before?.operation.kind === 'transpose' ? before.operation.order : [...Array(rank).keys()];
   const perm = [...order.slice(0, -2), order.at(-1) as number, order.at(-2) as number];
   const from = before ? builder.nameOf(before.inputs[0] as Value, 'last') : names[1];
-  const turned = builder.add(`${name}/transposed`, { type: 'Transpose', inputs: [from], attributes: { perm } });
-  return { type: 'MatMul', inputs: [names[0], turned] };
+  const transposed = builder.add(`${name}/transposed`, { type: 'Transpose', inputs: [from], attributes: { perm } });
+  return { type: 'MatMul', inputs: [names[0], transposed] };
 }

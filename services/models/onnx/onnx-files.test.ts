@@ -84,7 +84,7 @@ test('config.json is written only if a pipeline would reproduce the model’s pr
 test('a language model with learned positions gets no cache-free model.onnx if its weights do not fit', () => {
   const filesWith = (tokens: number) => {
     const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 1024, n_positions: 16, vocab_size: tokens };
-    const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { places: 4, isPooled: false });
+    const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { sequenceLength: 4, isPooled: false });
     const about = {
       task: 'languageModeling',
       classes: [],

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 import { onnxProgram } from './onnx-program.ts';
 import { decodeModel, type OnnxModel } from './reading/onnx-model.ts';
-import { pictureInput } from './reading/picture-input.ts';
-import { anOnnxFile, type FileWishes, outputOf, someNumbers } from './reading/testing/an-onnx-file.ts';
+import { imageInput } from './reading/picture-input.ts';
+import { anOnnxFile, type FileOptions, outputOf, someNumbers } from './reading/testing/an-onnx-file.ts';
 import { translate } from './reading/translate.ts';
 import { onnxFile } from './write-onnx.ts';
 
@@ -30,7 +30,7 @@ const source = anOnnxFile({
 });
 
 const networkOf = (model: OnnxModel) =>
-  translate(model, { input: pictureInput(model, 'net.onnx'), size: [2, 2], files: new Map() });
+  translate(model, { input: imageInput(model, 'net.onnx'), size: [2, 2], files: new Map() });
 
 function writtenBack(model: OnnxModel): OnnxModel {
   const about = { task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
@@ -55,21 +55,21 @@ test('matmuls and normalizations stay single nodes, with their original names, a
 
 test('the re-exported model computes the same outputs', async () => {
   const read = decodeModel(source, 'net.onnx');
-  const pictures = someNumbers([2, 2, 2, 3]);
-  const found = await outputOf(networkOf(writtenBack(read)), pictures);
-  assert.ok(relativeDistance(found, await outputOf(networkOf(read), pictures)) < 1e-5);
+  const images = someNumbers([2, 2, 2, 3]);
+  const found = await outputOf(networkOf(writtenBack(read)), images);
+  assert.ok(relativeDistance(found, await outputOf(networkOf(read), images)) < 1e-5);
 });
 
 test('a mean that drops one axis of a feature map is re-exported with the other axes in order', async () => {
-  const pictures = someNumbers([1, 2, 2, 3]);
+  const images = someNumbers([1, 2, 2, 3]);
   for (const axis of [1, 2, 3]) {
     const nodes = [
       ['map', 'Conv', 'x kernel'],
       ['mean', 'ReduceMean', 'map', { axes: [axis], keepdims: [0] }],
       ['flat', 'Flatten', 'mean'],
-    ] satisfies FileWishes['nodes'];
+    ] satisfies FileOptions['nodes'];
     const read = decodeModel(anOnnxFile({ nodes, weights: { kernel: [4, 3, 1, 1] }, input: [1, 3, 2, 2] }), 'net.onnx');
-    const found = await outputOf(networkOf(writtenBack(read)), pictures);
-    assert.ok(relativeDistance(found, await outputOf(networkOf(read), pictures)) < 1e-5, `axis ${axis}`);
+    const found = await outputOf(networkOf(writtenBack(read)), images);
+    assert.ok(relativeDistance(found, await outputOf(networkOf(read), images)) < 1e-5, `axis ${axis}`);
   }
 });

@@ -29,7 +29,7 @@ export function onnxProgram(model: Model): Program {
   return { ...program, takesChannelsLast: input.areChannelsLast };
 }
 
-interface Written {
+interface LayerExport {
   readonly layer: Layer;
   readonly x: Value;
   /** The layer's weights, in the order of its node's inputs. */
@@ -38,16 +38,16 @@ interface Written {
   readonly ops: RecordingOps;
 }
 
-const writers: Readonly<Record<string, (written: Written) => Value>> = {
+const writers: Readonly<Record<string, (context: LayerExport) => Value>> = {
   Conv2D: convolution,
   DepthwiseConv2D: convolution,
   Dense: linear,
   BatchNormalization: batchNormalization,
-  LayerNormalization: (written) =>
-    wholeNode(written, { type: 'LayerNormalization', attributes: floatsOf(written.layer, 'epsilon') }),
+  LayerNormalization: (context) =>
+    singleNode(context, { type: 'LayerNormalization', attributes: floatsOf(context.layer, 'epsilon') }),
 };
 
-function convolution({ layer, x, weights: [kernel, ...bias], ops }: Written): Value {
+function convolution({ layer, x, weights: [kernel, ...bias], ops }: LayerExport): Value {
   const product = {
     layer,
     x: asTensor(x),
@@ -56,41 +56,41 @@ function convolution({ layer, x, weights: [kernel, ...bias], ops }: Written): Va
     hasGroups: true,
   } as const;
   const plain = kindOf(layer).affine?.multiply(opsForLayers(ops), product) ?? product.x;
-  const { made, ...value } = asValue(plain) as Result;
-  return { ...value, made: { ...made, inputs: [...made.inputs, ...bias], node: nodeName(layer) } };
+  const { producer, ...value } = asValue(plain) as Result;
+  return { ...value, producer: { ...producer, inputs: [...producer.inputs, ...bias], node: nodeName(layer) } };
 }
 
-function linear(written: Written): Value {
-  const [kernel, bias] = written.weights as [Value, Value?];
-  const { isTransposed } = sourceNames(written.layer) ?? {};
+function linear(context: LayerExport): Value {
+  const [kernel, bias] = context.weights as [Value, Value?];
+  const { isTransposed } = sourceNames(context.layer) ?? {};
   if (isTransposed === undefined) {
-    const product = wholeNode({ ...written, weights: [kernel] }, { type: 'MatMul', attributes: {} });
-    return bias ? written.ops.add(product, bias) : product;
+    const product = singleNode({ ...context, weights: [kernel] }, { type: 'MatMul', attributes: {} });
+    return bias ? context.ops.add(product, bias) : product;
   }
   const read = () => transposed({ shape: kernel.shape, data: constantIn(kernel) as Float32Array }).data;
   const stored = isTransposed ? constantValue({ name: kernel.name, shape: kernel.shape.toReversed() }, read) : kernel;
   const weights = [stored, ...(bias ? [bias] : [])];
-  return onRows({ ...written, weights }, { type: 'Gemm', attributes: { transB: Number(isTransposed) } });
+  return onRows({ ...context, weights }, { type: 'Gemm', attributes: { transB: Number(isTransposed) } });
 }
 
-function batchNormalization(written: Written): Value {
-  const node = { type: 'BatchNormalization', attributes: floatsOf(written.layer, 'epsilon', 'momentum') };
-  return written.x.rank === 4 ? wholeNode(written, { ...node, hasChannelsFirst: true }) : onRows(written, node);
+function batchNormalization(context: LayerExport): Value {
+  const node = { type: 'BatchNormalization', attributes: floatsOf(context.layer, 'epsilon', 'momentum') };
+  return context.x.rank === 4 ? singleNode(context, { ...node, hasChannelsFirst: true }) : onRows(context, node);
 }
 
 type Node = Omit<OnnxOperation, 'kind'>;
 
-function wholeNode({ layer, x, weights, recording }: Written, node: Node): Value {
+function singleNode({ layer, x, weights, recording }: LayerExport, node: Node): Value {
   const shape = x.shape.with(-1, layer.outputShape.at(-1) as number);
-  const { made, ...value } = recording.add({ kind: 'onnx', ...node }, [x, ...weights], shape) as Result;
-  return { ...value, made: { ...made, node: nodeName(layer) } };
+  const { producer, ...value } = recording.add({ kind: 'onnx', ...node }, [x, ...weights], shape) as Result;
+  return { ...value, producer: { ...producer, node: nodeName(layer) } };
 }
 
 /** Writes a node that needs a matrix input, by flattening the batch and position axes into rows. */
-function onRows(written: Written, node: Node): Value {
-  const { layer, x, ops } = written;
+function onRows(context: LayerExport, node: Node): Value {
+  const { layer, x, ops } = context;
   const rows = ops.reshape(x, [-1, x.shape.at(-1) as number]);
-  return ops.reshape(wholeNode({ ...written, x: rows }, node), [x.shape[0] as number, ...layer.outputShape]);
+  return ops.reshape(singleNode({ ...context, x: rows }, node), [x.shape[0] as number, ...layer.outputShape]);
 }
 
 function nodeName(layer: Layer): string | undefined {

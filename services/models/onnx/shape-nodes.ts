@@ -4,7 +4,7 @@ import type { Result, ShapeOperation, Value } from '../program/program.ts';
 import { axisIn, byAxis, type Layout } from './channels-first.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 
-export interface Placed {
+export interface ResultInLayout {
   readonly result: Result;
   /** The layout in which the operation is computed. */
   readonly layout: Layout;
@@ -13,12 +13,16 @@ export interface Placed {
 /** A Slice end beyond any axis length. */
 const toEnd = 2 ** 53 - 1;
 
-export function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { result, layout }: Placed): NewNode {
-  const { name, rank, made } = result;
-  const [x, other] = made.inputs as [Value, Value];
+export function shapeNode(
+  builder: GraphBuilder,
+  operation: ShapeOperation,
+  { result, layout }: ResultInLayout,
+): NewNode {
+  const { name, rank, producer } = result;
+  const [x, other] = producer.inputs as [Value, Value];
   const { integers } = builder;
   if (operation.kind === 'concat') {
-    const inputs = made.inputs.map((input) => builder.nameOf(input, layout));
+    const inputs = producer.inputs.map((input) => builder.nameOf(input, layout));
     return { type: 'Concat', inputs, attributes: { axis: axisIn(operation.axis, rank, layout) } };
   }
   const from = builder.nameOf(x, layout);
@@ -62,6 +66,6 @@ export function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { re
 }
 
 /** Returns the values of a constant shape tensor. */
-function numbersIn({ made }: Value): number[] {
-  return made.kind === 'constant' ? Array.from(made.read(), Number) : [];
+function numbersIn({ producer }: Value): number[] {
+  return producer.kind === 'constant' ? Array.from(producer.read(), Number) : [];
 }

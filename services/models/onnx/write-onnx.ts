@@ -7,10 +7,10 @@ import { byAxis, type Layout } from './channels-first.ts';
 import type { ExternalData } from './external-data.ts';
 import { graphBuilder, type StoredConstant } from './graph-builder.ts';
 import { elementTypes, encoded, fieldNumbers } from './messages.ts';
-import { addResult, operatorsVersion } from './nodes.ts';
+import { addResult, opsetVersion } from './nodes.ts';
 
 /** The ONNX IR version that matches the opset. */
-const formVersion = 8;
+const irVersion = 8;
 
 /**
  * Encodes the file as a list of buffers. Image inputs and outputs are channels-first, as usual in ONNX. `metadata`
@@ -34,27 +34,27 @@ export function onnxFile(
   const graph = encoded('Graph', {
     name: 'thaw',
     node: [...builder.nodes, ...ends],
-    input: inputs.map((input) => described(input.name, input, program)),
-    output: outputs.map(([name, value]) => described(name, value, program)),
+    input: inputs.map((input) => valueInfo(input.name, input, program)),
+    output: outputs.map(([name, value]) => valueInfo(name, value, program)),
   });
   const model = encoded('Model', {
-    irVersion: formVersion,
+    irVersion: irVersion,
     producerName: 'thaw',
-    opsetImport: [{ domain: '', version: operatorsVersion }],
+    opsetImport: [{ domain: '', version: opsetVersion }],
     metadataProps: Object.entries(metadata).map(([key, value]) => ({ key, value })),
   });
   const constants = builder.constants.flatMap((constant) => constantField(constant, external));
   return [model, ...largeField(fieldNumbers.graphOfModel, [graph, ...constants])];
 }
 
-function layoutIn({ keepsAxes, takesChannelsLast }: Program, { rank, made }: Value): Layout {
-  const staysLast = keepsAxes || (takesChannelsLast && made.kind === 'input');
+function layoutIn({ keepsAxes, takesChannelsLast }: Program, { rank, producer }: Value): Layout {
+  const staysLast = keepsAxes || (takesChannelsLast && producer.kind === 'input');
   return rank > 3 && !staysLast ? 'first' : 'last';
 }
 
-function described(name: string, value: Value, program: Program): object {
+function valueInfo(name: string, value: Value, program: Program): object {
   const dim = byAxis(value.shape, layoutIn(program, value)).map((size) => {
-    const called = program.open.get(size);
+    const called = program.dynamicAxes.get(size);
     return called === undefined ? { dimValue: size } : { dimParam: called };
   });
   return { name, type: { tensorType: { elemType: elementTypes[value.type], shape: { dim } } } };
@@ -62,8 +62,8 @@ function described(name: string, value: Value, program: Program): object {
 
 function constantField({ name, shape, type, data }: StoredConstant, external: ExternalData | undefined): Pieces {
   const bytes = viewBytes(data);
-  const place = external?.put(bytes);
-  const tensor = encoded('Tensor', { name, dims: shape, dataType: elementTypes[type], ...place });
-  const values = place ? [] : largeField(fieldNumbers.dataOfTensor, [bytes]);
+  const reference = external?.put(bytes);
+  const tensor = encoded('Tensor', { name, dims: shape, dataType: elementTypes[type], ...reference });
+  const values = reference ? [] : largeField(fieldNumbers.dataOfTensor, [bytes]);
   return largeField(fieldNumbers.initializerOfGraph, [tensor, ...values]);
 }

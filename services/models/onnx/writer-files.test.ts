@@ -5,18 +5,18 @@ import { type TestContext, test } from 'node:test';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { tinyDecoder, writeTinyWriter } from '../../../test/support/fixtures/tiny-gemma.ts';
+import { tinyDecoder, writeTinyDecoder } from '../../../test/support/fixtures/tiny-gemma.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { writeFormats } from '../write-model.ts';
 import { onnxFilesOf } from './onnx-files.ts';
-import { writeWriter } from './writer-files.ts';
+import { writeCausalLm } from './writer-files.ts';
 
 /** A random model with a job's head, and the contents of its output folder. */
 async function resultOf(context: TestContext, config: object) {
   const out = await temporaryFolder(context);
   const { modelFolder, transformersConfig: file } = resultFiles(out);
   await mkdir(modelFolder);
-  await writeTinyWriter(path.join(out, 'source'), config);
+  await writeTinyDecoder(path.join(out, 'source'), config);
   const { defaultCut: cut, ...source } = await openModelSource('file:source', { baseDirectory: out });
   const head = [{ kind: 'vocabulary' }, { kind: 'activation', activation: 'softmax' }] as const;
   const graph = replaceHead(source.graph, { cut, head, inputShape: [8] });
@@ -40,7 +40,7 @@ test('config.json describes the files for transformers.js, whatever the order of
   assert.deepEqual(onnxFilesOf(out, network), [resultFiles(out).writerOnnx]);
   assert.deepEqual(await told(), { dtype: 'fp32', use_external_data_format: false });
   assert.match(await config(), /"final_logit_softcapping": 30\.0/);
-  await writeWriter(out, network, { metadata: {}, fileBytesMax: 50_000 });
+  await writeCausalLm(out, network, { metadata: {}, fileBytesMax: 50_000 });
   assert.deepEqual(await names(), ['onnx/model.onnx', 'onnx/model.onnx_data', 'onnx/model.onnx_data_1']);
   assert.equal((await told()).use_external_data_format, 2);
 });

@@ -50,7 +50,7 @@ export function wholeModule({ path, kind }: Layer, { moduleOf }: Origin): string
 }
 
 /** Returns a weight's PyTorch parameter name. */
-export function lastName(weight: string): 'weight' | 'bias' {
+export function parameterName(weight: string): 'weight' | 'bias' {
   return /\/(bias|beta)$/.test(weight) ? 'bias' : 'weight';
 }
 

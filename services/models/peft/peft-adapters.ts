@@ -12,14 +12,14 @@ import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 import { transformerFacts } from '../transformers/families.ts';
-import { usualName } from '../transformers/tensor-names.ts';
+import { canonicalName } from '../transformers/tensor-names.ts';
 import {
   fromOriginLayout,
-  lastName,
   loadedName,
   type Origin,
   originByModules,
   originShape,
+  parameterName,
   transformersOrigin,
   wholeModule,
 } from './origin-modules.ts';
@@ -53,13 +53,13 @@ export async function readPeftAdapters(source: string, { graph, ...options }: Pe
     tensors.set(usual(own), { tensor, name: own });
   }
   const file = { tensors, what: weightsFile, origin };
-  const able = graph.layers.filter(canBeAdapted);
-  const modules = takeModules(file, able, config);
-  const read = fromPeftModules(modules, able.map((layer) => layer.path), origin.moduleOf); // biome-ignore format: one call
-  const whole = takeWholeLayers(file, graph);
+  const adaptable = graph.layers.filter(canBeAdapted);
+  const modules = takeModules(file, adaptable, config);
+  const read = fromPeftModules(modules, adaptable.map((layer) => layer.path), origin.moduleOf); // biome-ignore format: one call
+  const whole = takeSavedModules(file, graph);
   requireNothingLeft(file);
-  const kept = [...whole.keys()].filter((name) => !isOfHead(name));
-  const digest = digestOf(JSON.stringify([config.stated, digestOf(bytes), ...kept]));
+  const replaced = [...whole.keys()].filter((name) => !isHeadWeight(name));
+  const digest = digestOf(JSON.stringify([config.stated, digestOf(bytes), ...replaced]));
   return { adapters: read.adapters, weights: new Map([...read.weights, ...whole]), digest };
 }
 
@@ -83,16 +83,16 @@ function originOf({
   torchModules,
 }: PeftOptions['source']): Origin & { readonly usual: (name: string) => string } {
   const facts = transformersConfig && transformerFacts(transformersConfig, 'the source');
-  if (facts) return { ...transformersOrigin(facts), usual: (name) => loadedName(facts, usualName(facts, name)) };
+  if (facts) return { ...transformersOrigin(facts), usual: (name) => loadedName(facts, canonicalName(facts, name)) };
   if (torchModules) return { ...originByModules(torchModules), usual: (name) => name };
   const found = 'PEFT adapters need a transformers or timm model';
   throw new ThawError('NotSupported', `${found}; set rank and layers instead of source`);
 }
 
-/** Removes the lora_A and lora_B pairs from `file` and returns them. `able` lists the layers that support adapters. */
-function takeModules(file: PeftFile, able: readonly Layer[], config: PeftConfig): ReadonlyMap<string, PeftModule> {
+/** Removes the lora_A and lora_B pairs from `file` and returns them. `adaptable` lists the layers that support adapters. */
+function takeModules(file: PeftFile, adaptable: readonly Layer[], config: PeftConfig): ReadonlyMap<string, PeftModule> {
   const { tensors, what, origin } = file;
-  const layers = new Map(able.map((layer) => [origin.moduleOf(layer.path)?.name, layer]));
+  const layers = new Map(adaptable.map((layer) => [origin.moduleOf(layer.path)?.name, layer]));
   const modules = new Map<string, PeftModule>();
   for (const [key, stored] of [...tensors]) {
     const name = /^(.*)\.lora_A\.weight$/.exec(key)?.[1];
@@ -104,15 +104,15 @@ function takeModules(file: PeftFile, able: readonly Layer[], config: PeftConfig)
     const rank = config.rankOf(module);
     const [outputs = 0, inputs = 0, ...window] = originShape(layer.weights[0]?.shape ?? [], { hasInputsFirst: false });
     const parts = origin.moduleOf(layer.path)?.part?.count ?? 1;
-    const down = taken(file, key, [rank, inputs, ...window]);
-    const up = taken(file, `${name}.lora_B.weight`, [parts * outputs, rank, ...window.map(() => 1)]);
+    const down = takeTensor(file, key, [rank, inputs, ...window]);
+    const up = takeTensor(file, `${name}.lora_B.weight`, [parts * outputs, rank, ...window.map(() => 1)]);
     modules.set(name, { name, rank, scale: config.scaleOf(module), down, up });
   }
   if (modules.size === 0) throw invalid(what, 'found no lora_A tensors; expected LoRA adapters for spec.model.source');
   return modules;
 }
 
-function taken({ tensors, what }: PeftFile, key: string, shape: readonly number[]): Tensor {
+function takeTensor({ tensors, what }: PeftFile, key: string, shape: readonly number[]): Tensor {
   const stored = tensors.get(key);
   if (stored?.tensor.shape.join() !== shape.join()) {
     const found = stored ? `the shape [${stored.tensor.shape}]` : 'nothing';
@@ -124,32 +124,32 @@ function taken({ tensors, what }: PeftFile, key: string, shape: readonly number[
 }
 
 /** Removes the fully trained layers from `file` and returns their weights. A head with another shape is skipped. */
-function takeWholeLayers(file: PeftFile, { layers }: Graph): Weights {
+function takeSavedModules(file: PeftFile, { layers }: Graph): Weights {
   const { tensors, origin } = file;
   const found = new Map<string, Tensor>();
   for (const layer of layers) {
     const module = wholeModule(layer, origin);
     for (const { name, shape } of module === null ? [] : layer.weights) {
-      const key = `${module}.${lastName(name)}`;
+      const key = `${module}.${parameterName(name)}`;
       const stored = tensors.get(key);
       const expected = originShape(shape, origin);
-      if (!stored || (isOfHead(name) && stored.tensor.shape.join() !== expected.join())) continue;
-      found.set(name, fromOriginLayout(taken(file, key, expected), origin));
+      if (!stored || (isHeadWeight(name) && stored.tensor.shape.join() !== expected.join())) continue;
+      found.set(name, fromOriginLayout(takeTensor(file, key, expected), origin));
     }
   }
   return found;
 }
 
-const isOfHead = (weight: string): boolean => weight.startsWith('head/');
+const isHeadWeight = (weight: string): boolean => weight.startsWith('head/');
 
 /** Classifier module names in transformers. The job's head replaces these modules. */
 const classifiers = /^(pre_classifier|classifier|score|qa_outputs)\./;
 
 function requireNothingLeft({ tensors, what, origin }: PeftFile): void {
-  const heads = ['head/dense', 'head/output'].flatMap((place) => origin.moduleOf(place)?.name ?? []);
-  const isOfClassifier = (key: string): boolean =>
+  const heads = ['head/dense', 'head/output'].flatMap((layerPath) => origin.moduleOf(layerPath)?.name ?? []);
+  const isClassifierKey = (key: string): boolean =>
     classifiers.test(key) || heads.some((head) => key.startsWith(`${head}.`));
-  const left = [...tensors].find(([key]) => !isOfClassifier(key))?.[1];
+  const left = [...tensors].find(([key]) => !isClassifierKey(key))?.[1];
   if (!left) return;
   const found = `${left.name} cannot be loaded into spec.model.source with the adapters`;
   throw invalid(what, `${found}; ${mergeFirst}`);

@@ -24,13 +24,13 @@ const configSchema = z.object({
   init_lora_weights: z
     .unknown()
     .optional()
-    .refine((value) => !isOfChangedSource(value), {
+    .refine((value) => !modifiesBaseWeights(value), {
       error: ({ input }) => `found "${input}", which also changes the base model's weights; ${mergeFirst}`,
     }),
 });
 
 /** Whether this initialization subtracts the initial adapter from the base model's weights. */
-function isOfChangedSource(init: unknown): boolean {
+function modifiesBaseWeights(init: unknown): boolean {
   return typeof init === 'string' && /^(pissa|corda|astra|olora|loftq|lora_ga)/i.test(init);
 }
 

@@ -9,7 +9,7 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readPeftAdapters } from './peft-adapters.ts';
 import { writeForPeft } from './peft-files.ts';
@@ -32,12 +32,12 @@ const graph = withAdapters(plain, [{ layer: 'backbone/a', rank: 2, scale: 1.5 }]
 const modules = { a: 'first', norm: 'bn', b: 'second', predictions: 'fc' };
 const torchModules = new Map(Object.entries(modules).map(([layer, name]) => [layer, { name }]));
 const job = { task: 'imageClassification', model: { source: 'file:net' } } as ResolvedJob;
-const bare = { job, graph, weights: drawnWeights(graph), manifest: { classes: ['no', 'yes'] } };
+const bare = { job, graph, weights: randomWeights(graph), manifest: { classes: ['no', 'yes'] } };
 const network = { ...bare, torchModules };
 
 /** Copies the model's weights and changes the values of one layer. */
 const trainedAt = (layer: string): Weights =>
-  new Map([...drawnWeights(graph), ...[...drawnWeights(graph, 1)].filter(([name]) => name.startsWith(`${layer}/`))]);
+  new Map([...randomWeights(graph), ...[...randomWeights(graph, 1)].filter(([name]) => name.startsWith(`${layer}/`))]);
 
 test('the PEFT config lists the adapters, and saves the head and the changed layers', async (context) => {
   const out = await temporaryFolder(context);

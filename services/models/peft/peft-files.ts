@@ -5,13 +5,13 @@ import path from 'node:path';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import {
-  lastName,
   type Origin,
   originByModules,
+  parameterName,
   toOriginLayout,
   transformersOrigin,
   wholeModule,
@@ -21,7 +21,7 @@ import { type OriginModule, toPeftModules } from './peft-modules.ts';
 const doing = 'writing the adapters';
 const prefix = 'base_model.model.';
 
-interface Network {
+interface ModelWithAdapters {
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly weights: Weights;
@@ -34,30 +34,35 @@ interface Network {
 }
 
 /**
- * `network` includes the adapters, `plain` is its graph without them, and `trained` has all its weights. Returns false
+ * `model` includes the adapters, `plain` is its graph without them, and `trained` has all its weights. Returns false
  * and writes nothing if the model or one of its trained layers has no PyTorch equivalent.
  */
-export async function writeForPeft(out: string, network: Network, plain: Graph, trained: Weights): Promise<boolean> {
-  const adapters = network.graph.adapters ?? [];
-  const origin = adapters.length > 0 ? originOf(network, plain) : null;
+export async function writeForPeft(
+  out: string,
+  model: ModelWithAdapters,
+  plain: Graph,
+  trained: Weights,
+): Promise<boolean> {
+  const adapters = model.graph.adapters ?? [];
+  const origin = adapters.length > 0 ? originOf(model, plain) : null;
   const modules = origin && toPeftModules(adapters, trained, origin.moduleOf);
   const [first] = modules ?? [];
   if (!origin || !modules || !first) return false;
   const names = new Set(modules.map(({ name }) => name));
-  const saved = savedModules(plain, network, { origin, trained });
+  const saved = savedModules(plain, model, { origin, trained });
   if (!saved || [...saved.keys()].some((name) => names.has(name))) return false;
   const tensors = new Map<string, Tensor>();
   for (const { name, down, up } of modules) {
     tensors.set(`${prefix}${name}.lora_A.weight`, down).set(`${prefix}${name}.lora_B.weight`, up);
   }
   for (const [name, own] of saved) for (const [last, tensor] of own) tensors.set(`${prefix}${name}.${last}`, tensor);
-  const isAlike = modules.every(({ rank, scale }) => rank === first.rank && scale === first.scale);
+  const isUniform = modules.every(({ rank, scale }) => rank === first.rank && scale === first.scale);
   // PEFT keys match by suffix and the first match wins, so longer names come first.
-  const own = isAlike ? [] : modules.toSorted((a, b) => b.name.length - a.name.length);
+  const own = isUniform ? [] : modules.toSorted((a, b) => b.name.length - a.name.length);
   const config = {
-    ...sourceOf(network),
+    ...sourceOf(model),
     peft_type: 'LORA',
-    task_type: taskTypes[network.job.task] ?? null,
+    task_type: taskTypes[model.job.task] ?? null,
     inference_mode: true,
     r: first.rank,
     lora_alpha: first.scale * first.rank,
@@ -72,7 +77,7 @@ export async function writeForPeft(out: string, network: Network, plain: Graph, 
   const { adapterConfig, adapterWeights } = resultFiles(out);
   await mkdir(path.dirname(adapterConfig), { recursive: true });
   await writeSafetensorsFile(adapterWeights, tensors, { format: 'pt' });
-  await writeJsonWhole(adapterConfig, config, doing);
+  await writeJsonAtomic(adapterConfig, config, doing);
   return true;
 }
 
@@ -91,12 +96,12 @@ const taskTypes: Partial<Record<ResolvedJob['task'], string>> = {
   questionAnswering: 'QUESTION_ANS',
 };
 
-function sourceOf({ job, pretrained }: Network): object {
+function sourceOf({ job, pretrained }: ModelWithAdapters): object {
   const name = job.model.source.replace(/^(hf|file):/, '').replace(/@[^@]*$/, '');
   return { base_model_name_or_path: name, revision: pretrained?.commit ?? null };
 }
 
-function originOf({ transformersConfig, torchModules, manifest }: Network, plain: Graph): Origin | null {
+function originOf({ transformersConfig, torchModules, manifest }: ModelWithAdapters, plain: Graph): Origin | null {
   if (torchModules) return originByModules(torchModules);
   const exported = transformersConfig && exportedConfig(plain, transformersConfig, manifest.classes);
   return exported ? transformersOrigin(exported.facts) : null;
@@ -115,22 +120,26 @@ type Module = ReadonlyMap<string, Tensor>;
  */
 function savedModules(
   plain: Graph,
-  network: Network,
+  model: ModelWithAdapters,
   { origin, trained }: Trained,
 ): ReadonlyMap<string, Module> | null {
   const saved = new Map<string, Module>();
   for (const layer of plain.layers) {
-    if (!isChanged(layer, network, trained)) continue;
+    if (!isChanged(layer, model, trained)) continue;
     const module = wholeModule(layer, origin);
     if (module === null) return null;
     const tensorOf = (name: string): Tensor => toOriginLayout(trained.get(name) as Tensor, origin);
-    saved.set(module, new Map(layer.weights.map(({ name }) => [lastName(name), tensorOf(name)])));
+    saved.set(module, new Map(layer.weights.map(({ name }) => [parameterName(name), tensorOf(name)])));
   }
   return saved;
 }
 
-function isChanged({ path: place, weights }: Layer, { weights: first, replaced }: Network, trained: Weights): boolean {
-  if (place.startsWith('head/')) return weights.length > 0;
+function isChanged(
+  { path: layerPath, weights }: Layer,
+  { weights: first, replaced }: ModelWithAdapters,
+  trained: Weights,
+): boolean {
+  if (layerPath.startsWith('head/')) return weights.length > 0;
   return weights.some(({ name }) => {
     const [before, after] = [first.get(name)?.data, trained.get(name)?.data];
     return replaced?.has(name) || (before !== after && !after?.every((value, i) => value === before?.[i]));

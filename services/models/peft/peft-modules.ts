@@ -55,19 +55,20 @@ interface Part {
 function joined(name: string, parts: readonly Part[]): PeftModule {
   const [first] = parts as readonly [Part];
   const { scale, rank: own } = first.adapter;
-  if (first.count === 1) return { name, rank: own, scale, down: turned(first.down), up: turned(first.up) };
+  if (first.count === 1)
+    return { name, rank: own, scale, down: toTorchLayout(first.down), up: toTorchLayout(first.up) };
   const rank = parts.reduce((sum, { adapter }) => sum + adapter.rank, 0);
   const outputs = first.up.shape.at(-1) as number;
   const up = { shape: [rank, first.count * outputs], data: new Float32Array(rank * first.count * outputs) };
   let row = 0;
-  for (const { adapter, index, up: ofPart } of parts) {
+  for (const { adapter, index, up: adapterSlice } of parts) {
     for (let r = 0; r < adapter.rank; r++, row++) {
-      const values = ofPart.data.subarray(r * outputs, (r + 1) * outputs);
+      const values = adapterSlice.data.subarray(r * outputs, (r + 1) * outputs);
       up.data.set(values, (row * first.count + index) * outputs);
     }
   }
   const down = { shape: [rank, first.down.shape[0] as number], data: joinedRows(parts.map((part) => part.down)) };
-  return { name, rank, scale, down, up: turned(up) };
+  return { name, rank, scale, down, up: toTorchLayout(up) };
 }
 
 /** Stacks the transposed matrices vertically. */
@@ -75,7 +76,7 @@ function joinedRows(matrices: readonly Tensor[]): Float32Array {
   return Float32Array.from(matrices.flatMap((matrix) => [...transposed(matrix).data]));
 }
 
-function turned(tensor: Tensor): Tensor {
+function toTorchLayout(tensor: Tensor): Tensor {
   return tensor.shape.length === 4 ? channelsFirst(tensor) : transposed(tensor);
 }
 
@@ -96,11 +97,11 @@ export function fromPeftModules(
   const adapters: Adapter[] = [];
   const weights = new Map<string, Tensor>();
   for (const layer of layers) {
-    const place = moduleOf(layer);
-    const module = place && modules.get(place.name);
+    const origin = moduleOf(layer);
+    const module = origin && modules.get(origin.name);
     if (!module) continue;
-    const [down, up] = [module.down, module.up].map(turnedBack) as [Tensor, Tensor];
-    const own = place.part ? ofPart(down, up, place.part) : { rank: module.rank, down, up };
+    const [down, up] = [module.down, module.up].map(fromTorchLayout) as [Tensor, Tensor];
+    const own = origin.part ? adapterSlice(down, up, origin.part) : { rank: module.rank, down, up };
     if (!own) continue;
     const adapter = { layer, rank: own.rank, scale: module.scale };
     adapters.push(adapter);
@@ -110,7 +111,7 @@ export function fromPeftModules(
   return { adapters, weights };
 }
 
-function turnedBack(tensor: Tensor): Tensor {
+function fromTorchLayout(tensor: Tensor): Tensor {
   return tensor.shape.length === 4 ? channelsLast(tensor) : transposed(tensor);
 }
 
@@ -118,7 +119,7 @@ function turnedBack(tensor: Tensor): Tensor {
  * Extracts one layer's adapter from a fused module, dropping the ranks that affect only other slices. An untrained
  * module affects no slice, so every layer gets all its ranks.
  */
-function ofPart(
+function adapterSlice(
   down: Tensor,
   up: Tensor,
   { index, count }: NonNullable<OriginModule['part']>,

@@ -17,7 +17,7 @@ import { onnxFile } from '../onnx/write-onnx.ts';
 import { savedModelFile } from '../saved-model/write-saved-model.ts';
 import { samples } from './open-sizes.ts';
 import type { Program } from './program.ts';
-import { recordNetwork } from './record-network.ts';
+import { recordModel } from './record-network.ts';
 import { startRecording } from './recording.ts';
 import { opsForLayers, recordingOps } from './recording-ops.ts';
 import { inputValue } from './values.ts';
@@ -30,8 +30,8 @@ function programOf(one: LayerCase): Program {
   const input = inputValue({ name: 'x', shape: [samples, ...inputShapeOf(one.graph)] });
   const recording = startRecording({ input });
   const ops = opsForLayers(recordingOps(recording));
-  const { output } = recordNetwork({ ...recording, graph: one.graph, weights: caseValues(one).weights, input, ops });
-  return { open: new Map([[samples, 'batch']]), inputs: [input], outputs: { y: output } };
+  const { output } = recordModel({ ...recording, graph: one.graph, weights: caseValues(one).weights, input, ops });
+  return { dynamicAxes: new Map([[samples, 'batch']]), inputs: [input], outputs: { y: output } };
 }
 
 /** Permutes images to channels-first, or back. */

@@ -1,6 +1,6 @@
 // Names within an exported file: each name is unique, and a shared constant is stored once.
 
-import type { Made, Value } from './program.ts';
+import type { Producer, Value } from './program.ts';
 
 /** `reserved`: names of the file's inputs and outputs. Returns a function that makes a wanted name unique. */
 export function uniqueNames(reserved: readonly string[]): (wanted: string) => string {
@@ -18,10 +18,10 @@ export function uniqueNames(reserved: readonly string[]): (wanted: string) => st
  * called once for each shape and form in which the constant is wanted.
  */
 export function constantNames(): (value: Value, form: string, store: () => string) => string {
-  const known = new Map<Made | string, Map<string, string>>();
-  return ({ name, made, shape, type }, form, store) => {
+  const known = new Map<Producer | string, Map<string, string>>();
+  return ({ name, producer, shape, type }, form, store) => {
     // Scalars and integer vectors are named after their values.
-    const values = type === 'int64' || shape.length === 0 ? name : made;
+    const values = type === 'int64' || shape.length === 0 ? name : producer;
     const names = known.get(values) ?? new Map<string, string>();
     known.set(values, names);
     const key = `${type} ${shape} ${form}`;

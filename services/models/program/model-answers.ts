@@ -3,20 +3,20 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { activationOf } from '@thaw/common/layers/layer-config.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { networkOutput, outputLayer } from '@thaw/common/model/network-output.ts';
-import { cellNumbers } from '@thaw/common/objectives/instance-segmentation/cells.ts';
-import { pointNumbers } from '@thaw/common/objectives/keypoints/point-places.ts';
-import { scoreShift, usualDistance } from '@thaw/common/objectives/object-detection/places.ts';
+import { modelOutput, outputLayer } from '@thaw/common/model/network-output.ts';
+import { maskChannels } from '@thaw/common/objectives/instance-segmentation/cells.ts';
+import { keypointChannels } from '@thaw/common/objectives/keypoints/point-places.ts';
+import { baseDistance, priorBias } from '@thaw/common/objectives/object-detection/places.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import type { FinishedNetwork } from '../finished-network.ts';
+import type { ExportableModel } from '../finished-network.ts';
 import type { Program, Value } from './program.ts';
 import type { Recorded } from './record-network.ts';
 import type { RecordingOps } from './recording-ops.ts';
 
-export function modelAnswers(
+export function modelOutputs(
   ops: RecordingOps,
-  { entering, output }: Recorded,
-  { graph, task, temperature }: Pick<FinishedNetwork, 'graph' | 'task' | 'temperature'>,
+  { preActivation, output }: Recorded,
+  { graph, task, temperature }: Pick<ExportableModel, 'graph' | 'task' | 'temperature'>,
 ): Program['outputs'] {
   const { labels } = objectiveOf(task);
   switch (labels) {
@@ -24,7 +24,7 @@ export function modelAnswers(
       return { value: output };
     case 'replies':
     case 'none':
-      return { logits: entering };
+      return { logits: preActivation };
     case 'answers': {
       const of = (end: 0 | 1): Value => {
         const size = output.shape.with(2, 1);
@@ -33,18 +33,18 @@ export function modelAnswers(
       return { start_logits: of(0), end_logits: of(1) };
     }
     case 'boxes':
-      return foundBoxes(ops, output);
+      return decodeBoxes(ops, output);
     case 'points':
-      return { ...foundBoxes(ops, output, pointNumbers(networkOutput(graph).skeleton).outputs), output };
+      return { ...decodeBoxes(ops, output, keypointChannels(modelOutput(graph).skeleton).outputs), output };
     case 'outlines':
-      return { ...foundBoxes(ops, output, cellNumbers.outputs), output };
+      return { ...decodeBoxes(ops, output, maskChannels.outputs), output };
     case 'moments':
       throw new ThawError('NotSupported', 'a model that processes videos in sliding windows');
     case 'classes':
     case 'tags':
     case 'entities':
     case 'masks': {
-      const logits = temperature === 1 ? entering : ops.div(entering, temperature);
+      const logits = temperature === 1 ? preActivation : ops.div(preActivation, temperature);
       return { logits, probabilities: endsInSigmoid(graph) ? ops.sigmoid(logits) : ops.softmax(logits) };
     }
   }
@@ -58,22 +58,22 @@ export function endsInSigmoid(graph: Graph): boolean {
 
 /**
  * Decodes the detection grid into `scores` [samples, cells, classes] and `boxes` [samples, cells, 4], as left, top,
- * right and bottom in fractions of the image size. No NMS is applied, so several cells detect the same object. `more`
+ * right and bottom in fractions of the image size. No NMS is applied, so several cells detect the same object. `extraChannels`
  * is the number of extra channels after each cell's box.
  */
-function foundBoxes(ops: RecordingOps, output: Value, more = 0): Program['outputs'] {
+function decodeBoxes(ops: RecordingOps, output: Value, extraChannels = 0): Program['outputs'] {
   const [samples = 0, height = 0, width = 0, numbers = 0] = output.shape;
-  const [places, classes] = [height * width, numbers - more - 4];
-  const flat = ops.reshape(output, [samples, places, numbers]);
-  const part = (first: number, count: number): Value => ops.slice(flat, [0, 0, first], [samples, places, count]);
-  const middles = Array.from({ length: places }, (_, place) => {
-    const [x, y] = [((place % width) + 0.5) / width, (Math.floor(place / width) + 0.5) / height];
+  const [cells, classes] = [height * width, numbers - extraChannels - 4];
+  const flat = ops.reshape(output, [samples, cells, numbers]);
+  const part = (first: number, count: number): Value => ops.slice(flat, [0, 0, first], [samples, cells, count]);
+  const centers = Array.from({ length: cells }, (_, cell) => {
+    const [x, y] = [((cell % width) + 0.5) / width, (Math.floor(cell / width) + 0.5) / height];
     return [x, y, x, y];
   });
-  const reach = [-1 / width, -1 / height, 1 / width, 1 / height].map((share) => share * usualDistance);
+  const reach = [-1 / width, -1 / height, 1 / width, 1 / height].map((share) => share * baseDistance);
   const distances = ops.mul(ops.exp(ops.minimum(part(classes, 4), 6)), ops.tensor1d(reach));
   return {
-    scores: ops.sigmoid(ops.sub(part(0, classes), scoreShift)),
-    boxes: ops.clipByValue(ops.add(distances, ops.tensor2d(middles.flat(), [places, 4])), 0, 1),
+    scores: ops.sigmoid(ops.sub(part(0, classes), priorBias)),
+    boxes: ops.clipByValue(ops.add(distances, ops.tensor2d(centers.flat(), [cells, 4])), 0, 1),
   };
 }

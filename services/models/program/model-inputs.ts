@@ -1,6 +1,6 @@
 // The inputs of an exported model: pixels, or token IDs with an attention mask.
 
-import type { PixelValues } from '@thaw/common/modalities/images/settings.ts';
+import type { PixelNormalization } from '@thaw/common/modalities/images/settings.ts';
 import { samples } from './open-sizes.ts';
 import type { Value } from './program.ts';
 import type { RecordingOps } from './recording-ops.ts';
@@ -12,7 +12,7 @@ import { inputValue, integers } from './values.ts';
  */
 export type PixelForm = 'bytes' | 'prepared';
 
-const usualNames: Readonly<Record<PixelForm, string>> = { bytes: 'pixels', prepared: 'pixel_values' };
+const defaultNames: Readonly<Record<PixelForm, string>> = { bytes: 'pixels', prepared: 'pixel_values' };
 
 /** The exported file's inputs, and their conversion to the model's input tensor. */
 export interface ModelInputs {
@@ -24,9 +24,9 @@ export interface ModelInputs {
 /** Images [samples, height, width, 3], or clips with a frame axis before the height. */
 export function pixelInputs(
   shape: readonly number[],
-  settings: PixelValues,
+  settings: PixelNormalization,
   form: PixelForm,
-  name = usualNames[form],
+  name = defaultNames[form],
 ): ModelInputs {
   const pixels = inputValue({ name, shape: [samples, ...shape] });
   return {
@@ -50,8 +50,8 @@ export function textInputs(tokens: number): ModelInputs {
     inputs: [ids, mask],
     enter(ops) {
       // The model represents padding as token ID -1.
-      const isThere = ops.cast(mask, 'float32');
-      return ops.sub(ops.add(ops.mul(ops.cast(ids, 'float32'), isThere), isThere), 1);
+      const isToken = ops.cast(mask, 'float32');
+      return ops.sub(ops.add(ops.mul(ops.cast(ids, 'float32'), isToken), isToken), 1);
     },
   };
 }

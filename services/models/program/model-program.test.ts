@@ -6,12 +6,12 @@ import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { runSavedModel } from '../../../test/support/exported/run-saved-model.ts';
 import { chain, type Step } from '../../../test/support/layer-cases.ts';
-import type { FinishedNetwork } from '../finished-network.ts';
+import type { ExportableModel } from '../finished-network.ts';
 import { savedModelFile } from '../saved-model/write-saved-model.ts';
 import { endsInSigmoid } from './model-answers.ts';
 import { textInputs } from './model-inputs.ts';
 import { modelProgram } from './model-program.ts';
-import { openTexts, samples } from './open-sizes.ts';
+import { samples, withDynamicLength } from './open-sizes.ts';
 import type { Program } from './program.ts';
 import { startRecording } from './recording.ts';
 import { recordingOps } from './recording-ops.ts';
@@ -33,7 +33,7 @@ function near(found: readonly number[] | undefined, expected: readonly number[])
 
 /** Runs a model whose last layer is the identity on one image with these pixel values. */
 function answers(
-  given: Partial<FinishedNetwork>,
+  given: Partial<ExportableModel>,
   steps: readonly Step[],
   weights: readonly Tensor[],
   bytes = [10, 20, 30],
@@ -44,7 +44,7 @@ function answers(
     ...{ graph, task: 'imageClassification', preprocessing: settings, temperature: 1 },
     weights: new Map(names.map((name, i) => [name, weights[i] as Tensor])),
     ...given,
-  } as FinishedNetwork;
+  } as ExportableModel;
   return valuesOf(modelProgram(network, 'bytes'), { pixels: tf.tensor(bytes, [1, ...inputShapeOf(graph)]) });
 }
 
@@ -141,19 +141,19 @@ test('an action detection model cannot be traced', () => {
 test('masked tokens become -1, whatever their IDs', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));
-  const program = { open: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };
+  const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };
   const whole = (...numbers: readonly number[]) => tf.tensor2d([...numbers], [1, 4], 'int32');
   near(valuesOf(program, { input_ids: whole(5, 0, 7, 9), attention_mask: whole(1, 1, 0, 0) }).y, [5, 0, -1, -1]);
 });
 
 test('the sequence length is dynamic if the model treats every position alike', () => {
   const embedding: Step = ['Embedding', { input_dim: 10, output_dim: 4 }];
-  const open = openTexts(chain('x', [embedding, ['Dense', { units: 2 }]], [6]).graph);
+  const open = withDynamicLength(chain('x', [embedding, ['Dense', { units: 2 }]], [6]).graph);
   // The largest prime up to the limit, for a model without position embeddings.
   assert.equal(open?.tokens, 4093);
-  assert.equal(openTexts(chain('x', [embedding, ['Flatten'], ['Dense', { units: 2 }]], [6]).graph), null);
-  assert.equal(openTexts(chain('x', [['Dense', { units: 2 }]], [6]).graph), null);
-  assert.equal(openTexts(chain('x', [['ReLU']], [6]).graph), null);
+  assert.equal(withDynamicLength(chain('x', [embedding, ['Flatten'], ['Dense', { units: 2 }]], [6]).graph), null);
+  assert.equal(withDynamicLength(chain('x', [['Dense', { units: 2 }]], [6]).graph), null);
+  assert.equal(withDynamicLength(chain('x', [['ReLU']], [6]).graph), null);
 });
 
 test('the dynamic length is an odd prime within the position limit that divides no weight dimension', () => {
@@ -162,7 +162,7 @@ test('the dynamic length is an odd prime within the position limit that divides 
       ['Embedding', { input_dim: 8, output_dim: 4 }],
       ['Positions', { input_dim: places }],
     ];
-    return openTexts(chain('x', steps, [2]).graph)?.tokens;
+    return withDynamicLength(chain('x', steps, [2]).graph)?.tokens;
   };
   assert.deepEqual([10, 7, 4, 3].map(primeFor), [7, 5, 3, undefined]);
 });

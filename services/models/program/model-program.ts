@@ -1,22 +1,22 @@
 // Traces a trained model into a program for export, from pixels or token IDs to named outputs.
 
-import type { PixelValues } from '@thaw/common/modalities/images/settings.ts';
+import type { PixelNormalization } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import type { FinishedNetwork } from '../finished-network.ts';
-import { modelAnswers } from './model-answers.ts';
+import type { ExportableModel } from '../finished-network.ts';
+import { modelOutputs } from './model-answers.ts';
 import { type PixelForm, pixelInputs, textInputs } from './model-inputs.ts';
-import { openTexts, samples } from './open-sizes.ts';
+import { samples, withDynamicLength } from './open-sizes.ts';
 import type { Program } from './program.ts';
-import { type NetworkToRecord, recordNetwork } from './record-network.ts';
+import { type ModelToRecord, recordModel } from './record-network.ts';
 import { type Recording, startRecording } from './recording.ts';
 import { opsForLayers, type RecordingOps, recordingOps } from './recording-ops.ts';
 
-export type Model = Pick<FinishedNetwork, 'graph' | 'weights' | 'task' | 'preprocessing' | 'temperature'>;
+export type Model = Pick<ExportableModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'temperature'>;
 
 /** Hooks for exporting a model with the names and nodes of its source file. */
-export interface SourceForm extends Pick<NetworkToRecord, 'weightName'> {
+export interface SourceForm extends Pick<ModelToRecord, 'weightName'> {
   readonly inputName: string;
-  around(recording: Recording, ops: RecordingOps): NetworkToRecord['around'];
+  around(recording: Recording, ops: RecordingOps): ModelToRecord['around'];
 }
 
 /** Traces the model. Throws NotSupported, naming the layer that cannot be exported. */
@@ -24,15 +24,15 @@ export function modelProgram(model: Model, pixels: PixelForm, source?: SourceFor
   const { weights, preprocessing } = model;
   const shape = inputShapeOf(model.graph);
   const isText = shape.length === 1;
-  const open = isText ? openTexts(model.graph) : null;
+  const open = isText ? withDynamicLength(model.graph) : null;
   const graph = open?.graph ?? model.graph;
   const { inputs, enter } = isText
     ? textInputs(open?.tokens ?? (shape[0] as number))
-    : pixelInputs(shape, preprocessing as PixelValues, pixels, source?.inputName);
+    : pixelInputs(shape, preprocessing as PixelNormalization, pixels, source?.inputName);
   const recording = startRecording({ input: inputs[0], tokens: open?.tokens });
   const ops = recordingOps(recording);
   const asSource = { weightName: source?.weightName, around: source?.around(recording, ops) };
-  const recorded = recordNetwork({
+  const recorded = recordModel({
     ...recording,
     ...asSource,
     graph,
@@ -42,5 +42,5 @@ export function modelProgram(model: Model, pixels: PixelForm, source?: SourceFor
   });
   recording.begin('');
   const named = new Map([[samples, 'batch'], ...(open ? [[open.tokens, 'sequence'] as const] : [])]);
-  return { open: named, inputs, outputs: modelAnswers(ops, recorded, model) };
+  return { dynamicAxes: named, inputs, outputs: modelOutputs(ops, recorded, model) };
 }

@@ -2,20 +2,18 @@
 
 import type { Binary, Unary, Value } from './program.ts';
 import type { Operand, Recording, Shape } from './recording.ts';
-import { computedOfOne, computedOfTwo, isConstant } from './values.ts';
+import { foldBinary, foldUnary, isConstant } from './values.ts';
 
 type Along = number | readonly number[];
 
-export function numberOps(recording: Recording) {
+export function mathOps(recording: Recording) {
   const { add, nameOf, valueFor } = recording;
   const unary = (kind: Unary, known?: (x: number) => number) => (x: Value) =>
-    known && isConstant(x)
-      ? computedOfOne({ name: nameOf(kind), shape: x.shape }, x, known)
-      : add({ kind }, [x], x.shape);
+    known && isConstant(x) ? foldUnary({ name: nameOf(kind), shape: x.shape }, x, known) : add({ kind }, [x], x.shape);
   const binary = (kind: Binary) => (left: Operand, right: Operand) => {
     const inputs = [valueFor(left), valueFor(right)] as const;
-    const shape = stretched(inputs[0].shape, inputs[1].shape);
-    return computedOfTwo({ name: nameOf(kind), shape }, kind, inputs) ?? add({ kind }, inputs, shape);
+    const shape = broadcastShape(inputs[0].shape, inputs[1].shape);
+    return foldBinary({ name: nameOf(kind), shape }, kind, inputs) ?? add({ kind }, inputs, shape);
   };
   const reduction =
     (kind: 'mean' | 'max') =>
@@ -62,7 +60,7 @@ export function numberOps(recording: Recording) {
 }
 
 /** Returns the NumPy-style broadcast shape of two inputs. */
-function stretched(a: Shape, b: Shape): Shape {
+function broadcastShape(a: Shape, b: Shape): Shape {
   const [long, short] = a.length >= b.length ? [a, b] : [b, a];
   const skipped = long.length - short.length;
   return long.map((size, axis) => (axis < skipped || size !== 1 ? size : (short[axis - skipped] as number)));

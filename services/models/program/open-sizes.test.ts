@@ -10,7 +10,7 @@ import { onnxFile } from '../onnx/write-onnx.ts';
 import { savedModelFile } from '../saved-model/write-saved-model.ts';
 import { modelProgram } from './model-program.ts';
 import type { Program } from './program.ts';
-import { tinyWriter } from './testing/tiny-writer.ts';
+import { tinyCausalLm } from './testing/tiny-writer.ts';
 
 before(() => tf.setBackend('cpu'));
 
@@ -19,7 +19,7 @@ for (const [format, write, run] of [
   ['SavedModel', savedModelFile, runSavedModel],
 ] as const) {
   test(`one ${format} file accepts sequences shorter and longer than in training`, async () => {
-    const file = Buffer.concat(write(modelProgram(tinyWriter(8), 'prepared')));
+    const file = Buffer.concat(write(modelProgram(tinyCausalLm(8), 'prepared')));
     for (const places of [3, 16]) {
       const tokens = { shape: [2, places], data: Float32Array.from({ length: 2 * places }, (_, i) => (7 * i) % 10) };
       const found = tf.tidy(() => {
@@ -27,7 +27,7 @@ for (const [format, write, run] of [
         const inputs = new Map(Object.entries({ input_ids, attention_mask: tf.onesLike(input_ids) }));
         return tf.softmax(run(file, inputs).get('logits') as tf.Tensor).dataSync();
       });
-      assert.ok(relativeDistance(found, await outputOf(tinyWriter(places), tokens)) < 1e-5, `${places} places`);
+      assert.ok(relativeDistance(found, await outputOf(tinyCausalLm(places), tokens)) < 1e-5, `${places} places`);
     }
   });
 }

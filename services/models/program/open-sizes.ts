@@ -4,13 +4,13 @@
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { textPlaces, withTokens } from '@thaw/common/model/text-places.ts';
+import { contextLengthOf, withSequenceLength } from '@thaw/common/model/text-places.ts';
 
 /** The prime that represents the batch size. No model has this many channels. */
 export const samples = 1_000_003;
 
 /** A graph with a dynamic sequence length, and the prime that represents that length. */
-export interface OpenTexts {
+export interface DynamicLengthGraph {
   readonly graph: Graph;
   readonly tokens: number;
 }
@@ -21,12 +21,12 @@ const tokensMax = 4096;
  * Makes the sequence length dynamic. Returns null for non-text models and for models that need a fixed length, such as
  * those that flatten the sequence.
  */
-export function openTexts(graph: Graph): OpenTexts | null {
+export function withDynamicLength(graph: Graph): DynamicLengthGraph | null {
   if (inputShapeOf(graph).length !== 1 || !graph.layers.some(({ kind }) => kind === 'Embedding')) return null;
   const sizes = [...new Set(graph.layers.flatMap(({ weights }) => weights.flatMap(({ shape }) => shape)))];
-  let tokens = Math.min(textPlaces(graph), tokensMax);
+  let tokens = Math.min(contextLengthOf(graph), tokensMax);
   while (tokens > 2 && !(isPrime(tokens) && sizes.every((size) => size % tokens !== 0))) tokens -= 1;
-  const opened = tokens > 2 ? withTokens(graph, tokens) : null;
+  const opened = tokens > 2 ? withSequenceLength(graph, tokens) : null;
   return opened && { graph: opened, tokens };
 }
 

@@ -7,8 +7,8 @@ import type { shapeOps } from './shape-ops.ts';
 type Pair = readonly [number, number];
 type Padding = Window['padding'];
 
-export function productOps({ add }: Recording, { reshape }: Pick<ReturnType<typeof shapeOps>, 'reshape'>) {
-  const slid = ({ shape }: Value, extent: Pair, { strides, padding }: Window): number[] =>
+export function matmulConvOps({ add }: Recording, { reshape }: Pick<ReturnType<typeof shapeOps>, 'reshape'>) {
+  const outputSize = ({ shape }: Value, extent: Pair, { strides, padding }: Window): number[] =>
     extent.map((length, i) => {
       const [size = 0, stride = 1] = [shape[i + 1], strides[i]];
       return Math.ceil((padding === 'same' ? size : size - length + 1) / stride);
@@ -17,7 +17,7 @@ export function productOps({ add }: Recording, { reshape }: Pick<ReturnType<type
     (kind: 'maxPool' | 'averagePool') =>
     (x: Value, size: Pair, strides: Pair, padding: Padding): Value => {
       const [samples = 0, , , channels = 0] = x.shape;
-      const shape = [samples, ...slid(x, size, { strides, padding }), channels];
+      const shape = [samples, ...outputSize(x, size, { strides, padding }), channels];
       return add({ kind, size, strides, padding }, [x], shape);
     };
   const convolution =
@@ -26,7 +26,7 @@ export function productOps({ add }: Recording, { reshape }: Pick<ReturnType<type
       const [height = 0, width = 0, inputs = 0, outputs = 0] = kernel.shape;
       const extent = [(height - 1) * dilations[0] + 1, (width - 1) * dilations[1] + 1] as const;
       const channels = kind === 'conv' ? outputs : inputs * outputs;
-      const shape = [x.shape[0] as number, ...slid(x, extent, { strides, padding }), channels];
+      const shape = [x.shape[0] as number, ...outputSize(x, extent, { strides, padding }), channels];
       return add({ kind, strides, padding, dilations }, [x, kernel], shape);
     };
   return {

@@ -10,10 +10,10 @@ export interface Value {
   readonly shape: readonly number[];
   readonly rank: number;
   readonly type: ValueType;
-  readonly made: Made;
+  readonly producer: Producer;
 }
 
-export type Made =
+export type Producer =
   | { readonly kind: 'input' }
   /** Values are read lazily during writing, so a program can be inspected without weights. */
   | { readonly kind: 'constant'; readonly read: () => Values }
@@ -32,7 +32,7 @@ export interface Window {
   readonly padding: 'same' | 'valid';
 }
 
-export type Operation = NumberOperation | ShapeOperation | SlidingOperation | OnnxOperation;
+export type Operation = MathOperation | ShapeOperation | ConvPoolOperation | OnnxOperation;
 
 /** A whole layer as one ONNX node, for a model imported from ONNX. All inputs but the first are weights. */
 export interface OnnxOperation {
@@ -43,7 +43,7 @@ export interface OnnxOperation {
 }
 
 /** Elementwise operations, reductions and matmul. */
-export type NumberOperation =
+export type MathOperation =
   | { readonly kind: Unary }
   | { readonly kind: Binary }
   /** Softmax along the last axis. */
@@ -77,7 +77,7 @@ export type ShapeOperation =
   | { readonly kind: 'above'; readonly value: number };
 
 /** Convolution and pooling. */
-export type SlidingOperation =
+export type ConvPoolOperation =
   /**
    * Kernels are [height, width, inputs, outputs], or [height, width, channels, multiplier] if depthwise. For ONNX, a
    * bias input may follow.
@@ -103,7 +103,7 @@ export type Binary = 'add' | 'sub' | 'mul' | 'div' | 'maximum' | 'minimum';
 
 export interface Program {
   /** Names of the dynamic axes, keyed by the primes that represent them. */
-  readonly open: ReadonlyMap<number, string>;
+  readonly dynamicAxes: ReadonlyMap<number, string>;
   readonly inputs: readonly Value[];
   /** The outputs by their names in the file. */
   readonly outputs: Readonly<Record<string, Value>>;
@@ -114,7 +114,7 @@ export interface Program {
 }
 
 /** A value that an operation produces. */
-export type Result = Value & { readonly made: Extract<Made, { kind: 'operation' }> };
+export type Result = Value & { readonly producer: Extract<Producer, { kind: 'operation' }> };
 
 /** Lists the results that the outputs depend on, in topological order. */
 export function resultsOf({ outputs }: Program): readonly Result[] {
@@ -124,11 +124,11 @@ export function resultsOf({ outputs }: Program): readonly Result[] {
   const opened = new Set<Value>();
   while (waiting.length > 0) {
     const value = waiting.at(-1) as Value;
-    const inputs = value.made.kind === 'operation' && !opened.has(value) ? value.made.inputs : [];
+    const inputs = value.producer.kind === 'operation' && !opened.has(value) ? value.producer.inputs : [];
     opened.add(value);
     const missing = inputs.filter((input) => !found.has(input));
     if (missing.length > 0) waiting.push(...missing.toReversed());
     else found.add(waiting.pop() as Value);
   }
-  return [...found].filter((value): value is Result => value.made.kind === 'operation');
+  return [...found].filter((value): value is Result => value.producer.kind === 'operation');
 }

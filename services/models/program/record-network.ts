@@ -12,11 +12,11 @@ import { constantValue } from './values.ts';
 
 export interface Recorded {
   /** Input of the final activation, such as logits; the output itself if there is no final activation. */
-  readonly entering: Value;
+  readonly preActivation: Value;
   readonly output: Value;
 }
 
-export interface NetworkToRecord {
+export interface ModelToRecord {
   readonly graph: Graph;
   /** Values are read lazily during writing, so an export check needs no weights. */
   readonly weights: Weights;
@@ -27,18 +27,18 @@ export interface NetworkToRecord {
   /** Overrides the name of a weight in the exported file. */
   readonly weightName?: ((layer: Layer, name: string) => string | undefined) | undefined;
   /** Overrides how a layer is traced. It can call `run` to trace the layer normally on any inputs. */
-  readonly around?: ((layer: Layer, inputs: readonly Value[], usual: UsualLayer) => Value) | undefined;
+  readonly around?: ((layer: Layer, inputs: readonly Value[], usual: DefaultLayer) => Value) | undefined;
 }
 
-export interface UsualLayer {
+export interface DefaultLayer {
   run(inputs: readonly Value[]): Value;
   /** Looks up a weight by its full name. */
   value(name: string): Value;
 }
 
 /** Traces the model. Throws NotSupported, naming the layer that cannot be exported. */
-export function recordNetwork(network: NetworkToRecord): Recorded {
-  const { graph, weights, input, ops, begin, weightName, around } = network;
+export function recordModel(model: ModelToRecord): Recorded {
+  const { graph, weights, input, ops, begin, weightName, around } = model;
   const constants = new Map(
     graph.layers.flatMap((layer) =>
       layer.weights.map(({ name, shape }) => {
@@ -49,18 +49,18 @@ export function recordNetwork(network: NetworkToRecord): Recorded {
   );
   const value = (name: string): tf.Tensor => asTensor(constants.get(name) as Value);
   const outputs = new Map([[graph.input, input]]);
-  let entering = input;
+  let preActivation = input;
   for (const layer of graph.layers.filter(({ path }) => path !== graph.input)) {
     begin(layer.path);
     const run = (given: readonly Value[]): Value => {
-      const computed = inWords(layer, () => compute(ops, layer, { inputs: given.map(asTensor), value }));
-      if (layer.path === graph.output) entering = asValue(computed.entering);
+      const computed = withLayerContext(layer, () => compute(ops, layer, { inputs: given.map(asTensor), value }));
+      if (layer.path === graph.output) preActivation = asValue(computed.preActivation);
       return asValue(computed.output);
     };
     const inputs = layer.inputs.map((path) => outputs.get(path) as Value);
     outputs.set(layer.path, around?.(layer, inputs, { run, value: (name) => asValue(value(name)) }) ?? run(inputs));
   }
-  return { entering, output: outputs.get(graph.output) as Value };
+  return { preActivation, output: outputs.get(graph.output) as Value };
 }
 
 interface Given {
@@ -68,21 +68,21 @@ interface Given {
   readonly value: (name: string) => tf.Tensor;
 }
 
-function compute(ops: Ops, layer: Layer, { inputs, value }: Given): { entering: tf.Tensor; output: tf.Tensor } {
+function compute(ops: Ops, layer: Layer, { inputs, value }: Given): { preActivation: tf.Tensor; output: tf.Tensor } {
   const weight = (name: string): tf.Tensor => value(`${layer.path}/${name}`);
   const { affine, run } = kindOf(layer);
   const x = inputs[0] as tf.Tensor;
   if (affine) {
     const product = affine.multiply(ops, { layer, x, kernel: weight(affine.kernel), isTaped: false, hasGroups: true });
-    const entering = booleanOf(layer, 'use_bias', true) ? ops.add(product, weight('bias')) : product;
-    return { entering, output: activate(ops, entering, activationOf(layer)) };
+    const preActivation = booleanOf(layer, 'use_bias', true) ? ops.add(product, weight('bias')) : product;
+    return { preActivation, output: activate(ops, preActivation, activationOf(layer)) };
   }
   const output = run?.(ops, { layer, inputs, weight, value, mask: null, moments: null }) ?? x;
-  return { entering: layer.kind === 'Activation' || layer.kind === 'Softmax' ? x : output, output };
+  return { preActivation: layer.kind === 'Activation' || layer.kind === 'Softmax' ? x : output, output };
 }
 
 /** Prefixes tracing errors with the layer. */
-function inWords<T>(layer: Layer, work: () => T): T {
+function withLayerContext<T>(layer: Layer, work: () => T): T {
   try {
     return work();
   } catch (thrown) {

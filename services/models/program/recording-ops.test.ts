@@ -41,7 +41,7 @@ const cases: readonly (readonly [what: string, value: Value, expected: unknown])
 
 test('operations have the shapes and values of their definitions, in both formats', () => {
   const outputs = Object.fromEntries(cases.map(([, value], i) => [`y${i}`, value]));
-  const program = { open: new Map([[samples, 'batch']]), inputs: [x], outputs };
+  const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs: [x], outputs };
   tf.tidy(() => {
     const given = new Map([['x', tf.tensor([1, 2, 3, 4, 5, 6, 7, 8], [1, 2, 4])]]);
     const ofOnnx = runOnnx(Buffer.concat(onnxFile(program, {})), given);
@@ -71,7 +71,7 @@ test('rejects a constant that depends on the sequence length, unless it is a cau
     matrix((row, column) => (column > row ? -9 : 0)),
     matrix((row, column) => (column < row ? -9 : 0)),
   ];
-  assert.equal(ops.tensor(later, [tokens, tokens]).made.kind, 'operation');
+  assert.equal(ops.tensor(later, [tokens, tokens]).producer.kind, 'operation');
   assert.throws(() => ops.tensor(earlier, [tokens, tokens]), { code: 'NotSupported' });
   assert.throws(() => ops.tensor(new Float32Array(2 * tokens * tokens), [2, tokens, tokens]), { code: 'NotSupported' });
 });
@@ -82,7 +82,7 @@ test('an ONNX file with channels-last input has channels-first feature map outpu
   const y = ops.depthwiseConv2d(pixels, kernel, [1, 1], 'valid');
   assert.deepEqual(y.shape, [samples, 1, 2, 6]);
   const file = onnxFile(
-    { open: new Map([[samples, 'batch']]), inputs: [pixels], outputs: { y }, takesChannelsLast: true },
+    { dynamicAxes: new Map([[samples, 'batch']]), inputs: [pixels], outputs: { y }, takesChannelsLast: true },
     {},
   );
   const found = tf.tidy(() =>

@@ -3,8 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Ops } from '@thaw/common/layers/layer-kind.ts';
-import { numberOps } from './number-ops.ts';
-import { productOps } from './product-ops.ts';
+import { mathOps } from './number-ops.ts';
+import { matmulConvOps } from './product-ops.ts';
 import type { Recording } from './recording.ts';
 import { shapeOps } from './shape-ops.ts';
 
@@ -12,7 +12,7 @@ export type RecordingOps = ReturnType<typeof recordingOps>;
 
 export function recordingOps(recording: Recording) {
   const shapes = shapeOps(recording);
-  return { ...numberOps(recording), ...shapes, ...productOps(recording, shapes) };
+  return { ...mathOps(recording), ...shapes, ...matmulConvOps(recording, shapes) };
 }
 
 /** Presents the recording operations as the Ops type. Layers only read tensor shapes and pass tensors on. */

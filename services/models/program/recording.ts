@@ -16,11 +16,11 @@ export interface Recording {
   add(operation: Operation, inputs: readonly Value[], shape: Shape, type?: ValueType): Value;
   /** Wraps a number as a scalar constant. */
   valueFor(operand: Operand): Value;
-  isOpen(size: number): boolean;
+  isDynamic(size: number): boolean;
   /** Returns the run-time value of a dynamic dimension: int64, [1]. */
-  openSize(size: number): Value;
+  dynamicSize(size: number): Value;
   /** Registers another prime as a dynamic dimension whose run-time value is `value`: int64, [1]. */
-  leaveOpen(size: number, value: Value): void;
+  addDynamicSize(size: number, value: Value): void;
   /** Returns the run-time size of an axis: int64, [1]. */
   sizeOf(value: Value, axis: number): Value;
   /** A shape as an input of an operation: int64. */
@@ -56,13 +56,13 @@ export function startRecording({ input, tokens }: RecordingOptions): Recording {
     return add({ kind: 'slice', begin: [axis], size: [1] }, [shape], [1], 'int64');
   };
   const primes = [samples, ...(tokens === undefined ? [] : [tokens])];
-  const isOpen = (size: number): boolean => primes.some((prime) => size % prime === 0);
-  const openSize = (size: number): Value =>
+  const isDynamic = (size: number): boolean => primes.some((prime) => size % prime === 0);
+  const dynamicSize = (size: number): Value =>
     once(`size ${size}`, () => {
       const prime = primes.find((one) => size % one === 0);
-      invariant(prime !== undefined && !isOpen(size / prime), `a size of ${size} cannot be read from the input`);
+      invariant(prime !== undefined && !isDynamic(size / prime), `a size of ${size} cannot be read from the input`);
       if (size === prime) return sizeOf(input, primes.indexOf(prime));
-      return add({ kind: 'mul' }, [openSize(prime), integers([size / prime])], [1], 'int64');
+      return add({ kind: 'mul' }, [dynamicSize(prime), integers([size / prime])], [1], 'int64');
     });
   return {
     begin(path) {
@@ -76,17 +76,17 @@ export function startRecording({ input, tokens }: RecordingOptions): Recording {
             constantValue({ name: String(operand), shape: [] }, () => Float32Array.of(operand)),
           )
         : operand,
-    isOpen,
-    openSize,
-    leaveOpen(size, value) {
+    isDynamic,
+    dynamicSize,
+    addDynamicSize(size, value) {
       primes.push(size);
       known.set(`size ${size}`, value);
     },
     sizeOf,
     shapeValue(shape) {
-      if (shape.filter(isOpen).length < 2) return integers(shape.map((size) => (isOpen(size) ? -1 : size)));
+      if (shape.filter(isDynamic).length < 2) return integers(shape.map((size) => (isDynamic(size) ? -1 : size)));
       return once(`shape ${shape}`, () => {
-        const sizes = shape.map((size) => (isOpen(size) ? openSize(size) : integers([size])));
+        const sizes = shape.map((size) => (isDynamic(size) ? dynamicSize(size) : integers([size])));
         return add({ kind: 'concat', axis: 0 }, sizes, [shape.length], 'int64');
       });
     },

@@ -9,12 +9,12 @@ type Numbers = ArrayLike<number>;
 type Pair = readonly [number, number];
 
 export function shapeOps(recording: Recording) {
-  const { add, isOpen } = recording;
+  const { add, isDynamic } = recording;
   const slice = (x: Value, begin: Shape, size: Shape): Value => {
-    const isOfRows = begin.every((start, axis) => axis === 0 || (start === 0 && size[axis] === x.shape[axis]));
-    if (isConstant(x) && isOfRows) return constantRows(recording, x, { first: begin[0] as number, size });
+    const isRowSlice = begin.every((start, axis) => axis === 0 || (start === 0 && size[axis] === x.shape[axis]));
+    if (isConstant(x) && isRowSlice) return constantRows(recording, x, { first: begin[0] as number, size });
     const reach = size.map((length, axis) => ((begin[axis] as number) + length === x.shape[axis] ? -1 : length));
-    invariant(!reach.some((length) => length > 0 && isOpen(length)), `${x.name} is sliced to a dynamic length`);
+    invariant(!reach.some((length) => length > 0 && isDynamic(length)), `${x.name} is sliced to a dynamic length`);
     return add({ kind: 'slice', begin, size: reach }, [x], size);
   };
   const concat = (parts: readonly Value[], axis = 0): Value => {
@@ -60,19 +60,20 @@ function reshaped({ add, shapeValue }: Recording, x: Value, wanted: Shape): Valu
   const numbers = (shape: Shape): number => shape.reduce((product, size) => product * size, 1);
   const rest = numbers(x.shape) / -numbers(wanted);
   const shape = wanted.map((size) => (size === -1 ? rest : size));
-  if (x.made.kind === 'constant') return { ...x, shape, rank: shape.length };
-  const { made } = x;
+  if (x.producer.kind === 'constant') return { ...x, shape, rank: shape.length };
+  const { producer } = x;
   // Fuse consecutive reshapes.
-  const from = made.kind === 'operation' && made.operation.kind === 'reshape' ? (made.inputs[0] as Value) : x;
+  const from =
+    producer.kind === 'operation' && producer.operation.kind === 'reshape' ? (producer.inputs[0] as Value) : x;
   return from.shape.join() === shape.join() ? from : add({ kind: 'reshape' }, [from, shapeValue(shape)], shape);
 }
 
 function transposed({ add }: Recording, x: Value, order: Shape): Value {
-  const { made } = x;
-  if (made.kind === 'operation' && made.operation.kind === 'transpose') {
-    const before = made.operation.order;
+  const { producer } = x;
+  if (producer.kind === 'operation' && producer.operation.kind === 'transpose') {
+    const before = producer.operation.order;
     // Inverse transposes cancel out.
-    if (order.every((axis, at) => before[axis] === at)) return made.inputs[0] as Value;
+    if (order.every((axis, at) => before[axis] === at)) return producer.inputs[0] as Value;
   }
   const shape = order.map((axis) => x.shape[axis] as number);
   return add({ kind: 'transpose', order }, [x], shape);
@@ -80,28 +81,29 @@ function transposed({ add }: Recording, x: Value, order: Shape): Value {
 
 /** Slices rows from a constant. If the row count is the dynamic sequence length, the slice happens at run time. */
 function constantRows(
-  { add, isOpen, openSize, nameOf }: Recording,
+  { add, isDynamic, dynamicSize, nameOf }: Recording,
   x: Value,
   { first, size }: { readonly first: number; readonly size: Shape },
 ): Value {
   const [rows = 0, ...row] = size;
   const length = (x.shape[0] as number) - first;
   if (rows === x.shape[0]) return x;
-  const part = rowsOf({ name: nameOf('rows'), shape: [isOpen(rows) ? length : rows, ...row] }, x, first);
-  return isOpen(rows) ? add({ kind: 'take' }, [part, openSize(rows)], size) : part;
+  const part = rowsOf({ name: nameOf('rows'), shape: [isDynamic(rows) ? length : rows, ...row] }, x, first);
+  return isDynamic(rows) ? add({ kind: 'take' }, [part, dynamicSize(rows)], size) : part;
 }
 
 /**
  * Records a constant. A constant whose shape depends on the sequence length must be a causal mask, with the same value
  * everywhere above the diagonal.
  */
-function constantOf({ add, isOpen, openSize, nameOf }: Recording, values: Numbers, shape: Shape): Value {
-  if (!shape.some(isOpen)) return constantValue({ name: nameOf('constant'), shape }, () => Float32Array.from(values));
+function constantOf({ add, isDynamic, dynamicSize, nameOf }: Recording, values: Numbers, shape: Shape): Value {
+  if (!shape.some(isDynamic))
+    return constantValue({ name: nameOf('constant'), shape }, () => Float32Array.from(values));
   const [rows = 0, columns = 0] = shape.slice(-2);
   const above = values[1] as number;
   const isAbove = Array.from(values).every((value, i) => value === (i % columns > Math.floor(i / columns) ? above : 0));
   // RoPE angle tables fail this check.
   if (rows !== columns || values.length !== rows * columns || !isAbove)
     throw new ThawError('NotSupported', 'a constant that depends on the sequence length cannot be exported');
-  return add({ kind: 'above', value: above }, [openSize(rows)], [rows, columns]);
+  return add({ kind: 'above', value: above }, [dynamicSize(rows)], [rows, columns]);
 }

@@ -17,7 +17,7 @@ import { transformerFacts } from '../transformers/families.ts';
 import type { TextFacts } from '../transformers/family.ts';
 import { textGraph } from '../transformers/text-graph.ts';
 import type { Program } from './program.ts';
-import { isWriter, writerProgram } from './writer-program.ts';
+import { causalLmProgram, isCausalLm } from './writer-program.ts';
 
 before(() => tf.setBackend('cpu'));
 
@@ -35,7 +35,7 @@ const configs = [
 ];
 
 const graphOf = (config: object): Graph =>
-  textGraph(transformerFacts(config, 'a test') as TextFacts, { places: text.length, isPooled: false });
+  textGraph(transformerFacts(config, 'a test') as TextFacts, { sequenceLength: text.length, isPooled: false });
 
 function drawnWeights({ layers }: Graph): Map<string, Tensor> {
   return new Map(
@@ -86,7 +86,7 @@ for (const config of configs) {
     const input = { shape: [1, text.length], data: Float32Array.from(text) };
     const whole = layerOutput({ name: 'whole', kinds: [], graph }, { input, weights }).get('output') as Float32Array;
     tf.tidy(() => {
-      const read = readerOf(writerProgram({ graph, weights }));
+      const read = readerOf(causalLmProgram({ graph, weights }));
       for (const [end, wanted, count] of [
         [5, 2, 2],
         [6, 1, 1],
@@ -118,7 +118,7 @@ test('a language model of any size exports to ONNX, and a RoPE model does not ex
 test('only a causal text generation model with a dynamic sequence length gets a KV cache', () => {
   const gpt2 = { ...configs[0] };
   const short = textGraph(transformerFacts({ ...gpt2, n_positions: 3 }, 'a test') as TextFacts, {
-    places: 3,
+    sequenceLength: 3,
     isPooled: false,
   });
   for (const [what, graph, task, expected] of [
@@ -133,6 +133,6 @@ test('only a causal text generation model with a dynamic sequence length gets a 
     ],
     ['one length', short, 'languageModeling', false],
   ] as const) {
-    assert.equal(isWriter({ graph, task }), expected, what);
+    assert.equal(isCausalLm({ graph, task }), expected, what);
   }
 });

@@ -55,10 +55,10 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   };
   const constant = (value: Value): string =>
     nameOfConstant(value, '', () => {
-      const { name: called, made, shape, type } = value;
-      invariant(made.kind === 'constant', `${called} is defined before it is read`);
+      const { name: called, producer, shape, type } = value;
+      invariant(producer.kind === 'constant', `${called} is defined before it is read`);
       const name = freeName(called);
-      nodes.push(constantNode({ name, type, shape, data: made.read() }));
+      nodes.push(constantNode({ name, type, shape, data: producer.read() }));
       return name;
     });
   return {

@@ -1,9 +1,9 @@
 // Converts the operations of a traced program to TensorFlow nodes. Shapes, axes and sizes are always int64.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { NumberOperation, Result, ShapeOperation, SlidingOperation, Value } from '../program/program.ts';
+import type { ConvPoolOperation, MathOperation, Result, ShapeOperation, Value } from '../program/program.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
-import { spreadKernel } from './spread-kernel.ts';
+import { dilateKernel } from './spread-kernel.ts';
 
 /** Adds the nodes that compute an operation's result. */
 export function addResult(builder: GraphBuilder, result: Result): void {
@@ -11,14 +11,14 @@ export function addResult(builder: GraphBuilder, result: Result): void {
 }
 
 function nodeOf(builder: GraphBuilder, result: Result): NewNode {
-  const { operation, inputs } = result.made;
+  const { operation, inputs } = result.producer;
   invariant(operation.kind !== 'onnx', 'ONNX nodes are recorded only for ONNX export');
   switch (operation.kind) {
     case 'conv':
     case 'convByChannel':
     case 'maxPool':
     case 'averagePool':
-      return slidingNode(builder, operation, inputs);
+      return convPoolNode(builder, operation, inputs);
     case 'shape':
     case 'reshape':
     case 'transpose':
@@ -30,18 +30,18 @@ function nodeOf(builder: GraphBuilder, result: Result): NewNode {
     case 'above':
       return shapeNode(builder, operation, result);
     default:
-      return numberNode(builder, operation, result);
+      return mathNode(builder, operation, result);
   }
 }
 
-const slidingTypes = {
+const convPoolTypes = {
   conv: 'Conv2D',
   convByChannel: 'DepthwiseConv2dNative',
   maxPool: 'MaxPool',
   averagePool: 'AvgPool',
 } as const;
 
-function slidingNode(builder: GraphBuilder, operation: SlidingOperation, values: readonly Value[]): NewNode {
+function convPoolNode(builder: GraphBuilder, operation: ConvPoolOperation, values: readonly Value[]): NewNode {
   const ofImage = (pair: readonly [number, number]): readonly number[] => [1, ...pair, 1];
   const { kind, strides, padding } = operation;
   const attributes = {
@@ -51,12 +51,12 @@ function slidingNode(builder: GraphBuilder, operation: SlidingOperation, values:
     data_format: { text: 'NHWC' },
   } as const;
   const [x, kernel] = values as [Value, Value];
-  const op = slidingTypes[kind];
+  const op = convPoolTypes[kind];
   if ('size' in operation) {
     return { op, inputs: [builder.nameOf(x)], attributes: { ...attributes, ksize: ofImage(operation.size) } };
   }
   const { dilations } = operation;
-  const own = kind === 'conv' ? kernel : spreadKernel(kernel, dilations);
+  const own = kind === 'conv' ? kernel : dilateKernel(kernel, dilations);
   const how = kind === 'conv' ? { ...attributes, dilations: ofImage(dilations) } : attributes;
   return { op, inputs: [builder.nameOf(x), builder.nameOf(own)], attributes: how };
 }
@@ -85,9 +85,9 @@ const plainTypes = {
   minimum: 'Minimum',
 } as const;
 
-function numberNode(builder: GraphBuilder, operation: NumberOperation, { name, type, made }: Result): NewNode {
-  const inputs = made.inputs.map(builder.nameOf);
-  const [x] = made.inputs as [Value];
+function mathNode(builder: GraphBuilder, operation: MathOperation, { name, type, producer }: Result): NewNode {
+  const inputs = producer.inputs.map(builder.nameOf);
+  const [x] = producer.inputs as [Value];
   switch (operation.kind) {
     case 'leakyRelu':
       return { op: 'LeakyRelu', inputs, attributes: { T: 'float32', alpha: { float: operation.alpha } } };
@@ -120,10 +120,10 @@ function numberNode(builder: GraphBuilder, operation: NumberOperation, { name, t
   }
 }
 
-function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { name, type, made }: Result): NewNode {
+function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { name, type, producer }: Result): NewNode {
   const { add, integer, integers, number } = builder;
-  const inputs = made.inputs.map(builder.nameOf);
-  const [x] = made.inputs as [Value];
+  const inputs = producer.inputs.map(builder.nameOf);
+  const [x] = producer.inputs as [Value];
   const [from = '', other = ''] = inputs;
   switch (operation.kind) {
     case 'shape':
@@ -153,7 +153,7 @@ function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { name, typ
       return { op: 'Pad', inputs: [from, sides], attributes: { T: type, Tpaddings: 'int64' } };
     }
     case 'gather': {
-      const indices = made.inputs[1]?.type ?? 'int64';
+      const indices = producer.inputs[1]?.type ?? 'int64';
       const attributes = { Tparams: type, Tindices: indices, Taxis: 'int64', batch_dims: 0 } as const;
       return { op: 'GatherV2', inputs: [...inputs, integer(operation.axis)], attributes };
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { constantIn, constantValue } from '../program/values.ts';
-import { spreadKernel } from './spread-kernel.ts';
+import { dilateKernel } from './spread-kernel.ts';
 
 test('a kernel gets zeros between its rows or its columns, each by its own dilation', () => {
   const kernel = constantValue({ name: 'kernel', shape: [2, 2, 2, 1] }, () =>
@@ -12,7 +12,7 @@ test('a kernel gets zeros between its rows or its columns, each by its own dilat
     [[1, 2], [2, 3, 2, 1], [1, -1, 0, 0, 2, -2, 3, -3, 0, 0, 4, -4]],
     [[2, 1], [3, 2, 2, 1], [1, -1, 2, -2, 0, 0, 0, 0, 3, -3, 4, -4]],
   ] as const) {
-    const spread = spreadKernel(kernel, dilations);
+    const spread = dilateKernel(kernel, dilations);
     assert.deepEqual([spread.shape, constantIn(spread)], [shape, Float32Array.from(values)]);
   }
 });

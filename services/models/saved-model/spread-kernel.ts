@@ -5,7 +5,7 @@ import type { Value } from '../program/program.ts';
 import { constantIn, constantValue } from '../program/values.ts';
 
 /** Dilates a kernel [height, width, channels, multiplier]. A dilation of 1 returns it unchanged. */
-export function spreadKernel(kernel: Value, [down, across]: readonly [number, number]): Value {
+export function dilateKernel(kernel: Value, [down, across]: readonly [number, number]): Value {
   if (down === 1 && across === 1) return kernel;
   const [height = 0, width = 0, ...outputs] = kernel.shape;
   const numbers = outputs.reduce((product, size) => product * size, 1);
@@ -13,9 +13,9 @@ export function spreadKernel(kernel: Value, [down, across]: readonly [number, nu
   return constantValue({ name: kernel.name, shape: [rows, columns, ...outputs] }, () => {
     const values = constantIn(kernel) ?? new Float32Array();
     const spread = new Float32Array(rows * columns * numbers);
-    for (let place = 0; place < height * width; place++) {
-      const [row, column] = [Math.floor(place / width) * down, (place % width) * across];
-      const own = values.subarray(place * numbers, (place + 1) * numbers);
+    for (let position = 0; position < height * width; position++) {
+      const [row, column] = [Math.floor(position / width) * down, (position % width) * across];
+      const own = values.subarray(position * numbers, (position + 1) * numbers);
       spread.set(own, (row * columns + column) * numbers);
     }
     return spread;

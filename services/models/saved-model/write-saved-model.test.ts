@@ -6,7 +6,7 @@ import { type Fields, fieldsOf, messagesOf, textsOf } from '../../../test/suppor
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { type Model, modelProgram } from '../program/model-program.ts';
-import { tinyWriter } from '../program/testing/tiny-writer.ts';
+import { tinyCausalLm } from '../program/testing/tiny-writer.ts';
 import { savedModelFile } from './write-saved-model.ts';
 
 const [float32, int64, bool] = [1, 9, 10];
@@ -17,7 +17,7 @@ const metaGraphOf = (model: Model): Fields =>
   first(fieldsOf(Buffer.concat(savedModelFile(modelProgram(model, 'bytes'))))(2));
 
 test('a model has the default serving tag and signature, with -1 for dynamic dimensions', () => {
-  const metaGraph = metaGraphOf(tinyWriter(8));
+  const metaGraph = metaGraphOf(tinyCausalLm(8));
   assert.deepEqual(textsOf(first(metaGraph(1))(4)), ['serve']);
   const signature = byKey(metaGraph(5)).get('serving_default') as Fields;
   const described = (field: number) =>
@@ -50,12 +50,12 @@ const typed: Readonly<Record<string, readonly [inputs: string, output?: string]>
   MatrixBandPart: ['T Tindex Tindex'],
 };
 
-const pictures = chain('x', [['ZeroPadding2D', { padding: 1 }], ['ReLU', { threshold: 1 }], ['GlobalMaxPooling2D']]);
+const images = chain('x', [['ZeroPadding2D', { padding: 1 }], ['ReLU', { threshold: 1 }], ['GlobalMaxPooling2D']]);
 const preprocessing = { channelOrder: 'bgr', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
 
 for (const [what, model] of Object.entries<() => Model>({
-  texts: () => tinyWriter(8),
-  pictures: () => ({ ...pictures, ...caseValues(pictures), task: 'regression', preprocessing, temperature: 1 }),
+  texts: () => tinyCausalLm(8),
+  pictures: () => ({ ...images, ...caseValues(images), task: 'regression', preprocessing, temperature: 1 }),
 })) {
   test(`each node of a model for ${what} has a name that TensorFlow allows, and the types that it declares`, () => {
     const types = new Map<string, unknown>();

@@ -13,7 +13,8 @@ const producer = 1286;
 export function savedModelFile(program: Program): Pieces {
   const outputs = Object.entries(program.outputs);
   const builder = graphBuilder([...program.inputs.map(({ name }) => name), ...outputs.map(([name]) => name)]);
-  const shapeOf = ({ shape }: Value): object => shapeMessage(shape.map((size) => (program.open.has(size) ? -1 : size)));
+  const shapeOf = ({ shape }: Value): object =>
+    shapeMessage(shape.map((size) => (program.dynamicAxes.has(size) ? -1 : size)));
   for (const input of program.inputs) {
     const attr = { dtype: { type: dataTypes[input.type] }, shape: { shape: shapeOf(input) } };
     builder.addWhole({ name: input.name, op: 'Placeholder', attr });

@@ -3,9 +3,9 @@
 
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 
-const ofPicturesAndClips = (kind: string): string[] => [`${kind}2D`, `${kind}3D`];
-const globalPoolings = new Set(['GlobalAveragePooling', 'GlobalMaxPooling'].flatMap(ofPicturesAndClips));
-const averagePoolings = ofPicturesAndClips('AveragePooling');
+const in2dAnd3d = (kind: string): string[] => [`${kind}2D`, `${kind}3D`];
+const globalPoolings = new Set(['GlobalAveragePooling', 'GlobalMaxPooling'].flatMap(in2dAnd3d));
+const averagePoolings = in2dAnd3d('AveragePooling');
 const classifierKinds = new Set([...globalPoolings, ...averagePoolings, 'Flatten', 'Reshape', 'Dropout']);
 
 /** Name of the last layer before the classifier; the output layer itself in a model without one. */

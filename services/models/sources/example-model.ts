@@ -4,26 +4,26 @@ import { writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { nsfwPackage } from '@thaw/fetching/packages/package-pins.ts';
 import { readLayersModelFile } from '../keras/layers-model-file.ts';
 import type { RawLayersModel } from '../keras/raw-layers-model.ts';
 import type { StoredWeight } from '../keras/weights-manifest.ts';
 
-interface ExamplePlace extends MayFetch {
+interface ExampleOptions extends WithDownloadListener {
   readonly cacheDirectory: string;
 }
 
-const examples: ReadonlyMap<string, (place: ExamplePlace) => Promise<RawLayersModel>> = new Map([
+const examples: ReadonlyMap<string, (options: ExampleOptions) => Promise<RawLayersModel>> = new Map([
   ['nsfwjs-mobilenet-v2', readNsfwMobileNet],
 ]);
 
 /** Reads an example model by its name. Throws SourceNotFound, also if its package cannot be downloaded. */
-export async function readExampleModel(name: string, place: ExamplePlace): Promise<RawLayersModel> {
+export async function readExampleModel(name: string, options: ExampleOptions): Promise<RawLayersModel> {
   const read = examples.get(name);
-  if (read) return await read(place);
+  if (read) return await read(options);
   const known = [...examples.keys()].join(', ');
   throw new ThawError('SourceNotFound', `spec.model.source: unknown example model "${name}"; expected ${known}`);
 }
@@ -31,17 +31,17 @@ export async function readExampleModel(name: string, place: ExamplePlace): Promi
 const weightsFile = 'weights.bin';
 
 /** Returns the folder of the example's tfjs layers-model, creating it on first use. */
-export function nsfwMobileNet({ cacheDirectory, fetching }: ExamplePlace): Promise<string> {
-  return madeExample('nsfwjs-mobilenet-v2-v1', cacheDirectory, (work) =>
+export function nsfwMobileNet({ cacheDirectory, fetching }: ExampleOptions): Promise<string> {
+  return ensureExample('nsfwjs-mobilenet-v2-v1', cacheDirectory, (work) =>
     withPackage(nsfwPackage, { what: 'example:nsfwjs-mobilenet-v2', fetching }, (unpacked) =>
       writeLayersModel(path.join(unpacked, 'package', 'dist', 'models', 'mobilenet_v2'), work),
     ),
   );
 }
 
-async function readNsfwMobileNet(place: ExamplePlace): Promise<RawLayersModel> {
+async function readNsfwMobileNet(options: ExampleOptions): Promise<RawLayersModel> {
   return {
-    ...(await readLayersModelFile(await nsfwMobileNet(place), '.')),
+    ...(await readLayersModelFile(await nsfwMobileNet(options), '.')),
     weightsName: 'nsfwjs mobilenet_v2',
     origin:
       'the Keras MobileNetV2 in npm nsfwjs 4.4.0 (MIT): ImageNet weights, fine-tuned on five classes of adult content, 8-bit quantized',

@@ -7,17 +7,17 @@ import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { makeFolder, temporaryName, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { downloadBytesMax } from '@thaw/fetching/download.ts';
 import {
-  asToday,
   type FetchedFile,
   type FetchOptions,
   fetchFile,
   hashOf,
   sourcesFolder,
+  unpinnedWarning,
 } from '@thaw/fetching/fetch-file.ts';
-import { type Address, addressBeside, isFileName } from '@thaw/fetching/remote-address.ts';
+import { isFileName, type SourceUrl, siblingUrl } from '@thaw/fetching/remote-address.ts';
 import { weightFileNames } from '../keras/layers-model-file.ts';
 
 const modelBytesMax = 64 * 1024 * 1024;
@@ -33,10 +33,10 @@ interface Listed {
 }
 
 /** Fetches a model as fetchFile() does a file; `file` is its model.json, and the weight files are next to it. */
-export async function fetchModel(address: Address, options: FetchOptions): Promise<FetchedFile> {
+export async function fetchModel(address: SourceUrl, options: FetchOptions): Promise<FetchedFile> {
   const folder = sourcesFolder(options.cacheDirectory);
   const { shown } = address;
-  if (address.sha256 !== null && (await isWhole(path.join(folder, address.sha256), address.sha256))) {
+  if (address.sha256 !== null && (await isIntact(path.join(folder, address.sha256), address.sha256))) {
     return { file: path.join(folder, address.sha256, address.name), sha256: address.sha256, shown, warning: null };
   }
   const files = await fetchAll(address, options);
@@ -46,22 +46,23 @@ export async function fetchModel(address: Address, options: FetchOptions): Promi
   const together = path.join(folder, sha256);
   try {
     await makeFolder(together);
-    for (const { sha256: own, name } of files) await place(path.join(folder, own, name), path.join(together, name));
-    await writeFileWhole(path.join(together, listName), list, 'recording the download');
+    for (const { sha256: own, name } of files)
+      await linkOrCopy(path.join(folder, own, name), path.join(together, name));
+    await writeFileAtomic(path.join(together, listName), list, 'recording the download');
   } catch (thrown) {
     throw storageFailed(thrown, together, `downloading ${shown}`);
   }
   const by = `with its ${files.length - 1} weight files`;
-  const warning = address.sha256 === null ? asToday(address, { by, sha256 }) : null;
+  const warning = address.sha256 === null ? unpinnedWarning(address, { by, sha256 }) : null;
   return { file: path.join(together, address.name), sha256, shown, warning };
 }
 
 /** Downloads all files in sequence. The size limit for a single download applies to their total. */
-async function fetchAll(address: Address, options: FetchOptions): Promise<Listed[]> {
-  let isSaid = false;
+async function fetchAll(address: SourceUrl, options: FetchOptions): Promise<Listed[]> {
+  let isAnnounced = false;
   const fetching = (): void => {
-    if (!isSaid) options.fetching?.(`${address.shown} and its weight files`);
-    isSaid = true;
+    if (!isAnnounced) options.fetching?.(`${address.shown} and its weight files`);
+    isAnnounced = true;
   };
   const within = (bytesMax: number): FetchOptions => ({
     ...options,
@@ -73,7 +74,7 @@ async function fetchAll(address: Address, options: FetchOptions): Promise<Listed
   const model = await fetchFile({ ...address, sha256: null }, within(Math.min(bytesMax, modelBytesMax)));
   const files: Listed[] = [{ name: address.name, sha256: model.sha256 }];
   for (const name of await requireNames(address, model.file)) {
-    const { sha256, file } = await fetchFile(addressBeside(address, name), within(bytesLeft));
+    const { sha256, file } = await fetchFile(siblingUrl(address, name), within(bytesLeft));
     bytesLeft -= (await stat(file)).size;
     // A file from the cache has not been checked against the limit.
     if (bytesLeft < 0) throw invalid(`${address.shown}: found weight files of over ${bytesMax} bytes; expected fewer`);
@@ -82,7 +83,7 @@ async function fetchAll(address: Address, options: FetchOptions): Promise<Listed
   return files;
 }
 
-async function requireNames({ name: modelName, shown }: Address, file: string): Promise<readonly string[]> {
+async function requireNames({ name: modelName, shown }: SourceUrl, file: string): Promise<readonly string[]> {
   const names = [...new Set(await weightFileNames(file))];
   if (names.length > weightFilesMax) {
     throw invalid(`${shown}: found ${names.length} weight files; expected at most ${weightFilesMax}`);
@@ -95,7 +96,7 @@ async function requireNames({ name: modelName, shown }: Address, file: string): 
 }
 
 /** Whether the folder contains the listing with this digest and intact copies of all listed files. */
-async function isWhole(folder: string, sha256: string): Promise<boolean> {
+async function isIntact(folder: string, sha256: string): Promise<boolean> {
   const list = path.join(folder, listName);
   if ((await hashOf(list)) !== sha256) return false;
   for (const line of (await readFile(list, 'utf8')).trimEnd().split('\n')) {
@@ -106,7 +107,7 @@ async function isWhole(folder: string, sha256: string): Promise<boolean> {
 }
 
 /** Hard-links a file, or copies it if the file system has no hard links. Readers of a replaced file are unaffected. */
-async function place(from: string, to: string): Promise<void> {
+async function linkOrCopy(from: string, to: string): Promise<void> {
   const part = temporaryName(to); // only this process writes to it: another may be fetching the same model
   try {
     await link(from, part).catch(() => copyFile(from, part));
@@ -116,7 +117,7 @@ async function place(from: string, to: string): Promise<void> {
   }
 }
 
-function requireDigest({ shown, sha256: expected }: Address, found: string, list: string): void {
+function requireDigest({ shown, sha256: expected }: SourceUrl, found: string, list: string): void {
   if (expected === null || found === expected) return;
   const files = list.split('\n').length - 1;
   throw invalid(

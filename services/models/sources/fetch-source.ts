@@ -2,7 +2,7 @@
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { type FetchedFile, type FetchOptions, fetchFile } from '@thaw/fetching/fetch-file.ts';
-import { parseAddress } from '@thaw/fetching/remote-address.ts';
+import { parseSourceUrl } from '@thaw/fetching/remote-address.ts';
 import { fetchModel } from './fetch-model.ts';
 
 export interface SourceOptions extends FetchOptions {
@@ -14,6 +14,6 @@ export interface SourceOptions extends FetchOptions {
  * for bad S3 environment variables.
  */
 export async function fetchSource(source: string, { s3, ...options }: SourceOptions): Promise<FetchedFile> {
-  const address = parseAddress(source, s3);
+  const address = parseSourceUrl(source, s3);
   return /\.json$/i.test(address.name) ? fetchModel(address, options) : fetchFile(address, options);
 }

@@ -8,7 +8,7 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import { tinyModelCut, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
-import { forSamples } from './for-samples.ts';
+import { inflateForClips } from './for-samples.ts';
 import type { ModelSource } from './model-source.ts';
 import { openModelSource } from './open-model-source.ts';
 
@@ -22,16 +22,16 @@ before(async () => {
 after(() => rm(folder, { recursive: true, force: true }));
 
 test('an image model is unchanged for image samples', () => {
-  assert.equal(forSamples(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
+  assert.equal(inflateForClips(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
 });
 
 test('for clips the model is inflated, keeps its names and weights, and gets a new digest', () => {
   const sampleShape = [16, 24, 24, 3];
-  const clips = forSamples(source, { cut: tinyModelCut, sampleShape });
+  const clips = inflateForClips(source, { cut: tinyModelCut, sampleShape });
   assert.deepEqual(inputShapeOf(clips.graph), sampleShape);
   assert.notEqual(clips.digest, source.digest);
   assert.notEqual(
-    forSamples({ ...source, digest: 'sha256:0' }, { cut: tinyModelCut, sampleShape }).digest,
+    inflateForClips({ ...source, digest: 'sha256:0' }, { cut: tinyModelCut, sampleShape }).digest,
     clips.digest,
   );
   const trunk = replaceHead(source.graph, { cut: tinyModelCut, head: [], inputShape: [24, 24, 3] });
@@ -39,12 +39,12 @@ test('for clips the model is inflated, keeps its names and weights, and gets a n
   for (const { name, shape } of clips.graph.layers.flatMap(({ weights }) => weights)) {
     assert.deepEqual(clips.weights.get(name)?.shape, shape, name);
   }
-  assert.equal(forSamples(clips, { cut: tinyModelCut, sampleShape }), clips);
+  assert.equal(inflateForClips(clips, { cut: tinyModelCut, sampleShape }), clips);
 });
 
 test('a head’s pooling layers also pool over frames', () => {
   const sampleShape = [16, 24, 24, 3];
-  const { graph } = forSamples(source, { cut: tinyModelCut, sampleShape });
+  const { graph } = inflateForClips(source, { cut: tinyModelCut, sampleShape });
   for (const kind of ['globalAveragePooling', 'globalMaxPooling'] as const) {
     const { layers } = replaceHead(graph, { cut: tinyModelCut, head: [{ kind }, tinyOutput], inputShape: sampleShape });
     const [pooling] = layers.filter(({ path: layer }) => layer.startsWith('head/'));

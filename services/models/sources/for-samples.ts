@@ -7,7 +7,7 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
 import type { ModelSource } from './model-source.ts';
 
-interface Wanted {
+interface InflateOptions {
   /** Name of the last layer to keep. Later layers are dropped because they may depend on the image size. */
   readonly cut: string;
   readonly sampleShape: readonly number[];
@@ -20,16 +20,16 @@ const inflationRule = 'inflated 1';
  * Inflates an image model up to the cut if the samples are clips; otherwise returns the source unchanged. Throws
  * JobInvalid (unknown cut) or NotSupported.
  */
-export function forSamples(source: ModelSource, wanted: Wanted): ModelSource {
-  const network = networkFor(source, wanted);
-  if (!network) return source;
-  return { ...source, ...network, isInflated: true, digest: digestOfJson([inflationRule, source.digest]) };
+export function inflateForClips(source: ModelSource, wanted: InflateOptions): ModelSource {
+  const inflated = inflatedModel(source, wanted);
+  if (!inflated) return source;
+  return { ...source, ...inflated, isInflated: true, digest: digestOfJson([inflationRule, source.digest]) };
 }
 
 /** Returns the inflated model, or null if the samples need no inflation. Weights are optional. */
-export function networkFor(
+export function inflatedModel(
   { graph, weights = new Map() }: { readonly graph: Graph; readonly weights?: Weights },
-  { cut, sampleShape }: Wanted,
+  { cut, sampleShape }: InflateOptions,
 ): { readonly graph: Graph; readonly weights: Weights } | null {
   const [frames, ...inputShape] = sampleShape;
   if (frames === undefined || inputShape.length !== 3 || inputShapeOf(graph).length !== 3) return null;

@@ -33,7 +33,7 @@ export async function readModelJson(file: string): Promise<unknown> {
 
 /** Parses JSON whose nesting is limited, so that later readers can be recursive. Throws ModelInvalid. */
 export function parseModelJson(text: string, what: string): unknown {
-  const parsed = wholeJson(text, what);
+  const parsed = parseJson(text, what);
   let level = [parsed].filter(isNested);
   for (let depth = 0; level.length > 0; depth++) {
     if (depth === depthMax) throw invalid(`${what}: found JSON nested ${depthMax} levels deep; expected fewer`);
@@ -42,7 +42,7 @@ export function parseModelJson(text: string, what: string): unknown {
   return parsed;
 }
 
-function wholeJson(text: string, what: string): unknown {
+function parseJson(text: string, what: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch (cause) {

@@ -9,7 +9,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
-import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 
 export interface ModelSource {
@@ -45,14 +45,14 @@ export interface ModelSource {
   /** Default learning rate for a head on this model, if the general default is unsuitable. */
   readonly usualRate?: number;
   /** The pretrained per-token head, if the model was trained for NER or question answering. */
-  readonly ownHead?: OwnHead;
+  readonly ownHead?: PretrainedHead;
   /** Set if an image model was inflated to take clips. Layers after the cut are dropped. */
   readonly isInflated?: true;
   /** Warnings for the user, one sentence each. */
   readonly warnings?: readonly string[];
 }
 
-export interface OpenOptions extends MayFetch, HubOptions {
+export interface OpenOptions extends WithDownloadListener, HubOptions {
   /** Relative `file:` paths start here. */
   readonly baseDirectory: string;
   /** Cache folder for examples and downloads. */
@@ -84,7 +84,7 @@ export interface HubOptions {
   readonly commit?: string | undefined;
 }
 
-export interface OwnHead {
+export interface PretrainedHead {
   readonly kind: Objective['labels'];
   /** Names of the head's outputs; empty for a task whose heads all have the same outputs. */
   readonly labels: readonly string[];

@@ -2,17 +2,17 @@
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
-import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
+import { memoizeByWeights } from '@thaw/common/tensors/weight-findings.ts';
 
 /** Digest of a model's topology and of its weights' names, shapes and values. */
-export function digestOfNetwork({ layers }: Graph, weights: Weights, findings: KeptFindings | null = null): Digest {
+export function digestOfModel({ layers }: Graph, weights: Weights, findings: DigestCache | null = null): Digest {
   const topology = JSON.stringify(layers.map(({ path, kind, config, inputs }) => [path, kind, config, inputs]));
   const specs = layers.flatMap((layer) => layer.weights);
-  return foundOnce({ findings, weights, asked: ['network', topology, specs] }, (): Digest => {
+  return memoizeByWeights({ findings, weights, asked: ['network', topology, specs] }, (): Digest => {
     const hash = createHash('sha256').update(topology);
     for (const { name, shape } of specs) {
       const tensor = weights.get(name);

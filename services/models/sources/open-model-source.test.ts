@@ -8,13 +8,13 @@ import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
-import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
 import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeKerasH5 } from '../keras/write-h5.ts';
-import { digestOfNetwork } from './network-digest.ts';
+import { digestOfModel } from './network-digest.ts';
 import { folderFiles, openFolder } from './open-folder.ts';
 import { openModelSource } from './open-model-source.ts';
 
@@ -76,7 +76,7 @@ test('a layers-model written by Thaw provides its classes and cut, and keeps its
 test('a trained model opens from graph.json despite an exported config.json, unless it has a layers-model', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const graph = layerChain([4, 4, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: 1 }], ['last', 'ReLU']);
-  const weights = drawnWeights(graph);
+  const weights = randomWeights(graph);
   const open = (source = 'file:.') => openFolder(source, { baseDirectory });
   await writeFiles(baseDirectory, { 'model.safetensors': writeSafetensors(weights) });
   assert.equal(await open(), null);
@@ -86,7 +86,7 @@ test('a trained model opens from graph.json despite an exported config.json, unl
     [result?.weights, result?.defaultCut, result?.origin],
     [weights, 'last', 'the trained model file:.'],
   );
-  assert.deepEqual([result?.graph.input, result?.digest], [graph.input, digestOfNetwork(graph, weights)]);
+  assert.deepEqual([result?.graph.input, result?.digest], [graph.input, digestOfModel(graph, weights)]);
   assert.equal(await open('sftp:.'), null);
   await writeFiles(baseDirectory, { 'model.json': '{}' });
   assert.equal(await open(), null);

@@ -37,11 +37,11 @@ export async function openModelSource(named: string, options: OpenOptions): Prom
   const raw = await readSource(source, options);
   const read = readLayersModel(raw.topology, { prefix: 'backbone', inputShape: options.inputShape });
   const stored = decodeWeights(raw.weightSpecs, raw.weightBytes, raw.weightsName);
-  const network = networkOf(read, matchWeights(read.graph, stored, raw.weightsName));
+  const model = modelOf(read, matchWeights(read.graph, stored, raw.weightsName));
   return {
-    ...network,
-    digest: digestOfModel(raw),
-    defaultCut: raw.cut ?? classifierCut(network.graph),
+    ...model,
+    digest: digestOfLayersModel(raw),
+    defaultCut: raw.cut ?? classifierCut(model.graph),
     origin: raw.origin,
     ...(raw.preprocessing && { preprocessing: raw.preprocessing }),
     ...(raw.labels && { labels: raw.labels }),
@@ -65,30 +65,30 @@ function cacheOf({ cacheDirectory }: OpenOptions): string {
 async function openKerasFile(location: string, { baseDirectory, inputShape }: OpenOptions): Promise<ModelSource> {
   const { topology, layers, metadata, digest, what } = await readKerasModel(location, baseDirectory);
   const read = readLayersModel(topology, { prefix: 'backbone', inputShape });
-  const network = networkOf(read, matchLayers(read.graph, layers, what));
+  const model = modelOf(read, matchLayers(read.graph, layers, what));
   return {
-    ...network,
+    ...model,
     digest,
-    defaultCut: metadata.cut ?? classifierCut(network.graph),
-    modelName: networkName(topology),
+    defaultCut: metadata.cut ?? classifierCut(model.graph),
+    modelName: modelNameOf(topology),
     origin: `the Keras model ${what}`,
     ...(metadata.preprocessing && { preprocessing: metadata.preprocessing }),
     ...(metadata.labels && { labels: metadata.labels }),
   };
 }
 
-function networkOf(
-  { graph, passedOver, channelOrders }: ReadModel,
+function modelOf(
+  { graph, skipped, channelOrders }: ReadModel,
   weights: Weights,
 ): Pick<ModelSource, 'graph' | 'weights' | 'warnings'> {
-  const network = channelOrders.reduce(withChannelOrder, { graph, weights });
-  if (passedOver.length === 0) return network;
-  const names = passedOver.map((name) => name.replace(/^backbone\//, '')).join(', ');
+  const model = channelOrders.reduce(withChannelOrder, { graph, weights });
+  if (skipped.length === 0) return model;
+  const names = skipped.map((name) => name.replace(/^backbone\//, '')).join(', ');
   const warning = `the model's training-only layers are skipped (${names}); use data.augment for augmentation`;
-  return { ...network, warnings: [warning] };
+  return { ...model, warnings: [warning] };
 }
 
-function networkName(topology: object): string | undefined {
+function modelNameOf(topology: object): string | undefined {
   const { config } = topology as { config?: { name?: unknown } };
   return typeof config?.name === 'string' ? config.name : undefined;
 }
@@ -110,7 +110,7 @@ async function readSource(source: string, options: OpenOptions): Promise<RawLaye
 }
 
 /** Includes the weight manifest, which has the weights' order, types and quantization scales. */
-function digestOfModel({ topology, weightSpecs, weightBytes }: RawLayersModel): Digest {
+function digestOfLayersModel({ topology, weightSpecs, weightBytes }: RawLayersModel): Digest {
   const hash = createHash('sha256')
     .update(JSON.stringify([topology, weightSpecs]))
     .update(weightBytes);

@@ -6,7 +6,7 @@ import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { ModelSource } from './model-source.ts';
 
-interface Learned {
+interface HeadTask {
   readonly labels: Objective['labels'];
   /** Names of the job's classes, in the order of its outputs. */
   readonly classes: readonly string[];
@@ -18,7 +18,7 @@ interface Learned {
  * Adds the pretrained head to the source's weights. Returns the source unchanged if the head is for another task or
  * lacks one of the classes.
  */
-export function withOwnHead(source: ModelSource, { labels, classes, hasOwnLayers }: Learned): ModelSource {
+export function withPretrainedHead(source: ModelSource, { labels, classes, hasOwnLayers }: HeadTask): ModelSource {
   const { ownHead, weights, digest } = source;
   if (!ownHead || ownHead.kind !== labels || hasOwnLayers) return source;
   const outputs = classes.length > 0 ? classes.map((name) => ownHead.labels.indexOf(name)) : [0, 1];
@@ -35,10 +35,10 @@ export function withOwnHead(source: ModelSource, { labels, classes, hasOwnLayers
 }
 
 /** Returns the initial weights: pretrained where the source has them, random otherwise. */
-export function firstWeights(graph: Graph, { weights }: Pick<ModelSource, 'weights'>, drawn: Weights): Weights {
+export function startingWeights(graph: Graph, { weights }: Pick<ModelSource, 'weights'>, random: Weights): Weights {
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const pretrained = [...weights].filter(([name]) => names.has(name));
-  return new Map([...pretrained, ...[...drawn].filter(([name]) => !weights.has(name))]);
+  return new Map([...pretrained, ...[...random].filter(([name]) => !weights.has(name))]);
 }
 
 /** Selects columns of a matrix, or elements of a vector. */

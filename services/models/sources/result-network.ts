@@ -13,11 +13,11 @@ import { floatsOf, readSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { parseModelJson, readModelFile } from './model-file.ts';
 import type { ModelSource } from './model-source.ts';
-import { digestOfNetwork } from './network-digest.ts';
+import { digestOfModel } from './network-digest.ts';
 import { thawMetadata } from './thaw-metadata.ts';
 
 /** Opens the model in `folder`; `what` names it in messages. Throws SourceNotFound, NotSupported or ModelInvalid. */
-export async function openResultNetwork(folder: string, what: string): Promise<ModelSource> {
+export async function openTrainedSource(folder: string, what: string): Promise<ModelSource> {
   const trained = await readGraph(path.join(folder, 'graph.json'));
   if (inputShapeOf(trained).length < 3) {
     const found = 'found a text model with a head that transformers does not support';
@@ -41,13 +41,13 @@ export async function openResultNetwork(folder: string, what: string): Promise<M
   );
   const weights = matchWeights(graph, new Map(stored), file);
   const noted = Object.entries(metadata).map(([key, text]) => [key, parseModelJson(text, `${file}: ${key}`)]);
-  const { cut = lastName(graph.output), ...said } = thawMetadata(Object.fromEntries(noted), file);
+  const { cut = lastName(graph.output), ...settings } = thawMetadata(Object.fromEntries(noted), file);
   return {
     graph,
     weights,
-    digest: digestOfNetwork(graph, weights),
+    digest: digestOfModel(graph, weights),
     defaultCut: cut,
     origin: `the trained model ${what}`,
-    ...said,
+    ...settings,
   };
 }

@@ -21,12 +21,12 @@ const schema = z
   })
   .partial();
 
-/** Validates Thaw's metadata in a model file; `place` names the file and field in errors. Throws ModelInvalid. */
-export function thawMetadata(stored: unknown, place: string): ThawMetadata {
+/** Validates Thaw's metadata in a model file; `location` names the file and field in errors. Throws ModelInvalid. */
+export function thawMetadata(stored: unknown, location: string): ThawMetadata {
   const { success, data, error } = schema.safeParse(stored ?? {});
   if (!success) {
     const { path, message } = causeOf(error.issues[0] as z.core.$ZodIssue);
-    throw new ThawError('ModelInvalid', `${place}.${path.join('.')}: ${message}`);
+    throw new ThawError('ModelInvalid', `${location}.${path.join('.')}: ${message}`);
   }
   const { preprocessing, cut, labels } = data;
   return { ...(preprocessing && { preprocessing }), ...(cut !== undefined && { cut }), ...(labels && { labels }) };

@@ -1,7 +1,7 @@
 // Building blocks of PyTorch CNNs.
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
-import { evenPad } from '../builtin/network.ts';
+import { symmetricPad } from '../builtin/network.ts';
 import type { TorchBuilder } from './torch-builder.ts';
 
 export interface Convolution {
@@ -23,7 +23,9 @@ export interface Convolution {
 export function convolution(net: TorchBuilder, input: string, how: Convolution): string {
   const { name, module, filters, size = 1, stride = 1, groups = 1, hasBias = false, isOfTensorflow } = how;
   const isPadded = stride > 1 && size > 1 && !isOfTensorflow;
-  const x = isPadded ? net.add('ZeroPadding2D', input, { padding: evenPad([], size), name: `${name}_pad` }) : input;
+  const x = isPadded
+    ? net.add('ZeroPadding2D', input, { padding: symmetricPad([], size), name: `${name}_pad` })
+    : input;
   return net.add(filters === undefined ? 'DepthwiseConv2D' : 'Conv2D', x, {
     ...(filters !== undefined && { filters }),
     kernel_size: [size, size],
@@ -56,11 +58,11 @@ export function normalizedConvolution(net: TorchBuilder, input: string, how: Con
 
 /** Stride-2 max pooling. The input is non-negative, so zero padding is equivalent to PyTorch's -inf padding. */
 export function stemPooling(net: TorchBuilder, input: string): string {
-  const padded = net.add('ZeroPadding2D', input, { padding: evenPad([], 3), name: 'pool1_pad' });
+  const padded = net.add('ZeroPadding2D', input, { padding: symmetricPad([], 3), name: 'pool1_pad' });
   return net.add('MaxPooling2D', padded, { pool_size: [3, 3], strides: [2, 2], name: 'pool1_pool' });
 }
 
-export interface Excitation {
+export interface SqueezeExcite {
   readonly name: string;
   /** Names of the reduce and expand modules. */
   readonly modules: readonly [string, string];
@@ -71,12 +73,16 @@ export interface Excitation {
 }
 
 /** Squeeze-and-excitation (Hu et al., 2018): scales each channel by a gate computed from the channel means. */
-export function excited(net: TorchBuilder, input: string, how: Excitation): string {
+export function squeezeExcite(net: TorchBuilder, input: string, how: SqueezeExcite): string {
   const { name, modules, filters, activation, gate } = how;
   const means = net.add('GlobalAveragePooling2D', input, { keepdims: true, name: `${name}_se_squeeze` });
-  const ofPixel = (x: string, part: string, settings: object): string =>
+  const pointwise = (x: string, part: string, settings: object): string =>
     net.add('Conv2D', x, { kernel_size: [1, 1], ...settings, name: `${name}_se_${part}` });
-  const reduced = ofPixel(means, 'reduce', { filters, activation, module: modules[0] });
-  const factors = ofPixel(reduced, 'expand', { filters: net.channelsOf(input), activation: gate, module: modules[1] });
+  const reduced = pointwise(means, 'reduce', { filters, activation, module: modules[0] });
+  const factors = pointwise(reduced, 'expand', {
+    filters: net.channelsOf(input),
+    activation: gate,
+    module: modules[1],
+  });
   return net.add('Multiply', [input, factors], { name: `${name}_se_excite` });
 }

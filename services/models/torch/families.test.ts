@@ -7,8 +7,8 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { recordedNetworks, timmGraph } from '../../../test/support/made-timm.ts';
-import { timmNetworks } from './families.ts';
+import { recordedModels, timmGraph } from '../../../test/support/made-timm.ts';
+import { timmArchitectures } from './families.ts';
 import { readTorchConfig } from './read-config.ts';
 
 const size = { height: 96, width: 96, classes: 3 };
@@ -16,8 +16,8 @@ const size = { height: 96, width: 96, classes: 3 };
 test('every architecture has its recorded graph digest', async () => {
   const file = path.join(import.meta.dirname, 'families.golden.json');
   const graphs = [
-    ...[...timmNetworks].map(([name, build]) => [name, build(size).graph] as const),
-    ...[...(await recordedNetworks())].flatMap(([name, { config, height, width }]) =>
+    ...[...timmArchitectures].map(([name, build]) => [name, build(size).graph] as const),
+    ...[...(await recordedModels())].flatMap(([name, { config, height, width }]) =>
       config ? [[name, readTorchConfig(config, name).build({ ...size, height, width }).graph] as const] : [],
     ),
   ];

@@ -12,7 +12,7 @@ import { resnet } from './families/resnet.ts';
 import { swin } from './families/swin.ts';
 import { vgg } from './families/vgg.ts';
 import { siglip, vit } from './families/vit.ts';
-import type { TorchFamily, TorchNetwork, TransformersClass } from './torch-network.ts';
+import type { TorchArchitecture, TorchFamily, TransformersClass } from './torch-network.ts';
 
 export const torchFamilies: readonly TorchFamily[] = [
   resnet,
@@ -28,7 +28,7 @@ export const torchFamilies: readonly TorchFamily[] = [
 ];
 
 /** Architectures by timm name. */
-export const timmNetworks: ReadonlyMap<string, TorchNetwork> = new Map(
+export const timmArchitectures: ReadonlyMap<string, TorchArchitecture> = new Map(
   torchFamilies.flatMap(({ timm }) => Object.entries(timm)),
 );
 

@@ -3,7 +3,7 @@
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { roundedFilters } from '../builtin/network.ts';
-import { type Convolution, excited, normalizedConvolution } from './convolutions.ts';
+import { type Convolution, normalizedConvolution, squeezeExcite } from './convolutions.ts';
 import type { TorchBuilder } from './torch-builder.ts';
 
 /** Consecutive blocks of one kind. Only the first block of a stage is strided. */
@@ -51,7 +51,7 @@ export function addBody(net: TorchBuilder, body: Body): string {
   return x;
 }
 
-interface Place {
+interface BlockPosition {
   readonly body: Body;
   readonly stage: number;
   readonly index: number;
@@ -96,7 +96,7 @@ const blockKinds = {
   },
 };
 
-function addBlock(net: TorchBuilder, input: string, { body, stage, index }: Place, blocks: Blocks): string {
+function addBlock(net: TorchBuilder, input: string, { body, stage, index }: BlockPosition, blocks: Blocks): string {
   const [kind, , size, firstStride, expansion, given, options = {}] = blocks;
   const { isOfTensorflow, excitesHard } = body;
   const { activation = body.activation, excites, adds = kind !== 'plain' } = options;
@@ -110,9 +110,9 @@ function addBlock(net: TorchBuilder, input: string, { body, stage, index }: Plac
   const excite = (x: string): string => {
     if (!excites) return x;
     const named = { name, modules: [within('se.conv_reduce'), within('se.conv_expand')] as const };
-    if (!excitesHard) return excited(net, x, { ...named, filters: channels / 4, activation, gate: 'sigmoid' });
+    if (!excitesHard) return squeezeExcite(net, x, { ...named, filters: channels / 4, activation, gate: 'sigmoid' });
     const quarter = roundedFilters(net.channelsOf(x) / 4);
-    return excited(net, x, { ...named, filters: quarter, activation: 'relu', gate: 'hard_sigmoid6' });
+    return squeezeExcite(net, x, { ...named, filters: quarter, activation: 'relu', gate: 'hard_sigmoid6' });
   };
   const wide = roundedFilters(channels * expansion);
   const x = blockKinds[kind](input, { ...options, step, excite, window: { size, stride }, wide, filters });

@@ -6,15 +6,15 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { ofTimm } from '../../../test/support/fixtures/made-family.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { madeTensors } from '../../../test/support/made-timm.ts';
-import { digestOfNetwork } from '../sources/network-digest.ts';
+import { syntheticTensors } from '../../../test/support/made-timm.ts';
+import { digestOfModel } from '../sources/network-digest.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { readTorchConfig } from './read-config.ts';
 
 const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2, patch_size: 4 };
 const siglip = { model_type: 'siglip', vision_config: sizes };
 const withoutClassifier = (config: object): Weights =>
-  madeTensors(readTorchConfig(config, 'it').build({ height: 16, width: 16 }));
+  syntheticTensors(readTorchConfig(config, 'it').build({ height: 16, width: 16 }));
 
 async function folderOf(context: TestContext, config: object, tensors: Weights, processor?: object): Promise<string> {
   const folder = await temporaryFolder(context);
@@ -38,10 +38,7 @@ test('a bare backbone loads without its prefix, ignoring buffers and unused tens
     inputShape: [4, 8, 12, 3],
   });
   assert.deepEqual([inputShapeOf(graph), graph.output], [[8, 12, 3], 'backbone/features']);
-  assert.deepEqual(
-    [digest, torchModules?.get('predictions')],
-    [digestOfNetwork(graph, weights), { name: 'classifier' }],
-  );
+  assert.deepEqual([digest, torchModules?.get('predictions')], [digestOfModel(graph, weights), { name: 'classifier' }]);
   assert.match(warnings?.join() ?? '', /^file:\. .*bilinear/);
 });
 

@@ -1,11 +1,11 @@
 // Opens a timm or transformers image model from a folder or the Hugging Face Hub.
 
 import type { Weights } from '@thaw/common/model/graph.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
-import { readPictureProcessor, scaledOtherwise } from '../hub/picture-processor.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
+import { interpolationWarnings, readImageProcessor } from '../hub/picture-processor.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
-import { digestOfNetwork } from '../sources/network-digest.ts';
+import { digestOfModel } from '../sources/network-digest.ts';
 import type { FetchFile, TransformerOptions } from '../transformers/model-files.ts';
 import { readTensors } from '../transformers/read-tensors.ts';
 import { readTorchConfig } from './read-config.ts';
@@ -18,7 +18,7 @@ interface Opened<File> extends ModelSource {
 }
 
 /** Opens the model that `config`, its config.json, describes. Throws NotSupported, JobInvalid or ModelInvalid. */
-export async function openTorchNetwork<File extends { readonly file: string }>(
+export async function openTorchModel<File extends { readonly file: string }>(
   config: File,
   fetch: FetchFile<File>,
   options: TransformerOptions,
@@ -27,7 +27,7 @@ export async function openTorchNetwork<File extends { readonly file: string }>(
   const { build, kind, classes, processor, prefix } = readTorchConfig(await readModelJson(config.file), what);
   const file = await fetch('preprocessor_config.json');
   const { size, preprocessing, interpolation } =
-    processor ?? readPictureProcessor(file && (await readModelJson(file.file)), `${what}: preprocessor_config.json`);
+    processor ?? readImageProcessor(file && (await readModelJson(file.file)), `${what}: preprocessor_config.json`);
   const [height = size, width = size] = inputShape.slice(-3);
   // Reject an unsupported image size before the weights are downloaded.
   const bare = build({ height, width });
@@ -38,11 +38,11 @@ export async function openTorchNetwork<File extends { readonly file: string }>(
   const whole = build({ height, width, classes: Math.max(1, classes) });
   const built = isClassifier ? whole : bare;
   const weights = readTorchWeights(built, tensors, what);
-  const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
+  const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
     graph: built.graph,
     weights,
-    digest: digestOfNetwork(built.graph, weights, weightFindings(options)),
+    digest: digestOfModel(built.graph, weights, weightDigestCache(options)),
     preprocessing,
     defaultCut: built.cut,
     torchModules: torchModules(whole),

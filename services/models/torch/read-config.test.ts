@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timmNetwork } from '../../../test/support/made-timm.ts';
+import { timmModel } from '../../../test/support/made-timm.ts';
 import { readTorchConfig } from './read-config.ts';
-import type { TorchNetwork } from './torch-network.ts';
+import type { TorchArchitecture } from './torch-network.ts';
 
 const [mean, std] = [
   [0.485, 0.456, 0.406],
@@ -86,7 +86,7 @@ for (const [what, config, message] of [
 }
 
 test("a transformers config without sizes gives the family's default model", () => {
-  const layersOf = (build: TorchNetwork) =>
+  const layersOf = (build: TorchArchitecture) =>
     build({ height: 224, width: 224 }).graph.layers.map(
       ({ outputShape, config }) => `${outputShape} ${config.heads} ${config.window}`,
     );
@@ -95,7 +95,7 @@ test("a transformers config without sizes gives the family's default model", () 
     convnext: 'convnext_tiny',
     swin: 'swin_tiny_patch4_window7_224',
   })) {
-    assert.deepEqual(layersOf(readTorchConfig({ model_type }, 'm').build), layersOf(timmNetwork(name)), name);
+    assert.deepEqual(layersOf(readTorchConfig({ model_type }, 'm').build), layersOf(timmModel(name)), name);
   }
 });
 

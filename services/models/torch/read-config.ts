@@ -4,19 +4,19 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { z } from 'zod';
-import { channels, cropFraction, deviations, type PictureProcessor, pixelCount } from '../hub/picture-processor.ts';
+import { channels, cropFraction, deviations, type ImageProcessor, pixelCount } from '../hub/picture-processor.ts';
 import { transformerFamilies } from '../transformers/families.ts';
-import { timmNetworks, torchFamilies, transformersClasses } from './families.ts';
-import type { TorchNetwork } from './torch-network.ts';
+import { timmArchitectures, torchFamilies, transformersClasses } from './families.ts';
+import type { TorchArchitecture } from './torch-network.ts';
 
 export interface TorchConfig {
-  readonly build: TorchNetwork;
+  readonly build: TorchArchitecture;
   /** The timm architecture name or the transformers `model_type`. */
   readonly kind: string;
   /** Number of outputs of the pretrained classifier, if the file has one. */
   readonly classes: number;
   /** timm's image preprocessing. transformers stores it in a separate file. */
-  readonly processor?: PictureProcessor;
+  readonly processor?: ImageProcessor;
   /** Tensor name prefix that transformers files without a head may omit. */
   readonly prefix?: string;
 }
@@ -47,7 +47,7 @@ const labelsSchema = z.object({
 /** Finds the architecture that a config describes; `what` names the model in errors. Throws NotSupported. */
 export function readTorchConfig(config: unknown, what: string): TorchConfig {
   const { architecture, architectures, model_type: type } = (config ?? {}) as Readonly<Record<string, unknown>>;
-  const ofTimm = typeof architecture === 'string' && timmNetworks.get(architecture);
+  const ofTimm = typeof architecture === 'string' && timmArchitectures.get(architecture);
   if (ofTimm) return { build: ofTimm, kind: architecture, ...timmSettings(architecture, config, what) };
   const known = transformersClasses.find((one) => one.type === type);
   if (known) {
@@ -56,19 +56,19 @@ export function readTorchConfig(config: unknown, what: string): TorchConfig {
   }
   const named = [architecture, Array.isArray(architectures) ? architectures[0] : undefined, type];
   const found = named.find((name) => typeof name === 'string') ?? 'an unnamed architecture';
-  const expected = typeof architecture === 'string' ? ofTimmInWords(architecture) : ofTransformersInWords();
-  throw new ThawError('NotSupported', `${what}: found ${found}; expected ${expected}. ${fromOnnx}`);
+  const expected = typeof architecture === 'string' ? timmSuggestions(architecture) : transformersSuggestions();
+  throw new ThawError('NotSupported', `${what}: found ${found}; expected ${expected}. ${onnxHint}`);
 }
 
-const fromOnnx = 'To use another image model, export it to ONNX and specify file:NET.onnx';
+const onnxHint = 'To use another image model, export it to ONNX and specify file:NET.onnx';
 
-function ofTimmInWords(architecture: string): string {
-  const near = nearest(architecture, [...timmNetworks.keys()], 3);
+function timmSuggestions(architecture: string): string {
+  const near = nearest(architecture, [...timmArchitectures.keys()], 3);
   const families = `one of timm's ${torchFamilies.map(({ title }) => title).join(', ')}`;
   return near.length > 0 ? `${families}, such as ${near.join(', ')}` : families;
 }
 
-function ofTransformersInWords(): string {
+function transformersSuggestions(): string {
   const titles = torchFamilies.flatMap(({ title, transformers }) => (transformers ? [title] : []));
   return `one of transformers' ${titles.join(', ')}, ${transformerFamilies}`;
 }
@@ -79,13 +79,13 @@ function timmSettings(kind: string, config: unknown, what: string): Pick<TorchCo
   const changed = Object.keys(given ?? {}).filter((name) => name !== 'img_size');
   if (changed.length > 0) {
     const found = `${kind} with custom model_args (${changed.join(', ')})`;
-    throw new ThawError('NotSupported', `${what}: found ${found}; expected timm's defaults. ${fromOnnx}`);
+    throw new ThawError('NotSupported', `${what}: found ${found}; expected timm's defaults. ${onnxHint}`);
   }
-  const { mean, std, crop_pct: kept, crop_mode: mode, interpolation, input_size: shape } = pretrained;
+  const { mean, std, crop_pct: cropPct, crop_mode: mode, interpolation, input_size: shape } = pretrained;
   const whole = mode === 'border' ? 'pad' : 'squash';
   // Squashing followed by cropping would be another mode, but images wide enough for that to matter are rare.
-  const isCropped = mode === 'center' || (mode === 'squash' && kept < 1);
-  const fit = isCropped ? ({ resize: 'crop', cropFraction: kept } as const) : ({ resize: whole } as const);
+  const isCropped = mode === 'center' || (mode === 'squash' && cropPct < 1);
+  const fit = isCropped ? ({ resize: 'crop', cropFraction: cropPct } as const) : ({ resize: whole } as const);
   const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean, std, ...fit } as const;
   return { classes, processor: { size: shape[1], preprocessing, interpolation } };
 }

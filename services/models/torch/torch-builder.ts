@@ -1,6 +1,6 @@
 // Builds a model layer by layer and records the PyTorch name and layout of each weight.
 
-import { type BuildOptions, type LayerSettings, type Network, network } from '../builtin/network.ts';
+import { type BuildOptions, type LayerBuilder, type LayerSettings, layerBuilder } from '../builtin/network.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 import type { StoredWeight, TorchGraph } from './torch-network.ts';
@@ -13,7 +13,7 @@ export type ModuleSettings = LayerSettings & {
   readonly stored?: Readonly<Record<string, StoredWeight>>;
 };
 
-export interface TorchBuilder extends Pick<Network, 'input' | 'shapeOf'> {
+export interface TorchBuilder extends Pick<LayerBuilder, 'input' | 'shapeOf'> {
   /** Adds a layer and returns its path. */
   add(kind: string, inputs: string | readonly string[], settings: ModuleSettings): string;
   /** Length of the last axis of a layer's output. */
@@ -23,7 +23,7 @@ export interface TorchBuilder extends Pick<Network, 'input' | 'shapeOf'> {
 }
 
 export function torchBuilder(options: BuildOptions): TorchBuilder {
-  const net = network(options);
+  const net = layerBuilder(options);
   const stored = new Map<string, StoredWeight>();
   const add: TorchBuilder['add'] = (kind, inputs, { module = '', stored: own, ...settings }) => {
     const path = net.add(kind, inputs, settings);

@@ -8,9 +8,9 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { madeTensors, timmGraph, timmNetwork } from '../../../test/support/made-timm.ts';
+import { syntheticTensors, timmGraph, timmModel } from '../../../test/support/made-timm.ts';
 import { requireFormats } from '../require-formats.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { writeModel } from '../write-model.ts';
@@ -72,7 +72,7 @@ const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num
 const ofTransformers = (config: object) => readTorchConfig(config, 'it').build;
 
 for (const [name, format, build] of [
-  ['MobileNetV3', 'timm', timmNetwork('mobilenetv3_small_050')],
+  ['MobileNetV3', 'timm', timmModel('mobilenetv3_small_050')],
   ['ResNet', 'transformers', ofTransformers({ model_type: 'resnet', embedding_size: 4, ...stages })],
   ['ConvNeXt', 'transformers', ofTransformers({ model_type: 'convnext', ...stages })],
   ['ConvNeXt V2', 'transformers', ofTransformers({ model_type: 'convnextv2', ...stages })],
@@ -86,7 +86,7 @@ for (const [name, format, build] of [
   test(`a trained ${name} opens again as a source, from Thaw's own files and from those for ${format}`, async (context) => {
     const out = await temporaryFolder(context);
     const built = build({ height: 96, width: 96, classes: 2 });
-    const values = [...readTorchWeights(built, madeTensors(built), name).values()];
+    const values = [...readTorchWeights(built, syntheticTensors(built), name).values()];
     const pooling = built.graph.layers.at(-2)?.path.endsWith(built.cut)
       ? []
       : [{ kind: 'globalAveragePooling' } as const];
@@ -136,7 +136,7 @@ test('a transformers config has the problem type, and class names or numbered la
     await writeTransformersFolder(out, {
       ...network,
       graph: small,
-      weights: drawnWeights(small),
+      weights: randomWeights(small),
       preprocessing,
       task,
       classes,

@@ -3,42 +3,42 @@
 // `AutoModelForImageClassification.from_pretrained(FOLDER)`.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import type { FinishedNetwork } from '../finished-network.ts';
-import { pictureProcessor } from '../picture-processor.ts';
+import type { ExportableModel } from '../finished-network.ts';
+import { imageProcessor } from '../picture-processor.ts';
 import { cropModes } from './read-config.ts';
 import { timmForm, transformersClassForm } from './torch-form.ts';
 
-type Network = Pick<FinishedNetwork, 'graph' | 'preprocessing' | 'transformersConfig'>;
+type Model = Pick<ExportableModel, 'graph' | 'preprocessing' | 'transformersConfig'>;
 
 const doing = 'writing the model';
-const otherNetwork = 'the backbone differs, or the head is more than one output layer';
+const mismatchCauses = 'the backbone differs, or the head is more than one output layer';
 
-function channelProblem({ preprocessing }: Network): string | null {
-  const isRgb = (preprocessing as PictureSettings).channelOrder === 'rgb';
+function channelProblem({ preprocessing }: Model): string | null {
+  const isRgb = (preprocessing as ImageSettings).channelOrder === 'rgb';
   return isRgb ? null : 'that takes BGR input';
 }
 
 /** Returns why the model cannot be exported for timm, as a clause that follows "a model …", or null if it can. */
-export function timmProblem(network: Network): string | null {
-  return timmForm(network.graph) ? channelProblem(network) : `that matches no timm architecture (${otherNetwork})`;
+export function timmProblem(model: Model): string | null {
+  return timmForm(model.graph) ? channelProblem(model) : `that matches no timm architecture (${mismatchCauses})`;
 }
 
 /** Like timmProblem(), for the transformers folder. */
-export function transformersProblem(network: Network): string | null {
-  if (network.transformersConfig)
+export function transformersProblem(model: Model): string | null {
+  if (model.transformersConfig)
     return 'whose safetensors export already uses the transformers format when a matching class exists';
-  if (!transformersClassForm(network.graph)) return `that matches no transformers class (${otherNetwork})`;
-  if (pictureProcessor(network.preprocessing as PictureSettings)) return channelProblem(network);
+  if (!transformersClassForm(model.graph)) return `that matches no transformers class (${mismatchCauses})`;
+  if (imageProcessor(model.preprocessing as ImageSettings)) return channelProblem(model);
   return 'whose resize mode no transformers image processor supports';
 }
 
-export async function writeForTimm(out: string, network: FinishedNetwork): Promise<void> {
-  const { graph, weights, classes, preprocessing } = network;
+export async function writeForTimm(out: string, model: ExportableModel): Promise<void> {
+  const { graph, weights, classes, preprocessing } = model;
   const form = timmForm(graph);
   invariant(form !== null, 'models without a timm architecture are rejected earlier');
   const { timmConfig, timmWeights } = resultFiles(out);
@@ -48,13 +48,13 @@ export async function writeForTimm(out: string, network: FinishedNetwork): Promi
     ...form.config,
     num_classes: outputs,
     ...(classes.length > 0 && { label_names: classes }),
-    pretrained_cfg: { ...preparation(preprocessing as PictureSettings), num_classes: outputs },
+    pretrained_cfg: { ...pretrainedConfig(preprocessing as ImageSettings), num_classes: outputs },
   };
-  await writeJsonWhole(timmConfig, config, doing);
+  await writeJsonAtomic(timmConfig, config, doing);
 }
 
 /** Returns the preprocessing as timm's `pretrained_cfg`. timm first divides pixel values by 255. */
-function preparation({ height, width, resize, cropFraction = 1, scale, mean, std }: PictureSettings): object {
+function pretrainedConfig({ height, width, resize, cropFraction = 1, scale, mean, std }: ImageSettings): object {
   return {
     input_size: [3, height, width],
     interpolation: 'bicubic',
@@ -66,19 +66,19 @@ function preparation({ height, width, resize, cropFraction = 1, scale, mean, std
 }
 
 /** The transformers `problem_type` of each task, which selects the loss. */
-const problemTypes: Partial<Record<FinishedNetwork['task'], string>> = {
+const problemTypes: Partial<Record<ExportableModel['task'], string>> = {
   imageClassification: 'single_label_classification',
   imageTagging: 'multi_label_classification',
   regression: 'regression',
 };
 
-export async function writeTransformersFolder(out: string, network: FinishedNetwork): Promise<void> {
-  const { task, graph, weights, classes, preprocessing } = network;
-  const [form, processor] = [transformersClassForm(graph), pictureProcessor(preprocessing as PictureSettings)];
+export async function writeTransformersFolder(out: string, model: ExportableModel): Promise<void> {
+  const { task, graph, weights, classes, preprocessing } = model;
+  const [form, processor] = [transformersClassForm(graph), imageProcessor(preprocessing as ImageSettings)];
   invariant(form !== null && processor !== null, 'models without a transformers class are rejected earlier');
   const files = resultFiles(out);
   await writeSafetensorsFile(files.classifierWeights, form.tensorsOf(weights), { format: 'pt' });
-  await writeJsonWhole(files.classifierProcessor, processor, doing);
+  await writeJsonAtomic(files.classifierProcessor, processor, doing);
   const labels = Array.from({ length: outputShapeOf(graph)[0] as number }, (_, id) => classes[id] ?? `LABEL_${id}`);
   const config = {
     ...form.config,
@@ -86,5 +86,5 @@ export async function writeTransformersFolder(out: string, network: FinishedNetw
     id2label: Object.fromEntries(labels.entries()),
     label2id: Object.fromEntries(labels.map((label, id) => [label, id])),
   };
-  await writeJsonWhole(files.classifierConfig, config, doing);
+  await writeJsonAtomic(files.classifierConfig, config, doing);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
-import { madeTensors, timmGraph, timmNetwork } from '../../../test/support/made-timm.ts';
+import { syntheticTensors, timmGraph, timmModel } from '../../../test/support/made-timm.ts';
 import { mobilenetV2 } from '../builtin/mobilenet-v2.ts';
 import { readTorchConfig } from './read-config.ts';
 import { timmForm, transformersClassForm } from './torch-form.ts';
@@ -17,8 +17,8 @@ for (const name of [
   'vit_tiny_patch16_224',
 ]) {
   it(`${name} is recognized, and its weights round-trip through timm bitwise identically`, () => {
-    const built = timmNetwork(name)(size);
-    const weights = readTorchWeights(built, madeTensors(built), name);
+    const built = timmModel(name)(size);
+    const weights = readTorchWeights(built, syntheticTensors(built), name);
     const form = timmForm(built.graph);
     assert.equal(Object(form?.config).architecture, name);
     assert.deepEqual(readTorchWeights(built, form?.tensorsOf(weights) ?? new Map(), name), weights);

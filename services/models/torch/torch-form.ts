@@ -5,8 +5,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { timmNetworks, transformersClasses } from './families.ts';
-import type { TorchGraph, TorchNetwork } from './torch-network.ts';
+import { timmArchitectures, transformersClasses } from './families.ts';
+import type { TorchArchitecture, TorchGraph } from './torch-network.ts';
 import { torchTensors } from './torch-weights.ts';
 
 export interface TorchForm {
@@ -21,7 +21,7 @@ export interface TorchForm {
  * only in their published weights, the first one wins.
  */
 export function timmForm(graph: Graph): TorchForm | null {
-  for (const [architecture, build] of timmNetworks) {
+  for (const [architecture, build] of timmArchitectures) {
     const built = builtLike(graph, build);
     if (!built) continue;
     const sized = built.isOfOneSize && { model_args: { img_size: inputShapeOf(graph).slice(0, 2) } };
@@ -53,14 +53,14 @@ function formOf(graph: Graph, built: TorchGraph, config: object): TorchForm {
 }
 
 /** Builds an architecture at the graph's input size. Returns null at the first layer that differs from the graph. */
-function builtLike(graph: Graph, build: TorchNetwork): TorchGraph | null {
+function builtLike(graph: Graph, build: TorchArchitecture): TorchGraph | null {
   const [[height = 0, width = 0, ...channels], [classes, ...more]] = [inputShapeOf(graph), outputShapeOf(graph)];
   if (String(channels) !== '3' || more.length > 0) return null;
   const left = graph.layers.filter(computes).reverse();
   const onLayer = (layer: Layer): void => {
     if (!computes(layer)) return;
     const own = left.pop();
-    if (own && described(own, left.length === 0) === described(layer, left.length === 0)) return;
+    if (own && signatureOf(own, left.length === 0) === signatureOf(layer, left.length === 0)) return;
     throw new ThawError('ModelInvalid', `${layer.path} does not match`);
   };
   try {
@@ -78,7 +78,7 @@ function computes({ kind }: Layer): boolean {
 }
 
 /** Returns a layer's signature for comparison. The last activation is ignored, because PyTorch models return logits. */
-function described(layer: Layer, isLast: boolean): string {
+function signatureOf(layer: Layer, isLast: boolean): string {
   const settings = { ...kindOf(layer).keras(layer), ...(isLast && { activation: 'linear' }) };
   return JSON.stringify([layer.kind, layer.outputShape, settings]);
 }

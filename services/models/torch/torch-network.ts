@@ -10,12 +10,12 @@ export interface TorchFamily {
   /** Display name. */
   readonly title: string;
   /** The family's architectures by timm name. */
-  readonly timm: Readonly<Record<string, TorchNetwork>>;
+  readonly timm: Readonly<Record<string, TorchArchitecture>>;
   readonly transformers?: readonly TransformersClass[];
 }
 
 /** Builds the model for one image size. Throws ModelInvalid or JobInvalid if the size is unsupported. */
-export type TorchNetwork = (options: BuildOptions) => TorchGraph;
+export type TorchArchitecture = (options: BuildOptions) => TorchGraph;
 
 /** The transformers version of a family, whose sizes come from config.json. */
 export interface TransformersClass {
@@ -26,7 +26,7 @@ export interface TransformersClass {
   /** Prefix of the backbone's tensors in classes with a head. */
   readonly prefix: string;
   /** Parses config.json. An unsupported setting that would change the model is rejected by name. */
-  readonly config: z.ZodType<TorchNetwork>;
+  readonly config: z.ZodType<TorchArchitecture>;
   /** Returns candidate configs for a graph. The caller verifies each by rebuilding the graph from it. */
   configsOf(graph: Graph): readonly object[];
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { classes, madeTensors, recordedNetworks, timmNetwork } from '../../../test/support/made-timm.ts';
+import { classes, recordedModels, syntheticTensors, timmModel } from '../../../test/support/made-timm.ts';
 import { readTorchConfig } from './read-config.ts';
 import type { StoredWeight, TorchGraph } from './torch-network.ts';
 import { readTorchWeights, torchModules } from './torch-weights.ts';
@@ -15,7 +15,7 @@ const swin = readTorchConfig(
 
 test('missing, mismatched and unexpected tensors are listed together, by their names in the file', () => {
   const built = swin({ height: 12, width: 12 });
-  const tensors = new Map(madeTensors(built));
+  const tensors = new Map(syntheticTensors(built));
   tensors.delete('swin.layernorm.bias');
   tensors.set('swin.embeddings.norm.weight', { shape: [5], data: new Float32Array(5) });
   tensors.set('swin.more', { shape: [1], data: new Float32Array(1) });
@@ -28,12 +28,12 @@ test('missing, mismatched and unexpected tensors are listed together, by their n
 
 test('a known unused tensor is not reported as unexpected', () => {
   const built = swin({ height: 12, width: 12 });
-  const tensors = new Map([...madeTensors(built), ['pooler.weight', { shape: [1], data: new Float32Array(1) }]]);
+  const tensors = new Map([...syntheticTensors(built), ['pooler.weight', { shape: [1], data: new Float32Array(1) }]]);
   assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
 });
 
 test('a window shrunk by a small image keeps its relative position biases', () => {
-  const tensors = new Map(madeTensors(swin({ height: 12, width: 12 })));
+  const tensors = new Map(syntheticTensors(swin({ height: 12, width: 12 })));
   const name = [...tensors.keys()].find((one) => one.endsWith('bias_table')) as string;
   tensors.set(name, { shape: [25, 1], data: Float32Array.from({ length: 25 }, (_, i) => i) });
   const weights = readTorchWeights(swin({ height: 8, width: 8 }), tensors, 'it');
@@ -42,16 +42,16 @@ test('a window shrunk by a small image keeps its relative position biases', () =
 });
 
 test('each layer maps to its PyTorch module and slice', () => {
-  const modules = torchModules(timmNetwork('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
+  const modules = torchModules(timmModel('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
   assert.deepEqual(modules.get('block_3_value'), { name: 'blocks.3.attn.qkv', part: { index: 2, count: 3 } });
   assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);
 });
 
 test('transformers models have the tensor names and shapes recorded in Python', async () => {
-  const small = [...(await recordedNetworks())].filter(([, { config }]) => config !== undefined);
+  const small = [...(await recordedModels())].filter(([, { config }]) => config !== undefined);
   assert.ok(small.length > 0);
   for (const [name, { config, shapes, height, width }] of small) {
-    const tensors = madeTensors(readTorchConfig(config, name).build({ height, width, classes }));
+    const tensors = syntheticTensors(readTorchConfig(config, name).build({ height, width, classes }));
     const listed = [...tensors].map(([key, { shape }]) => `${key} ${shape.join()}`).sort();
     assert.ok(digestOf(listed.join('\n')).startsWith(`sha256:${shapes}`), name);
   }
@@ -79,7 +79,7 @@ function listedTensors({ graph, stored }: TorchGraph): string[] {
 }
 
 test('one timm model per design has the tensor names and shapes recorded in Python', async () => {
-  const recorded = await recordedNetworks();
+  const recorded = await recordedModels();
   // biome-ignore format: a table
   for (const name of [
     'resnet18', 'seresnext26d_32x4d', 'mobilenetv2_050', 'mobilenetv3_small_050', 'mobilenetv4_conv_small', 'mnasnet_100',
@@ -88,7 +88,7 @@ test('one timm model per design has the tensor names and shapes recorded in Pyth
     'swin_tiny_patch4_window7_224',
   ]) {
     const { shapes, height, width } = recorded.get(name) ?? assert.fail(name);
-    const listed = listedTensors(timmNetwork(name)({ height, width, classes }));
+    const listed = listedTensors(timmModel(name)({ height, width, classes }));
     assert.ok(digestOf(listed.join('\n')).startsWith(`sha256:${shapes}`), name);
   }
 });
@@ -98,13 +98,13 @@ test('weights of the same shape are not taken for each other', () => {
   const siglip = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it').build;
   // biome-ignore format: a table
   for (const [build, block, within, modules] of [
-  [timmNetwork('resnet18'), 'conv2_block1_', 'layer1.0.', { '1_conv': 'conv1', '1_bn': 'bn1', '2_conv': 'conv2', '2_bn': 'bn2' }],
-  [timmNetwork('regnetx_002'), 'stage3_block2_', 's3.b2.', { '1_conv': 'conv1.conv', '2_bn': 'conv2.bn', '3_conv': 'conv3.conv' }],
-  [timmNetwork('mobilenetv2_050'), 'block_1_', 'blocks.1.0.', { expand_BN: 'bn1', depthwise_BN: 'bn2' }],
-  [timmNetwork('efficientnet_b0'), 'block2a_', 'blocks.1.0.', { expand_bn: 'bn1', bn: 'bn2' }],
-  [timmNetwork('mnasnet_100'), 'block2a_', 'blocks.1.0.', { expand_bn: 'bn1', depthwise_bn: 'bn2' }],
-  [timmNetwork('deit3_small_patch16_224'), 'block_1_', 'blocks.1.', { norm1: 'norm1', norm2: 'norm2', scale1: 'ls1', scale2: 'ls2' }],
-  [timmNetwork('vit_base_patch16_siglip_224'), 'pool_block1_', 'attn_pool.', { query: 'q', key: 'kv 0', value: 'kv 1', output: 'proj' }],
+  [timmModel('resnet18'), 'conv2_block1_', 'layer1.0.', { '1_conv': 'conv1', '1_bn': 'bn1', '2_conv': 'conv2', '2_bn': 'bn2' }],
+  [timmModel('regnetx_002'), 'stage3_block2_', 's3.b2.', { '1_conv': 'conv1.conv', '2_bn': 'conv2.bn', '3_conv': 'conv3.conv' }],
+  [timmModel('mobilenetv2_050'), 'block_1_', 'blocks.1.0.', { expand_BN: 'bn1', depthwise_BN: 'bn2' }],
+  [timmModel('efficientnet_b0'), 'block2a_', 'blocks.1.0.', { expand_bn: 'bn1', bn: 'bn2' }],
+  [timmModel('mnasnet_100'), 'block2a_', 'blocks.1.0.', { expand_bn: 'bn1', depthwise_bn: 'bn2' }],
+  [timmModel('deit3_small_patch16_224'), 'block_1_', 'blocks.1.', { norm1: 'norm1', norm2: 'norm2', scale1: 'ls1', scale2: 'ls2' }],
+  [timmModel('vit_base_patch16_siglip_224'), 'pool_block1_', 'attn_pool.', { query: 'q', key: 'kv 0', value: 'kv 1', output: 'proj' }],
   [swin, 'block_0_', 'swin.encoder.layers.0.blocks.0.', { norm1: 'layernorm_before', norm2: 'layernorm_after' }],
   [siglip, 'block_0_', 'vision_model.encoder.layers.0.self_attn.', { query: 'q_proj', key: 'k_proj', value: 'v_proj' }],
 ] as const) {

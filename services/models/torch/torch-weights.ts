@@ -2,7 +2,7 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
-import { misfit } from '@thaw/common/model/weights/match-weights.ts';
+import { weightMismatchError } from '@thaw/common/model/weights/match-weights.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
@@ -37,16 +37,16 @@ export function plainWeight(weight: string, module: OriginModule): StoredWeight 
     shape: shape.toSpliced(axis, 2, ...shape.slice(axis, axis + 2).reverse()),
     data,
   });
-  const isByChannel = last === 'depthwise_kernel';
+  const isDepthwise = last === 'depthwise_kernel';
   return {
     tensors: [{ ...module, name: `${module.name}.${parameter}` }],
     read(tensor) {
       const own = fromOriginLayout(tensor, outputsFirst);
-      return isByChannel ? swapped(own, 2) : own;
+      return isDepthwise ? swapped(own, 2) : own;
     },
     write(own) {
       const tensor = toOriginLayout(own, outputsFirst);
-      return [isByChannel ? swapped(tensor, 0) : tensor];
+      return [isDepthwise ? swapped(tensor, 0) : tensor];
     },
   };
 }
@@ -74,7 +74,7 @@ export function readTorchWeights({ graph, stored, unused }: TorchGraph, file: We
     else problems.add(`${tensors[0]?.name}: found shape [${weight.shape}] for ${name}; expected [${shape}]`);
   }
   for (const name of left) problems.add(`${name} matches no layer`);
-  if (problems.size > 0) throw misfit(what, [...problems]);
+  if (problems.size > 0) throw weightMismatchError(what, [...problems]);
   return weights;
 }
 

@@ -28,22 +28,22 @@ export function clipGraph(facts: ClipFacts, size: ClipSize): Graph {
   const add = addingTo(layers);
   const { width, patch, tubelet, epsilon, labels } = facts;
   const grid = clipPatchesOf(facts, size);
-  const places = grid[0] * grid[1] * grid[2];
+  const positions = grid[0] * grid[1] * grid[2];
   const input = add('clip', 'InputLayer', [], { batch_input_shape: [null, size.frames, size.height, size.width, 3] });
   const window = [tubelet, patch, patch];
   const patches = add('patches', 'Conv3D', [input], { filters: width, kernel_size: window, strides: window });
-  const tokens = add('patches_row', 'Reshape', [patches], { target_shape: [places, width] });
+  const tokens = add('patches_row', 'Reshape', [patches], { target_shape: [positions, width] });
   const style = { norms: 'before', activation: 'gelu' } as const;
-  const seen = facts.hasAbsolutePositions
-    ? addBlocks(add, add('places', 'Positions', [tokens], { input_dim: places }), facts, style)
+  const encoded = facts.hasAbsolutePositions
+    ? addBlocks(add, add('places', 'Positions', [tokens], { input_dim: positions }), facts, style)
     : addBlocks(add, tokens, facts, { ...style, grid });
-  const normed = facts.isNormed ? add('norm', 'LayerNormalization', [seen], { epsilon }) : seen;
+  const normed = facts.isNormed ? add('norm', 'LayerNormalization', [encoded], { epsilon }) : encoded;
   const features = add(clipFeatures, 'Reshape', [normed], { target_shape: [...grid, width] });
-  const output = labels.length === 0 ? features : classesOf(add, features, labels.length);
+  const output = labels.length === 0 ? features : addClassifier(add, features, labels.length);
   return { version: graphVersion, layers: [...layers.values()], input, output };
 }
 
-function classesOf(add: Add, features: string, units: number): string {
+function addClassifier(add: Add, features: string, units: number): string {
   const mean = add('mean', 'GlobalAveragePooling3D', [features]);
   const normed = add('mean_norm', 'LayerNormalization', [mean], { epsilon: meanEpsilon });
   return add('predictions', 'Dense', [normed], { units, activation: 'softmax' });

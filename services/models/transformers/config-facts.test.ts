@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { transformerFacts } from './families.ts';
-import { placesFor } from './resize-places.ts';
-import { originName, usualName } from './tensor-names.ts';
+import { resizePositionEmbeddings } from './resize-places.ts';
+import { canonicalName, originName } from './tensor-names.ts';
 
 const bert = { model_type: 'bert', vocab_size: 100 };
 const gpt2 = { model_type: 'gpt2', n_layer: 2, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 9 };
@@ -256,7 +256,7 @@ test('weights map to transformers names, also for older files and bare backbones
   const facts = transformerFacts(bert, 'x') ?? assert.fail('an unknown family');
   assert.deepEqual(
     ['embeddings.LayerNorm.gamma', 'bert.embeddings.LayerNorm.beta', 'classifier.weight'].map((name) =>
-      usualName(facts, name),
+      canonicalName(facts, name),
     ),
     ['bert.embeddings.LayerNorm.weight', 'bert.embeddings.LayerNorm.bias', 'classifier.weight'],
   );
@@ -265,8 +265,8 @@ test('weights map to transformers names, also for older files and bare backbones
 test('position embeddings are interpolated for another image size', () => {
   // The class token's row, then a 2 x 2 grid of width 1.
   const table: Tensor = { shape: [5, 1], data: Float32Array.of(9, 0, 0, 1, 1) };
-  assert.equal(placesFor(table, [2, 2], { tokens: 1, smooths: false }), table);
-  const { shape, data } = placesFor(table, [4, 2], { tokens: 1, smooths: false });
+  assert.equal(resizePositionEmbeddings(table, [2, 2], { tokens: 1, antialias: false }), table);
+  const { shape, data } = resizePositionEmbeddings(table, [4, 2], { tokens: 1, antialias: false });
   assert.deepEqual([shape, data[0]], [[9, 1], 9]);
   // Columns are equal. Rows are interpolated, with the slight overshoot of a cubic filter at both ends.
   const rows = [1, 3, 5, 7].map((i) => data[i] as number);
@@ -282,7 +282,7 @@ test('position embeddings are interpolated for another image size', () => {
 
 test('antialiased resizing matches PyTorch', () => {
   const table: Tensor = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
-  const { data } = placesFor(table, [2, 3], { tokens: 0, smooths: true });
+  const { data } = resizePositionEmbeddings(table, [2, 3], { tokens: 0, antialias: true });
   const expected = [10.62, 19.053, 30.78, 101.065, 128.64, 159.509];
   assert.ok(expected.every((value, i) => Math.abs(value - (data[i] as number)) < 1e-3), String(data)); // biome-ignore format: one line
 });

@@ -2,11 +2,11 @@
 
 import type { DropoutRates } from '@thaw/common/model/dropout.ts';
 import { z } from 'zod';
-import type { NetworkFacts } from './family.ts';
+import type { CommonFacts } from './family.ts';
 
 export const count = z.int().min(1).max(1_000_000);
 export const epsilon = z.number().gt(0);
-export const dropped = z.number().min(0).lt(1);
+export const dropoutRate = z.number().min(0).lt(1);
 
 export const common = {
   architectures: z.array(z.string()).nullish(),
@@ -25,16 +25,16 @@ export const encoder = {
   hidden_size: count.default(768),
   hidden_act: z.literal('gelu').default('gelu'),
   layer_norm_eps: epsilon.default(1e-12),
-  hidden_dropout_prob: dropped.default(0.1),
-  attention_probs_dropout_prob: dropped.default(0.1),
+  hidden_dropout_prob: dropoutRate.default(0.1),
+  attention_probs_dropout_prob: dropoutRate.default(0.1),
 };
 type Encoder = z.infer<z.ZodObject<typeof encoder>>;
 
 /** The fields of encoders that read patches of images or clips. */
 export const patchEncoder = {
   ...encoder,
-  hidden_dropout_prob: dropped.default(0),
-  attention_probs_dropout_prob: dropped.default(0),
+  hidden_dropout_prob: dropoutRate.default(0),
+  attention_probs_dropout_prob: dropoutRate.default(0),
   qkv_bias: z.literal(true).default(true),
   num_channels: z.literal(3).default(3),
   patch_size: count,
@@ -42,9 +42,9 @@ export const patchEncoder = {
 };
 
 /** `inner` is the hidden size of the MLP. */
-export function encoderFacts(config: Encoder, inner: number): NetworkFacts {
+export function encoderFacts(config: Encoder, inner: number): CommonFacts {
   const { num_hidden_layers: blocks, num_attention_heads: heads, hidden_size: width, layer_norm_eps: epsilon } = config;
-  return { blocks, heads, width, inner, epsilon, ...answersOf(config), dropout: dropoutOf(config) };
+  return { blocks, heads, width, inner, epsilon, ...headOutputsOf(config), dropout: dropoutOf(config) };
 }
 
 function dropoutOf({ hidden_dropout_prob: hidden, attention_probs_dropout_prob: attention }: Encoder): DropoutRates {
@@ -52,7 +52,7 @@ function dropoutOf({ hidden_dropout_prob: hidden, attention_probs_dropout_prob: 
 }
 
 /** Describes the outputs of the pretrained head. Multi-label classifiers are ignored. */
-export function answersOf(config: Common): Pick<NetworkFacts, 'labels' | 'ofTokens'> {
+export function headOutputsOf(config: Common): Pick<CommonFacts, 'labels' | 'ofTokens'> {
   const { architectures, problem_type: problem, id2label } = config;
   const [architecture = ''] = architectures ?? [];
   const named = Object.entries(id2label).sort(([a], [b]) => Number(a) - Number(b));
@@ -60,7 +60,7 @@ export function answersOf(config: Common): Pick<NetworkFacts, 'labels' | 'ofToke
   if (architecture.endsWith('ForQuestionAnswering')) return { labels: [], ofTokens: { kind: 'answers', labels: [] } };
   if (architecture.endsWith('ForTokenClassification'))
     return { labels: [], ofTokens: { kind: 'entities', labels: names } };
-  const isOneOf = (problem ?? 'single_label_classification') === 'single_label_classification';
+  const isSingleLabel = (problem ?? 'single_label_classification') === 'single_label_classification';
   const areClasses = /For(Sequence|Image|Video)Classification$/.test(architecture) && names.length > 1;
-  return { labels: areClasses && isOneOf ? names : [] };
+  return { labels: areClasses && isSingleLabel ? names : [] };
 }

@@ -1,7 +1,7 @@
 // Reads the config.json of Llama-style decoders (Touvron et al., 2023), which have RoPE, a gated MLP and grouped-query
 // attention.
 
-import type { RotaryFacts } from '@thaw/common/layers/rope.ts';
+import type { RopeConfig } from '@thaw/common/layers/rope.ts';
 import { z } from 'zod';
 import { common } from './config-fields.ts';
 import type { TextFacts } from './family.ts';
@@ -17,7 +17,7 @@ export interface DecoderFacts extends TextFacts {
   readonly hasHeadNorms: boolean;
   /** Whether the LM head is tied to the token embedding. */
   readonly isTied: boolean;
-  readonly rotary: RotaryFacts;
+  readonly rotary: RopeConfig;
   /** Activation of the MLP gate. Defaults to SiLU. */
   readonly activation?: 'gelu_tanh';
   /** Factor applied to the token embeddings before the first block. */
@@ -40,7 +40,7 @@ export interface SlidingBlocks {
   readonly blocks: readonly number[];
   /** Window size in tokens, including the current token. */
   readonly window: number;
-  readonly rotary: RotaryFacts;
+  readonly rotary: RopeConfig;
 }
 
 const count = z.int().min(1).max(100_000_000);
@@ -85,12 +85,14 @@ export const decoderConfig = z.object({
 type Config = z.infer<typeof decoderConfig>;
 
 /** Default sliding window size. */
-const usualWindow = 4096;
+const defaultWindow = 4096;
 
 /** Family-specific values. The head settings are defaults that the config can override. */
-type Own = Partial<Pick<DecoderFacts, 'keyHeads' | 'headWidth' | 'biases' | 'hasBiasedMlp' | 'hasHeadNorms'>>;
+type FamilyDefaults = Partial<
+  Pick<DecoderFacts, 'keyHeads' | 'headWidth' | 'biases' | 'hasBiasedMlp' | 'hasHeadNorms'>
+>;
 
-export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'family'> {
+export function decoderFacts(config: Config, own: FamilyDefaults): Omit<DecoderFacts, 'family'> {
   const { num_attention_heads: heads, hidden_size: width } = config;
   return {
     blocks: config.num_hidden_layers,
@@ -101,7 +103,7 @@ export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'fami
     labels: [],
     dropout: { attention: config.attention_dropout },
     tokens: config.vocab_size,
-    places: longestText(config),
+    places: maxSequenceLength(config),
     biases: 'none',
     hasBiasedMlp: false,
     hasHeadNorms: false,
@@ -113,23 +115,23 @@ export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'fami
   };
 }
 
-/** `theta` is the RoPE base to use if `said` has none. */
-export function rotaryFacts(said: Config['rope_parameters'], theta: Config['rope_theta']): RotaryFacts {
-  const base = said?.rope_theta ?? theta ?? 10_000;
-  const kind = said?.rope_type ?? said?.type ?? 'default';
-  const factor = said?.factor ?? 1;
+/** `theta` is the RoPE base to use if `parameters` has none. */
+export function rotaryFacts(parameters: Config['rope_parameters'], theta: Config['rope_theta']): RopeConfig {
+  const base = parameters?.rope_theta ?? theta ?? 10_000;
+  const kind = parameters?.rope_type ?? parameters?.type ?? 'default';
+  const factor = parameters?.factor ?? 1;
   if (kind === 'default') return { base };
   if (kind === 'linear') return { base, scaling: { kind, factor } };
-  const [low, high] = [said?.low_freq_factor ?? 1, said?.high_freq_factor ?? 4];
-  return { base, scaling: { kind, factor, low, high, places: said?.original_max_position_embeddings ?? 8192 } };
+  const [low, high] = [parameters?.low_freq_factor ?? 1, parameters?.high_freq_factor ?? 4];
+  return { base, scaling: { kind, factor, low, high, places: parameters?.original_max_position_embeddings ?? 8192 } };
 }
 
 /**
  * Returns the maximum sequence length. With sliding-window attention it is capped at the window size, up to which full
  * attention is equivalent.
  */
-function longestText(config: Config): number {
-  const { max_position_embeddings: places, layer_types: types, sliding_window: window = usualWindow } = config;
+function maxSequenceLength(config: Config): number {
+  const { max_position_embeddings: maxPositions, layer_types: types, sliding_window: window = defaultWindow } = config;
   const slides = types ? types.includes('sliding_attention') : config.use_sliding_window;
-  return slides && window ? Math.min(places, window) : places;
+  return slides && window ? Math.min(maxPositions, window) : maxPositions;
 }

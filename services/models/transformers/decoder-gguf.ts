@@ -1,6 +1,6 @@
 // GGUF metadata and tensor names for Llama-style decoders.
 
-import { type RotaryFacts, rotarySteps } from '@thaw/common/layers/rope.ts';
+import { inverseFrequencies, type RopeConfig } from '@thaw/common/layers/rope.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { DecoderFacts } from './decoder-facts.ts';
@@ -36,24 +36,26 @@ export function llamaGguf(facts: DecoderFacts): GgufLayout {
   const { headWidth, rotary } = facts;
   return {
     ...decoderGguf('llama', facts),
-    ...(rotary.scaling?.kind === 'llama3' && { constants: { 'rope_freqs.weight': slowing(rotary, headWidth / 2) } }),
-    convert: (layer, tensor) => (layer === 'query' || layer === 'key' ? withPairsTogether(tensor, headWidth) : tensor),
+    ...(rotary.scaling?.kind === 'llama3' && {
+      constants: { 'rope_freqs.weight': ropeFrequencyFactors(rotary, headWidth / 2) },
+    }),
+    convert: (layer, tensor) => (layer === 'query' || layer === 'key' ? interleaved(tensor, headWidth) : tensor),
   };
 }
 
 /** Returns the factors by which RoPE scaling divides each base frequency. */
-function slowing(rotary: RotaryFacts, pairs: number): Tensor {
-  const [plain, scaled] = [rotarySteps({ base: rotary.base }, pairs), rotarySteps(rotary, pairs)];
+function ropeFrequencyFactors(rotary: RopeConfig, pairs: number): Tensor {
+  const [plain, scaled] = [inverseFrequencies({ base: rotary.base }, pairs), inverseFrequencies(rotary, pairs)];
   return { shape: [pairs], data: Float32Array.from(plain, (step, pair) => step / (scaled[pair] as number)) };
 }
 
 /** Moves rows i and i + half of each head to 2i and 2i + 1. Attention scores do not change. */
-function withPairsTogether({ shape, data }: Tensor, headWidth: number): Tensor {
+function interleaved({ shape, data }: Tensor, headWidth: number): Tensor {
   const [rows = 0, length = 1] = shape;
   const moved = new Float32Array(data.length);
   for (let row = 0; row < rows; row++) {
-    const place = row % headWidth;
-    const from = row - place + (place % 2) * (headWidth / 2) + (place >> 1);
+    const indexInHead = row % headWidth;
+    const from = row - indexInHead + (indexInHead % 2) * (headWidth / 2) + (indexInHead >> 1);
     moved.set(data.subarray(from * length, (from + 1) * length), row * length);
   }
   return { shape, data: moved };

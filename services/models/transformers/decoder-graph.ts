@@ -30,19 +30,19 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
     add(name + part, 'RMSNormalization', [input], { ...normSettings(facts), ...own });
   const dense = (part: string, input: string, units: number, settings: object): string =>
     add(name + part, 'Dense', [input], { units, activation: 'linear', ...settings });
-  const ending = (part: string, input: string, hasBias: boolean): string => {
+  const outputProjection = (part: string, input: string, hasBias: boolean): string => {
     const added = dense(part, input, width, { use_bias: hasBias });
     return facts.hasNormsAfter ? norm(`${part}_norm`, added) : added;
   };
-  const seen = norm('norm1', x);
+  const attentionInput = norm('norm1', x);
   const project = (part: string, ofHeads: number): string =>
-    dense(part, seen, ofHeads * headWidth, { use_bias: biases !== 'none' });
-  const placed = (part: string, ofHeads: number): string => {
+    dense(part, attentionInput, ofHeads * headWidth, { use_bias: biases !== 'none' });
+  const withRope = (part: string, ofHeads: number): string => {
     const projected = project(part, ofHeads);
     const normed = hasHeadNorms ? norm(`${part}_norm`, projected, { heads: ofHeads }) : projected;
     return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: ofHeads, places, ...rotary });
   };
-  const parts = [placed('query', heads), placed('key', keyHeads), project('value', keyHeads)];
+  const parts = [withRope('query', heads), withRope('key', keyHeads), project('value', keyHeads)];
   const mixed = add(`${name}attention`, 'Attention', parts, {
     heads,
     key_heads: keyHeads,
@@ -51,9 +51,9 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
     ...(scale && { scale }),
     ...(cap && { cap }),
   });
-  const attended = add(`${name}add1`, 'Add', [x, ending('output', mixed, biases === 'all')]);
-  const entering = norm('norm2', attended);
-  const gate = dense('gate', entering, inner, { use_bias: hasBiasedMlp, activation });
-  const opened = add(`${name}gated`, 'Multiply', [gate, dense('mlp1', entering, inner, { use_bias: hasBiasedMlp })]);
-  return add(`${name}add2`, 'Add', [attended, ending('mlp2', opened, hasBiasedMlp)]);
+  const attended = add(`${name}add1`, 'Add', [x, outputProjection('output', mixed, biases === 'all')]);
+  const mlpInput = norm('norm2', attended);
+  const gate = dense('gate', mlpInput, inner, { use_bias: hasBiasedMlp, activation });
+  const gated = add(`${name}gated`, 'Multiply', [gate, dense('mlp1', mlpInput, inner, { use_bias: hasBiasedMlp })]);
+  return add(`${name}add2`, 'Add', [attended, outputProjection('mlp2', gated, hasBiasedMlp)]);
 }

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
 import { exportedConfig } from './exported-config.ts';
 import { transformerFacts } from './families.ts';
-import type { PictureFacts, TextFacts } from './family.ts';
-import { pictureGraph } from './picture-graph.ts';
+import type { ImageFacts, TextFacts } from './family.ts';
+import { imageGraph } from './picture-graph.ts';
 import { textGraph } from './text-graph.ts';
 
 const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
@@ -16,7 +16,7 @@ const inFloats = { dtype: 'float32', torch_dtype: 'float32' };
 const dense = (activation: 'softmax' | 'linear' | 'sigmoid') =>
   ({ kind: 'dense', units: 2, activation, useBias: true }) as const;
 
-const texts = textGraph(transformerFacts(bert, 'a test') as TextFacts, { places: 6, isPooled: true });
+const texts = textGraph(transformerFacts(bert, 'a test') as TextFacts, { sequenceLength: 6, isPooled: true });
 const ofTexts = (cut: string, head: HeadOptions['head'], classes: readonly string[]) =>
   exportedConfig(replaceHead(texts, { cut, head, inputShape: [6] }), bert, classes)?.config;
 
@@ -43,9 +43,9 @@ test('dropout does not affect the match, but another layer or activation does', 
 });
 
 test('a ViT config has the training image size, which must be a square of at least one patch', () => {
-  const facts = { ...(transformerFacts(vit, 'a test') as PictureFacts), labels };
+  const facts = { ...(transformerFacts(vit, 'a test') as ImageFacts), labels };
   const configAt = (height: number, width: number) =>
-    exportedConfig(pictureGraph(facts, { height, width }), vit, labels)?.config;
+    exportedConfig(imageGraph(facts, { height, width }), vit, labels)?.config;
   assert.deepEqual(configAt(4, 4), {
     ...{ ...vit, ...inFloats, ...named },
     architectures: ['ViTForImageClassification'],

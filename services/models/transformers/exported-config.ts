@@ -4,8 +4,14 @@
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
 import { transformerFacts } from './families.ts';
-import { type ClipFacts, isOfClips, isOfPictures, type TextFamily, type TransformerFacts } from './family.ts';
-import { pictureGraph } from './picture-graph.ts';
+import {
+  type ClipFacts,
+  isImageTransformer,
+  isVideoTransformer,
+  type TextFamily,
+  type TransformerFacts,
+} from './family.ts';
+import { imageGraph } from './picture-graph.ts';
 import { separatorIn } from './separator.ts';
 import { textGraph } from './text-graph.ts';
 
@@ -22,48 +28,48 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
   const what = 'the trained model';
   const before = transformerFacts(source, what);
   // Video models keep Thaw's own names. Each family's file explains why.
-  if (!before || isOfClips(before)) return null;
+  if (!before || isVideoTransformer(before)) return null;
   const [height = 0, width = height] = inputShapeOf(graph);
-  if (isOfPictures(before) && height !== width) return null;
-  const ending = isOfPictures(before) ? 'ForImageClassification' : textEnding(before.family, graph, labels);
-  const names = ending === 'ForQuestionAnswering' ? ['LABEL_0', 'LABEL_1'] : labels;
+  if (isImageTransformer(before) && height !== width) return null;
+  const suffix = isImageTransformer(before) ? 'ForImageClassification' : textClassSuffix(before.family, graph, labels);
+  const names = suffix === 'ForQuestionAnswering' ? ['LABEL_0', 'LABEL_1'] : labels;
   const config = {
     ...source,
-    architectures: [`${before.family.className}${ending}`],
+    architectures: [`${before.family.className}${suffix}`],
     dtype: 'float32',
     torch_dtype: 'float32',
-    ...(isOfPictures(before) && { image_size: height }),
-    ...(/For(Sequence|Image)/.test(ending) && { problem_type: 'single_label_classification' }),
+    ...(isImageTransformer(before) && { image_size: height }),
+    ...(/For(Sequence|Image)/.test(suffix) && { problem_type: 'single_label_classification' }),
     ...(names.length > 0 && {
       id2label: Object.fromEntries(names.entries()),
       label2id: Object.fromEntries(names.map((label, id) => [label, id])),
     }),
   };
   const facts = transformerFacts(config, what) as Exclude<TransformerFacts, ClipFacts>;
-  const like = isOfPictures(facts)
-    ? pictureGraph(facts, { height, width })
+  const like = isImageTransformer(facts)
+    ? imageGraph(facts, { height, width })
     : textGraph(
         { ...facts, labels },
         {
-          places: height,
+          sequenceLength: height,
           isPooled: true,
           hasTokenHead: true,
           separator: separatorIn(graph),
         },
       );
-  return shapeOf(graph) === shapeOf(like) ? { config, facts } : null;
+  return structureOf(graph) === structureOf(like) ? { config, facts } : null;
 }
 
 /** Returns the suffix of the transformers class name for the model's outputs. */
-function textEnding({ causalLmSuffix }: TextFamily, graph: Graph, labels: readonly string[]): string {
+function textClassSuffix({ causalLmSuffix }: TextFamily, graph: Graph, labels: readonly string[]): string {
   if (causalLmSuffix) return causalLmSuffix;
-  const isOfTokens = outputShapeOf(graph).length > 1;
-  if (labels.length > 0) return isOfTokens ? 'ForTokenClassification' : 'ForSequenceClassification';
-  return isOfTokens ? 'ForQuestionAnswering' : 'Model';
+  const isPerToken = outputShapeOf(graph).length > 1;
+  if (labels.length > 0) return isPerToken ? 'ForTokenClassification' : 'ForSequenceClassification';
+  return isPerToken ? 'ForQuestionAnswering' : 'Model';
 }
 
 /** Returns a graph's structure without layer names. Dropout is omitted because it has no effect in inference. */
-function shapeOf({ layers }: Graph): string {
+function structureOf({ layers }: Graph): string {
   const computed = layers.filter(({ kind }) => kind !== 'Dropout');
   return JSON.stringify(
     computed.map(({ kind, outputShape, config }) => [kind, outputShape, config.activation ?? 'linear']),

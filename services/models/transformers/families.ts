@@ -55,7 +55,7 @@ export function transformerFacts(config: unknown, what: string): TransformerFact
   const { model_type: type } = (config ?? {}) as { readonly model_type?: unknown };
   const family = families.find((one) => one.type === type);
   if (!family) {
-    refuseWriter(config, what);
+    rejectUnknownCausalLm(config, what);
     return null;
   }
   const { success, data, error } = family.config.safeParse(config);
@@ -71,16 +71,16 @@ const otherConfig = z.object({
 });
 
 /** Rejects a language model with an unsupported architecture, and names the supported alternatives. */
-function refuseWriter(config: unknown, what: string): void {
+function rejectUnknownCausalLm(config: unknown, what: string): void {
   const { data } = otherConfig.safeParse(config);
   if (!data) return;
-  const writers = families.filter((family) => 'causalLmSuffix' in family);
-  const within = writers.find(({ type }) => type === data.text_config?.model_type);
+  const causalLms = families.filter((family) => 'causalLmSuffix' in family);
+  const within = causalLms.find(({ type }) => type === data.text_config?.model_type);
   const hasExperts = Object.keys(config as object).some((key) => /^(num|n)_\w*experts$/.test(key));
   const other = hasExperts ? 'a mixture of experts' : 'an unsupported architecture';
   const found = `found ${data.architectures[0]} (${data.model_type}), ${within ? 'a multimodal model' : other}`;
   const expected = within
     ? `a text-only ${within.title} model with model_type ${within.type}`
-    : `a language model with the architecture of ${titlesOf(writers, 'or')}`;
+    : `a language model with the architecture of ${titlesOf(causalLms, 'or')}`;
   throw new ThawError('NotSupported', `${what}: ${found}; expected ${expected}`);
 }

@@ -9,7 +9,7 @@ import type { OriginModule } from '../peft/peft-modules.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 import type { Add, BlockSizes } from './add-blocks.ts';
 
-export type Family = TextFamily | PictureFamily | ClipFamily;
+export type Family = TextFamily | ImageFamily | ClipFamily;
 
 interface FamilyOf<Facts> {
   /** The `model_type` of config.json. */
@@ -36,7 +36,7 @@ interface FamilyOf<Facts> {
 
 export interface FamilyNames {
   /** Prefix of the backbone's tensors in classes with a head (`base_model_prefix`). */
-  readonly network: string;
+  readonly backbone: string;
   /** Prefix of a block's names, before its index. */
   readonly block: string;
   /** Module names, keyed by the last part of the layer path, inside or outside a block. */
@@ -56,7 +56,7 @@ export interface TextFamily extends FamilyOf<TextFacts> {
   /** Activation of the pooler between the first token and the classifier; absent if the family has no classifier. */
   readonly pooling?: 'relu' | 'tanh';
   /** Adds the layers after the token embedding. Returns the path of the last layer. */
-  build(add: Add, tokens: string, facts: TextFacts, ending: TextEnding): string;
+  build(add: Add, tokens: string, facts: TextFacts, ending: TextBuildOptions): string;
   /**
    * Returns the GGUF layout, or the config.json setting that llama.cpp does not support for this family. Absent if the
    * family has no GGUF export.
@@ -64,7 +64,7 @@ export interface TextFamily extends FamilyOf<TextFacts> {
   gguf?(facts: TextFacts): GgufLayout | string;
 }
 
-export interface TextEnding {
+export interface TextBuildOptions {
   /** Path of the token input. */
   readonly text: string;
   /** Whether the weights include the pooler, the layer between the first token and the classifier. */
@@ -75,7 +75,7 @@ export interface TextEnding {
   readonly separator?: number | undefined;
 }
 
-export interface PictureFamily extends FamilyOf<PictureFacts> {
+export interface ImageFamily extends FamilyOf<ImageFacts> {
   readonly className: string;
   /** Adds the layers that pool `normed`, [positions, width], into features. Position 0 is the class token. */
   features(add: Add, normed: string, shape: readonly [positions: number, width: number]): string;
@@ -86,9 +86,9 @@ export interface ClipFamily extends FamilyOf<ClipFacts> {
   readonly usual?: Pick<ModelSource, 'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead'>;
 }
 
-export type TransformerFacts = TextFacts | PictureFacts | ClipFacts;
+export type TransformerFacts = TextFacts | ImageFacts | ClipFacts;
 
-export interface NetworkFacts extends BlockSizes {
+export interface CommonFacts extends BlockSizes {
   /** Class names of the pretrained classifier; empty if there is none. */
   readonly labels: readonly string[];
   /** The per-token head: entity labels for NER, or start and end logits for question answering. */
@@ -97,7 +97,7 @@ export interface NetworkFacts extends BlockSizes {
   readonly dropout: DropoutRates;
 }
 
-export interface TextFacts extends NetworkFacts {
+export interface TextFacts extends CommonFacts {
   readonly family: TextFamily;
   /** Vocabulary size. */
   readonly tokens: number;
@@ -111,15 +111,15 @@ export interface TextFacts extends NetworkFacts {
   readonly hasSecondType?: boolean;
 }
 
-export interface PictureFacts extends NetworkFacts {
-  readonly family: PictureFamily;
+export interface ImageFacts extends CommonFacts {
+  readonly family: ImageFamily;
   /** Height and width of a patch, in pixels. */
   readonly patch: number;
   /** Image height and width in pretraining. */
   readonly side: number;
 }
 
-export interface ClipFacts extends NetworkFacts {
+export interface ClipFacts extends CommonFacts {
   readonly family: ClipFamily;
   readonly patch: number;
   /** Number of frames that a patch spans. */
@@ -132,10 +132,10 @@ export interface ClipFacts extends NetworkFacts {
   readonly isNormed: boolean;
 }
 
-export function isOfPictures(facts: TransformerFacts): facts is PictureFacts {
-  return 'patch' in facts && !isOfClips(facts);
+export function isImageTransformer(facts: TransformerFacts): facts is ImageFacts {
+  return 'patch' in facts && !isVideoTransformer(facts);
 }
 
-export function isOfClips(facts: TransformerFacts): facts is ClipFacts {
+export function isVideoTransformer(facts: TransformerFacts): facts is ClipFacts {
   return 'tubelet' in facts;
 }

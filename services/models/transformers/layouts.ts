@@ -17,19 +17,19 @@ function valuesByChannel({ shape, data }: Tensor): Float32Array {
   const flat = { shape: [height * width * inputs, outputs], data };
   const byOutput = transposed(flat).data;
   const size = height * width * inputs;
-  const turned = new Float32Array(data.length);
+  const permuted = new Float32Array(data.length);
   for (let output = 0; output < outputs; output++) {
     const kernel = { shape: [height * width, inputs], data: byOutput.subarray(output * size, (output + 1) * size) };
-    turned.set(transposed(kernel).data, output * size);
+    permuted.set(transposed(kernel).data, output * size);
   }
-  return turned;
+  return permuted;
 }
 
 /**
  * Zeros for a tensor that was folded into another weight. They are -0, the exact additive identity: adding +0 would
  * change a weight of -0.
  */
-export function nothing(shape: readonly number[]): Tensor {
+export function negativeZeros(shape: readonly number[]): Tensor {
   return { shape, data: new Float32Array(shape.reduce((product, size) => product * size, 1)).fill(-0) };
 }
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modelSummary } from '@thaw/plan/model-summary.ts';
-import { writeClipNetwork } from '../../../test/support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../../../test/support/fixtures/clip-networks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
@@ -16,8 +16,8 @@ let folder = '';
 
 before(async () => {
   folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
-  await writeClipNetwork(path.join(folder, 'vjepa'), 'V-JEPA 2');
-  await writeClipNetwork(path.join(folder, 'videomae'), 'VideoMAE');
+  await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
+  await writeClipModel(path.join(folder, 'videomae'), 'VideoMAE');
 });
 after(async () => {
   for (const ending of endings) await ending();

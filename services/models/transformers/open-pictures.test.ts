@@ -3,14 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { writePictureNetwork } from '../../../test/support/fixtures/clip-networks.ts';
+import { writeImageModel } from '../../../test/support/fixtures/clip-networks.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { openTransformer } from './open-transformer.ts';
 
 test('a ViT without a processor has the size of its configuration, and leaves preprocessing to the job', async (context) => {
   const folder = await temporaryFolder(context);
-  await writePictureNetwork(path.join(folder, 'vit'));
+  await writeImageModel(path.join(folder, 'vit'));
   const open = () => openModelSource('file:vit', { baseDirectory: folder });
   const bare = await open();
   assert.deepEqual([inputShapeOf(bare.graph), bare.preprocessing], [[32, 32, 3], undefined]);
@@ -21,7 +21,7 @@ test('a ViT without a processor has the size of its configuration, and leaves pr
 
 test('a ViT uses the job’s frame size, and warns about a different interpolation', async (context) => {
   const folder = await temporaryFolder(context);
-  await writePictureNetwork(folder);
+  await writeImageModel(folder);
   await writeFile(path.join(folder, 'preprocessor_config.json'), JSON.stringify({ size: 32, resample: 2 }));
   const options = { what: 'spec.model.source: hf:a/b', inputShape: [4, 16, 24, 3] };
   const { graph, warnings, files } =

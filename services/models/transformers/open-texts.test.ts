@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { pairTokenizer, writeModel } from '../../../test/support/fixtures/tiny-texts.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
-import { digestOfNetwork } from '../sources/network-digest.ts';
+import { digestOfModel } from '../sources/network-digest.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { transformerFacts } from './families.ts';
 import type { TextFacts } from './family.ts';
@@ -28,7 +28,7 @@ interface Changes extends Partial<OpenOptions> {
 async function opened(context: TestContext, { config, tensors = {}, ...options }: Changes) {
   const folder = await temporaryFolder(context);
   const facts = transformerFacts(bert, 'a test') as TextFacts;
-  const graph = textGraph(facts, { places: 8, isPooled: false });
+  const graph = textGraph(facts, { sequenceLength: 8, isPooled: false });
   const drawn = originTensors(graph, caseValues({ name: 'BERT', kinds: [], graph }).weights, facts);
   await writeModel(folder, { ...bert, ...config }, new Map([...drawn, ...Object.entries(tensors)]), pairTokenizer());
   return openModelSource('file:.', { baseDirectory: folder, ...options });
@@ -86,13 +86,13 @@ test('a tensor that is missing or has another shape is refused by its name in th
 test('a source provides its digest, dropout rates and EOS token', async (context) => {
   const config = { eos_token_id: 7, hidden_dropout_prob: 0.25 };
   const { graph, weights, digest, dropout, tokenizer } = await opened(context, { config });
-  assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfNetwork(graph, weights), 0.25, 7]);
+  assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfModel(graph, weights), 0.25, 7]);
 });
 
 test('an exported BERT has token type embeddings: the trained ones, or else zeros', () => {
   const facts = transformerFacts(bert, 'a test') as TextFacts;
   const written = (separator?: number) => {
-    const graph = textGraph(facts, { places: 8, isPooled: false, separator });
+    const graph = textGraph(facts, { sequenceLength: 8, isPooled: false, separator });
     const { weights } = caseValues({ name: 'BERT', kinds: [], graph });
     const types = originTensors(graph, weights, facts).get('bert.embeddings.token_type_embeddings.weight');
     return { types, learned: weights.get('backbone/types/embeddings') };

@@ -5,34 +5,34 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
-import { readPictureProcessor, scaledOtherwise } from '../hub/picture-processor.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
+import { interpolationWarnings, readImageProcessor } from '../hub/picture-processor.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
-import { digestOfNetwork } from '../sources/network-digest.ts';
+import { digestOfModel } from '../sources/network-digest.ts';
 import { type ClipSize, clipGraph } from './clip-graph.ts';
 import { transformerFacts } from './families.ts';
 import {
   type ClipFacts,
-  isOfClips,
-  isOfPictures,
-  type PictureFacts,
+  type ImageFacts,
+  isImageTransformer,
+  isVideoTransformer,
   type TextFacts,
   type TransformerFacts,
 } from './family.ts';
 import type { FetchFile, TransformerOptions } from './model-files.ts';
-import { pictureGraph, requirePatches } from './picture-graph.ts';
+import { imageGraph, requirePatches } from './picture-graph.ts';
 import { readTensors } from './read-tensors.ts';
 import { type OriginFile, transformerWeights } from './read-weights.ts';
 import { separatorOf } from './separator.ts';
 import { hasPooler, tokenHead } from './tensor-names.ts';
 import { textGraph } from './text-graph.ts';
-import { endIdIn, tokenizerFiles } from './tokenizer-files.ts';
+import { eosTokenIdIn, tokenizerFiles } from './tokenizer-files.ts';
 
 type Found<File> = ModelSource & { readonly files: readonly File[] };
 
-const usualPlaces = 128;
+const defaultSequenceLength = 128;
 
 /** Opens the model; returns null if its family is not in families.ts. Throws NotSupported or ModelInvalid. */
 export async function openTransformer<File extends { readonly file: string }>(
@@ -47,7 +47,7 @@ export async function openTransformer<File extends { readonly file: string }>(
   const { files, ...model } = await openFamily(fetch, facts, options);
   return {
     ...model,
-    ...(model.tokenizer && { tokenizer: { ...model.tokenizer, ...endIdIn(read) } }),
+    ...(model.tokenizer && { tokenizer: { ...model.tokenizer, ...eosTokenIdIn(read) } }),
     origin: `the ${facts.family.type} model ${what}`,
     transformersConfig: read as object,
     dropout: facts.dropout,
@@ -60,26 +60,26 @@ function openFamily<File extends { readonly file: string }>(
   facts: TransformerFacts,
   options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
-  if (isOfClips(facts)) return openForClips(fetch, facts, options);
-  return isOfPictures(facts) ? openForPictures(fetch, facts, options) : openForTexts(fetch, facts, options);
+  if (isVideoTransformer(facts)) return openForClips(fetch, facts, options);
+  return isImageTransformer(facts) ? openForImages(fetch, facts, options) : openForTexts(fetch, facts, options);
 }
 
 /** Loads the weights into the graph. The default cut is before the classifier or LM head, which a new head replaces. */
-function networkOf(
+function modelOf(
   graph: Graph,
   file: OriginFile,
   options: TransformerOptions,
 ): Pick<ModelSource, 'graph' | 'weights' | 'digest' | 'defaultCut' | 'labels'> {
   const weights = transformerWeights(graph, file);
   const { labels } = file.facts;
-  const kept = graph.layers.findLast(
+  const cutLayer = graph.layers.findLast(
     ({ path, kind }) => !/\/(predictions|softmax)$/.test(path) && kind !== 'TiedDense',
   );
   return {
     graph,
     weights,
-    digest: digestOfNetwork(graph, weights, weightFindings(options)),
-    defaultCut: lastName(kept?.path ?? graph.output),
+    digest: digestOfModel(graph, weights, weightDigestCache(options)),
+    defaultCut: lastName(cutLayer?.path ?? graph.output),
     ...(labels.length > 0 && { labels }),
   };
 }
@@ -94,11 +94,11 @@ async function openForTexts<File extends { readonly file: string }>(
   const { tensors, files } = await readTensors(fetch, options);
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;
-  const places = inputShape[0] ?? Math.min(usualPlaces, facts.places);
-  const graph = textGraph(facts, { places, isPooled, separator });
+  const sequenceLength = inputShape[0] ?? Math.min(defaultSequenceLength, facts.places);
+  const graph = textGraph(facts, { sequenceLength, isPooled, separator });
   const { pooling: activation } = facts.family;
   return {
-    ...networkOf(graph, { facts, tensors, what }, options),
+    ...modelOf(graph, { facts, tensors, what }, options),
     ...tokenHeadOf(facts, tensors),
     preprocessing: { tokens: inputShapeOf(graph)[0] },
     ...(activation && !isPooled && { usualHead: [{ dense: { units: facts.width, activation, useBias: true } }] }),
@@ -114,22 +114,22 @@ function tokenHeadOf({ ofTokens }: TextFacts, tensors: ReadonlyMap<string, Tenso
   return kernel && bias ? { ownHead: { ...ofTokens, kernel: transposed(kernel), bias } } : {};
 }
 
-async function openForPictures<File extends { readonly file: string }>(
+async function openForImages<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
-  facts: PictureFacts,
+  facts: ImageFacts,
   options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
   const { what, inputShape = [] } = options;
   const file = await fetch('preprocessor_config.json');
   // `model.save_pretrained` alone writes no processor config. The job must then specify the preprocessing.
-  const processor = file && readPictureProcessor(await readModelJson(file.file), `${what}: preprocessor_config.json`);
+  const processor = file && readImageProcessor(await readModelJson(file.file), `${what}: preprocessor_config.json`);
   const { size = facts.side, preprocessing, interpolation = 'bicubic' } = processor ?? {};
   const [height = size, width = size] = inputShape.slice(-3);
   requirePatches(facts.patch, { height, width });
   const { tensors, files } = await readTensors(fetch, options);
-  const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
+  const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
-    ...networkOf(pictureGraph(facts, { height, width }), { facts, tensors, what }, options),
+    ...modelOf(imageGraph(facts, { height, width }), { facts, tensors, what }, options),
     ...(preprocessing && { preprocessing }),
     files: [...(file ? [file] : []), ...files],
     ...(warnings.length > 0 && { warnings }),
@@ -145,10 +145,7 @@ async function openForClips<File extends { readonly file: string }>(
   const [name, older] = ['video_preprocessor_config.json', 'preprocessor_config.json'];
   const ofVideos = await fetch(name);
   const file = ofVideos ?? (await fetch(older));
-  const processor = readPictureProcessor(
-    file && (await readModelJson(file.file)),
-    `${what}: ${ofVideos ? name : older}`,
-  );
+  const processor = readImageProcessor(file && (await readModelJson(file.file)), `${what}: ${ofVideos ? name : older}`);
   const { preprocessing, interpolation } = processor;
   const { usual } = facts.family;
   const { frames: usualFrames, side } = facts.usualSize;
@@ -156,9 +153,9 @@ async function openForClips<File extends { readonly file: string }>(
   const { frames = usualFrames } = options;
   requireClipPatches(facts, { frames, height, width });
   const { tensors, files } = await readTensors(fetch, options);
-  const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
+  const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
-    ...networkOf(clipGraph(facts, { frames, height, width }), { facts, tensors, what }, options),
+    ...modelOf(clipGraph(facts, { frames, height, width }), { facts, tensors, what }, options),
     ...usual,
     preprocessing: { ...preprocessing, ...usual?.preprocessing },
     files: [...(file ? [file] : []), ...files],

@@ -4,9 +4,9 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { type Add, addBlocks, addingTo } from './add-blocks.ts';
-import type { PictureFacts } from './family.ts';
+import type { ImageFacts } from './family.ts';
 
-export interface PictureSize {
+export interface ImageSize {
   readonly height: number;
   readonly width: number;
 }
@@ -15,7 +15,7 @@ export interface PictureSize {
  * Returns the number of patches along height and width, ignoring any remainder. Throws JobInvalid if the image is
  * smaller than one patch.
  */
-export function requirePatches(patch: number, { height, width }: PictureSize): readonly [number, number] {
+export function requirePatches(patch: number, { height, width }: ImageSize): readonly [number, number] {
   if (Math.min(height, width) >= patch) return [Math.floor(height / patch), Math.floor(width / patch)];
   throw new ThawError(
     'JobInvalid',
@@ -32,33 +32,29 @@ interface Patches {
 }
 
 /** Adds the patch embedding and the position embeddings. */
-export function addPatches(
-  add: Add,
-  picture: string,
-  { patch, width, grid: [rows, columns], tokens }: Patches,
-): string {
-  const places = rows * columns + tokens;
-  let x = add('patches', 'Conv2D', [picture], { filters: width, kernel_size: [patch, patch], strides: [patch, patch] });
+export function addPatches(add: Add, image: string, { patch, width, grid: [rows, columns], tokens }: Patches): string {
+  const positions = rows * columns + tokens;
+  let x = add('patches', 'Conv2D', [image], { filters: width, kernel_size: [patch, patch], strides: [patch, patch] });
   if (tokens > 0) {
     x = add('patches_column', 'Reshape', [x], { target_shape: [rows * columns, 1, width] });
     x = add('class_place', 'ZeroPadding2D', [x], { padding: [[tokens, 0], [0, 0]] }); // biome-ignore format: two pairs
   }
-  x = add('patches_places', 'Reshape', [x], { target_shape: [places, width] });
-  return add('places', 'Positions', [x], { input_dim: places });
+  x = add('patches_places', 'Reshape', [x], { target_shape: [positions, width] });
+  return add('places', 'Positions', [x], { input_dim: positions });
 }
 
 /** Builds the graph. Its output is a feature vector, or the probabilities of the pretrained classes. */
-export function pictureGraph(facts: PictureFacts, size: PictureSize): Graph {
+export function imageGraph(facts: ImageFacts, size: ImageSize): Graph {
   const layers = new Map<string, Layer>();
   const add = addingTo(layers);
   const { width, patch, epsilon, labels } = facts;
   const grid = requirePatches(patch, size);
-  const places = grid[0] * grid[1] + 1;
+  const positions = grid[0] * grid[1] + 1;
   const input = add('picture', 'InputLayer', [], { batch_input_shape: [null, size.height, size.width, 3] });
-  const placed = addPatches(add, input, { patch, width, grid, tokens: 1 });
-  const seen = addBlocks(add, placed, facts, { norms: 'before', activation: 'gelu' });
-  const normed = add('norm', 'LayerNormalization', [seen], { epsilon });
-  const features = facts.family.features(add, normed, [places, width]);
+  const embedded = addPatches(add, input, { patch, width, grid, tokens: 1 });
+  const encoded = addBlocks(add, embedded, facts, { norms: 'before', activation: 'gelu' });
+  const normed = add('norm', 'LayerNormalization', [encoded], { epsilon });
+  const features = facts.family.features(add, normed, [positions, width]);
   const output =
     labels.length === 0
       ? features

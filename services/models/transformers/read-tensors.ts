@@ -1,20 +1,20 @@
 // Reads a transformers model's weights from one safetensors file, or from shards with an index file.
 
 import { digestOf } from '@thaw/common/data/digest.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { floatPieces } from '@thaw/common/tensors/large-tensor.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
-import { foundOnce, weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { memoizeByWeights, weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
 import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
 import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';
 
-const listName = 'model.safetensors.index.json';
-const partsMax = 1000;
-const listSchema = z.object({ weight_map: z.record(z.string(), z.string().regex(/^[\w.-]+\.safetensors$/)) });
+const indexName = 'model.safetensors.index.json';
+const shardsMax = 1000;
+const indexSchema = z.object({ weight_map: z.record(z.string(), z.string().regex(/^[\w.-]+\.safetensors$/)) });
 
 /** Whether a tensor is a constant buffer: an attention mask or position IDs. */
 const isBuffer = (name: string): boolean => /(^|\.)(attn\.(masked_)?bias|position_ids)$/.test(name);
@@ -31,21 +31,21 @@ export async function readTensors<File extends { readonly file: string }>(
   isIgnored = isBuffer,
 ): Promise<ReadTensors<File>> {
   const { what } = options;
-  const reading = { isIgnored, findings: weightFindings(options) };
+  const reading = { isIgnored, findings: weightDigestCache(options) };
   const whole = await fetch('model.safetensors');
   if (whole) return { tensors: tensorsOf(whole, what, reading), files: [whole] };
-  const list = await fetch(listName);
-  if (!list) throw missing(what, 'model.safetensors');
-  const { success, data } = listSchema.safeParse(await readModelJson(list.file));
+  const index = await fetch(indexName);
+  if (!index) throw missing(what, 'model.safetensors');
+  const { success, data } = indexSchema.safeParse(await readModelJson(index.file));
   const names = [...new Set(Object.values(data?.weight_map ?? {}))].sort();
-  if (!success || names.length === 0 || names.length > partsMax) {
+  if (!success || names.length === 0 || names.length > shardsMax) {
     throw new ThawError(
       'ModelInvalid',
-      `${what}: ${listName}: expected a weight_map with the names of 1 to ${partsMax} files`,
+      `${what}: ${indexName}: expected a weight_map with the names of 1 to ${shardsMax} files`,
     );
   }
   const tensors = new Map<string, Tensor>();
-  const files = [list];
+  const files = [index];
   for (const name of names) {
     const part = await fetch(name);
     if (!part) throw missing(what, name);
@@ -58,10 +58,10 @@ export async function readTensors<File extends { readonly file: string }>(
 function tensorsOf(
   { file }: { readonly file: string },
   what: string,
-  { isIgnored, findings }: { readonly isIgnored: typeof isBuffer; readonly findings: KeptFindings | null },
+  { isIgnored, findings }: { readonly isIgnored: typeof isBuffer; readonly findings: DigestCache | null },
 ): ReadonlyMap<string, Tensor> {
   const tensors = openSafetensors(file, what, isIgnored);
-  foundOnce({ findings, weights: tensors, asked: 'are finite' }, () => {
+  memoizeByWeights({ findings, weights: tensors, asked: 'are finite' }, () => {
     for (const [name, tensor] of tensors) {
       let first = 0;
       for (const piece of floatPieces(tensor)) {

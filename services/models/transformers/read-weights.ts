@@ -4,11 +4,11 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Family, Tensors, TransformerFacts } from './family.ts';
-import { originName, usualName } from './tensor-names.ts';
+import { canonicalName, originName } from './tensor-names.ts';
 
 export interface OriginFile {
   readonly facts: TransformerFacts;
-  /** The file's tensors, by its own names or by usualName(). */
+  /** The file's tensors, by its own names or by canonicalName(). */
   readonly tensors: ReadonlyMap<string, Tensor>;
   /** Names the file in errors. */
   readonly what: string;
@@ -16,7 +16,7 @@ export interface OriginFile {
 
 /** Builds the weights. Throws ModelInvalid if a tensor is missing or has another shape. */
 export function transformerWeights(graph: Graph, { facts, tensors, what }: OriginFile): Weights {
-  const found: Tensors = new Map([...tensors].map(([name, tensor]) => [usualName(facts, name), tensor]));
+  const found: Tensors = new Map([...tensors].map(([name, tensor]) => [canonicalName(facts, name), tensor]));
   facts.family.fold?.(found, facts, graph);
   const specs = graph.layers.flatMap(({ weights }) => weights);
   return new Map(

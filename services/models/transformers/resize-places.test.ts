@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { placesFor, withTokenAdded } from './resize-places.ts';
+import { resizePositionEmbeddings, withClassToken } from './resize-places.ts';
 
 /** A table of one column: a token, and a grid of two rows that are [0, 32] and [100, 132]. */
 const table = { shape: [5, 1], data: Float32Array.of(7, 0, 32, 100, 132) };
 const resized = (grid: readonly [number, number], smooths: boolean): number[] =>
-  Array.from(placesFor(table, grid, { tokens: 1, smooths }).data, (value) => Math.round(1000 * value) / 1000);
+  Array.from(
+    resizePositionEmbeddings(table, grid, { tokens: 1, antialias: smooths }).data,
+    (value) => Math.round(1000 * value) / 1000,
+  );
 
 test('a larger grid is interpolated by Keys’ filter, which overshoots at the borders', () => {
   // With a = -0.75 the filter is 0.2617, -0.1055 and -0.0352 at the distances 0.75, 1.25 and 1.75.
@@ -21,21 +24,21 @@ test('antialiasing excludes positions beyond the border, and averages when downs
 });
 
 test('a table that already fits or is not square is unchanged', () => {
-  assert.equal(placesFor(table, [2, 2], { tokens: 1, smooths: false }), table);
-  assert.equal(placesFor(table, [3, 3], { tokens: 0, smooths: false }), table);
+  assert.equal(resizePositionEmbeddings(table, [2, 2], { tokens: 1, antialias: false }), table);
+  assert.equal(resizePositionEmbeddings(table, [3, 3], { tokens: 0, antialias: false }), table);
 });
 
 test('the class token is added to the first row only', () => {
   const places = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
-  const { data } = withTokenAdded(places, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
+  const { data } = withClassToken(places, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
   assert.deepEqual([...data], [11, 22, 3, 4]);
   const wider = { shape: [3], data: Float32Array.of(10, 20, 30) };
-  assert.equal(withTokenAdded(places, wider), wider, 'which the reader refuses by its shape');
+  assert.equal(withClassToken(places, wider), wider, 'which the reader refuses by its shape');
 });
 
 test('each column of a table is resized by itself', () => {
   const wide = { shape: [5, 2], data: Float32Array.from([...table.data].flatMap((value) => [value, -2 * value])) };
-  const how = { tokens: 1, smooths: false };
-  const expected = [...placesFor(table, [3, 4], how).data].flatMap((value) => [value, -2 * value]);
-  assert.deepEqual(placesFor(wide, [3, 4], how), { shape: [13, 2], data: Float32Array.from(expected) });
+  const how = { tokens: 1, antialias: false };
+  const expected = [...resizePositionEmbeddings(table, [3, 4], how).data].flatMap((value) => [value, -2 * value]);
+  assert.deepEqual(resizePositionEmbeddings(wide, [3, 4], how), { shape: [13, 2], data: Float32Array.from(expected) });
 });

@@ -2,29 +2,37 @@
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 
-interface Fitting {
+interface ResizeOptions {
   /** Number of prefix token rows before the patch rows. They are copied unchanged. */
   readonly tokens: number;
   /** Whether to antialias when downsampling, like PyTorch's `antialias=True`. */
-  readonly smooths: boolean;
+  readonly antialias: boolean;
 }
 
 /** Resizes the embeddings to a patch grid. Returns them unchanged if they already fit or their grid is not square. */
-export function placesFor(table: Tensor, [rows, columns]: readonly [number, number], how: Fitting): Tensor {
+export function resizePositionEmbeddings(
+  table: Tensor,
+  [rows, columns]: readonly [number, number],
+  how: ResizeOptions,
+): Tensor {
   const [all = 0, width = 0] = table.shape;
   const side = Math.sqrt(all - how.tokens);
   if ((rows === side && columns === side) || !Number.isInteger(side)) return table;
-  const [kept, tapsOf] = [how.tokens * width, how.smooths ? smoothTaps : nearestTaps];
-  const byRow = resizeAxis(table.data.subarray(kept), { before: 1, from: side, to: rows, after: side * width }, tapsOf);
+  const [prefixLength, tapsOf] = [how.tokens * width, how.antialias ? antialiasedTaps : bicubicTaps];
+  const byRow = resizeAxis(
+    table.data.subarray(prefixLength),
+    { before: 1, from: side, to: rows, after: side * width },
+    tapsOf,
+  );
   const resized = resizeAxis(byRow, { before: rows, from: side, to: columns, after: width }, tapsOf);
-  const data = new Float32Array(kept + resized.length);
-  data.set(table.data.subarray(0, kept));
-  data.set(resized, kept);
+  const data = new Float32Array(prefixLength + resized.length);
+  data.set(table.data.subarray(0, prefixLength));
+  data.set(resized, prefixLength);
   return { shape: [rows * columns + how.tokens, width], data };
 }
 
 /** Adds the class token to the first row. A token of the wrong width is returned instead, and fails the shape check. */
-export function withTokenAdded({ shape, data }: Tensor, token: Tensor): Tensor {
+export function withClassToken({ shape, data }: Tensor, token: Tensor): Tensor {
   const width = token.data.length;
   if (width !== shape[1]) return token;
   return { shape, data: data.map((value, i) => (i < width ? value + (token.data[i] as number) : value)) };
@@ -38,35 +46,35 @@ interface Axis {
   readonly to: number;
 }
 
-/** Returns the source positions and weights for one output position. `centre` is its source coordinate. */
-type Taps = (centre: number, axis: Axis) => readonly (readonly [position: number, factor: number])[];
+/** Returns the source positions and weights for one output position. `center` is its source coordinate. */
+type Taps = (center: number, axis: Axis) => readonly (readonly [position: number, factor: number])[];
 
 /** The four nearest positions, with edge replication. */
-const nearestTaps: Taps = (centre, { from }) =>
+const bicubicTaps: Taps = (center, { from }) =>
   [0, 1, 2, 3].map((tap) => {
-    const first = Math.floor(centre) - 1;
-    return [Math.min(Math.max(first + tap, 0), from - 1), weightAt(Math.abs(centre - first - tap), -0.75)];
+    const first = Math.floor(center) - 1;
+    return [Math.min(Math.max(first + tap, 0), from - 1), weightAt(Math.abs(center - first - tap), -0.75)];
   });
 
 /** All positions within two steps of the coarser grid. Positions beyond the border are excluded. */
-const smoothTaps: Taps = (centre, { from, to }) => {
-  const factors = Array.from({ length: from }, (_, place) =>
-    weightAt(Math.abs(centre - place) / Math.max(1, from / to), -0.5),
+const antialiasedTaps: Taps = (center, { from, to }) => {
+  const factors = Array.from({ length: from }, (_, position) =>
+    weightAt(Math.abs(center - position) / Math.max(1, from / to), -0.5),
   );
   const total = factors.reduce((sum, factor) => sum + factor, 0);
-  return factors.flatMap((factor, place) => (factor === 0 ? [] : [[place, factor / total] as const]));
+  return factors.flatMap((factor, position) => (factor === 0 ? [] : [[position, factor / total] as const]));
 };
 
 function resizeAxis(data: Float32Array, axis: Axis, tapsOf: Taps): Float32Array {
   const { before, after, from, to } = axis;
   const resized = new Float32Array(before * to * after);
-  for (let place = 0; place < to; place++) {
-    const taps = tapsOf(((place + 0.5) * from) / to - 0.5, axis);
+  for (let position = 0; position < to; position++) {
+    const taps = tapsOf(((position + 0.5) * from) / to - 0.5, axis);
     for (let outer = 0; outer < before; outer++) {
       for (let inner = 0; inner < after; inner++) {
         let sum = 0;
         for (const tap of taps) sum += tap[1] * (data[(outer * from + tap[0]) * after + inner] as number);
-        resized[(outer * to + place) * after + inner] = sum;
+        resized[(outer * to + position) * after + inner] = sum;
       }
     }
   }

@@ -4,13 +4,13 @@
 import { access } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Pooling, VectorPlace } from '@thaw/common/model/vector-place.ts';
+import type { EmbeddingSpec, Pooling } from '@thaw/common/model/vector-place.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type SnapshotOptions } from '@thaw/fetching/hub/open-snapshot.ts';
 import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
 
-export interface SentenceModules extends Omit<VectorPlace, 'layer'> {
+export interface SentenceModules extends Omit<EmbeddingSpec, 'layer'> {
   /** Maximum sequence length; absent if the model's own limit applies. */
   readonly tokensMax?: number | undefined;
 }

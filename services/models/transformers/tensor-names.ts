@@ -3,7 +3,7 @@
 import type { TransformerFacts } from './family.ts';
 
 /** Maps the layers of a new head to the corresponding layers of a transformers classifier. */
-const ofHeads: Readonly<Record<string, string>> = {
+const headLayers: Readonly<Record<string, string>> = {
   'head/dense': 'backbone/pooler',
   'head/output': 'backbone/predictions',
 };
@@ -13,16 +13,16 @@ const ofHeads: Readonly<Record<string, string>> = {
  * `bert.encoder.layer.3.attention.self.query.weight`.
  */
 export function originName({ family, ofTokens }: TransformerFacts, weight: string): string | null {
-  const { network, block, modules, classifier } = family.names;
+  const { backbone, block, modules, classifier } = family.names;
   const path = weight.slice(0, weight.lastIndexOf('/'));
   const own = weight.slice(path.length + 1);
-  const [, index, layer = ''] = /^backbone\/(?:block_(\d+)_)?(\w+)$/.exec(ofHeads[path] ?? path) ?? [];
+  const [, index, layer = ''] = /^backbone\/(?:block_(\d+)_)?(\w+)$/.exec(headLayers[path] ?? path) ?? [];
   const last = own === 'bias' || own === 'beta' ? 'bias' : 'weight';
   const head = ofTokens && layer === 'predictions' ? tokenHead(ofTokens) : classifier[layer];
   if (head !== undefined) return `${head}.${last}`;
   const module = modules[layer];
   if (module === undefined) return null;
-  return `${network}${index === undefined ? '' : `${block}${index}.`}${module}.${last}`;
+  return `${backbone}${index === undefined ? '' : `${block}${index}.`}${module}.${last}`;
 }
 
 /** Module name of the per-token head, which is the same in all families. */
@@ -34,17 +34,17 @@ export function tokenHead({ kind }: NonNullable<TransformerFacts['ofTokens']>): 
  * Returns the canonical name of a stored tensor. Older files use gamma and beta for LayerNorm parameters, and files
  * without a head omit the base model prefix.
  */
-export function usualName({ family }: TransformerFacts, stored: string): string {
-  const { network, block, modules } = family.names;
+export function canonicalName({ family }: TransformerFacts, stored: string): string {
+  const { backbone, block, modules } = family.names;
   const name = stored.replace(/\.gamma$/, '.weight').replace(/\.beta$/, '.bias');
   const isBare = [block, 'embeddings.', ...Object.values(modules).map((module) => `${module}.`)].some((start) =>
     name.startsWith(start),
   );
-  return isBare && !name.startsWith(network) ? network + name : name;
+  return isBare && !name.startsWith(backbone) ? backbone + name : name;
 }
 
 /** Whether a file includes the pooler, the layer between the first token and the classifier. */
 export function hasPooler(facts: TransformerFacts, stored: Iterable<string>): boolean {
   const pooler = originName(facts, 'backbone/pooler/kernel');
-  return [...stored].some((name) => usualName(facts, name) === pooler);
+  return [...stored].some((name) => canonicalName(facts, name) === pooler);
 }

@@ -2,22 +2,22 @@
 
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { addingTo } from './add-blocks.ts';
-import type { TextEnding, TextFacts } from './family.ts';
+import type { TextBuildOptions, TextFacts } from './family.ts';
 
-export interface TextGraphOptions extends Omit<TextEnding, 'text'> {
+export interface TextGraphOptions extends Omit<TextBuildOptions, 'text'> {
   /** Sequence length. */
-  readonly places: number;
+  readonly sequenceLength: number;
 }
 
 /**
  * Builds the graph. Its output is the next-token probabilities, a text embedding, or the probabilities of the
  * pretrained classes.
  */
-export function textGraph(facts: TextFacts, { places, ...ending }: TextGraphOptions): Graph {
+export function textGraph(facts: TextFacts, { sequenceLength, ...options }: TextGraphOptions): Graph {
   const layers = new Map<string, Layer>();
   const add = addingTo(layers);
-  const text = add('text', 'InputLayer', [], { batch_input_shape: [null, places] });
+  const text = add('text', 'InputLayer', [], { batch_input_shape: [null, sequenceLength] });
   const tokens = add('tokens', 'Embedding', [text], { input_dim: facts.tokens, output_dim: facts.width });
-  const output = facts.family.build(add, tokens, facts, { text, ...ending });
+  const output = facts.family.build(add, tokens, facts, { text, ...options });
   return { version: graphVersion, layers: [...layers.values()], input: text, output };
 }

@@ -3,7 +3,7 @@ import { access, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { endIdIn, tokenizerFiles } from './tokenizer-files.ts';
+import { eosTokenIdIn, tokenizerFiles } from './tokenizer-files.ts';
 
 const words = '[PAD]\n[UNK]\n[CLS]\n[SEP]\nthaw\n';
 
@@ -60,7 +60,7 @@ test('a separate chat template is merged into the config, unless the config has 
 });
 
 test('the EOS token is the first valid ID in the config', () => {
-  const ids = [0, [-1, 7, 8], null, 1.5].map((eos_token_id) => endIdIn({ eos_token_id }));
+  const ids = [0, [-1, 7, 8], null, 1.5].map((eos_token_id) => eosTokenIdIn({ eos_token_id }));
   assert.deepEqual(ids, [{ endId: 0 }, { endId: 7 }, {}, {}]);
 });
 

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import { makeFolder, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { sourcesFolder } from '@thaw/fetching/fetch-file.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';
@@ -18,12 +18,12 @@ export interface FoundTokenizer<File> {
 }
 
 /** Returns the EOS token ID from a parsed config.json; the first one if it lists several. */
-export function endIdIn(config: unknown): Pick<TokenizerFiles, 'endId'> {
-  const [endId] = endsIn(config);
+export function eosTokenIdIn(config: unknown): Pick<TokenizerFiles, 'endId'> {
+  const [endId] = eosTokenIds(config);
   return endId === undefined ? {} : { endId };
 }
 
-function endsIn(config: unknown): number[] {
+function eosTokenIds(config: unknown): number[] {
   const listed = [(Object(config) as { readonly eos_token_id?: unknown }).eos_token_id].flat();
   return listed.filter((one): one is number => Number.isInteger(one) && Number(one) >= 0);
 }
@@ -38,33 +38,33 @@ export async function tokenizerFiles<File extends { readonly file: string }>(
   const config = await withChatTemplate(stored, fetch, cacheDirectory);
   const tokenizer = await fetch('tokenizer.json');
   if (tokenizer) {
-    const { files, ...ends } = isChat ? await answerEndsOf(fetch) : { files: [] };
+    const { files, ...ends } = isChat ? await stopTokensOf(fetch) : { files: [] };
     const found = { tokenizer: tokenizer.file, config: config.file, ...ends };
     return { tokenizer: found, files: [tokenizer, config, ...files] };
   }
-  const words = cacheDirectory === undefined ? null : await fetch('vocab.txt');
-  if (!words || cacheDirectory === undefined) throw missing(what, 'tokenizer.json');
-  const text = (await readModelFile(words.file, `${what}: vocab.txt`)).toString('utf8');
-  const made = JSON.stringify(wordPieceTokenizer(text, await readModelJson(config.file), `${what}: vocab.txt`));
-  const file = await keptFile(cacheDirectory, 'tokenizer.json', made);
-  return { tokenizer: { tokenizer: file, config: config.file }, files: [words, config] };
+  const vocabulary = cacheDirectory === undefined ? null : await fetch('vocab.txt');
+  if (!vocabulary || cacheDirectory === undefined) throw missing(what, 'tokenizer.json');
+  const text = (await readModelFile(vocabulary.file, `${what}: vocab.txt`)).toString('utf8');
+  const generated = JSON.stringify(wordPieceTokenizer(text, await readModelJson(config.file), `${what}: vocab.txt`));
+  const file = await cachedFile(cacheDirectory, 'tokenizer.json', generated);
+  return { tokenizer: { tokenizer: file, config: config.file }, files: [vocabulary, config] };
 }
 
 /** Returns a chat model's stop tokens from generation_config.json, or else from config.json. */
-async function answerEndsOf<File extends { readonly file: string }>(
+async function stopTokensOf<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
 ): Promise<Pick<TokenizerFiles, 'answerEnds'> & { readonly files: readonly File[] }> {
   const generation = await fetch('generation_config.json');
   const listing = generation ?? (await fetch('config.json'));
-  const answerEnds = listing ? endsIn(await readModelJson(listing.file)) : [];
+  const answerEnds = listing ? eosTokenIds(await readModelJson(listing.file)) : [];
   return { answerEnds, files: generation ? [generation] : [] };
 }
 
 /** Writes a derived file to the cache folder, under the hash of its content. */
-async function keptFile(cacheDirectory: string, name: string, content: string): Promise<string> {
+async function cachedFile(cacheDirectory: string, name: string, content: string): Promise<string> {
   const file = path.join(sourcesFolder(cacheDirectory), createHash('sha256').update(content).digest('hex'), name);
   await makeFolder(path.dirname(file));
-  await writeFileWhole(file, Buffer.from(content), 'writing a tokenizer');
+  await writeFileAtomic(file, Buffer.from(content), 'writing a tokenizer');
   return file;
 }
 
@@ -74,10 +74,11 @@ async function withChatTemplate<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   cacheDirectory: string | undefined,
 ): Promise<File> {
-  const said = (await readModelJson(config.file)) as Readonly<Record<string, unknown>>;
-  const template = said.chat_template === undefined && cacheDirectory !== undefined ? await fetch(templateName) : null;
+  const settings = (await readModelJson(config.file)) as Readonly<Record<string, unknown>>;
+  const template =
+    settings.chat_template === undefined && cacheDirectory !== undefined ? await fetch(templateName) : null;
   if (!template || cacheDirectory === undefined) return config;
   const text = (await readModelFile(template.file, templateName)).toString('utf8');
-  const whole = JSON.stringify({ ...said, chat_template: text });
-  return { ...config, file: await keptFile(cacheDirectory, 'tokenizer_config.json', whole) };
+  const whole = JSON.stringify({ ...settings, chat_template: text });
+  return { ...config, file: await cachedFile(cacheDirectory, 'tokenizer_config.json', whole) };
 }

@@ -5,11 +5,11 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
-import { drawnWeights, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { transformerFacts } from './families.ts';
-import type { PictureFacts } from './family.ts';
-import { pictureGraph } from './picture-graph.ts';
+import type { ImageFacts } from './family.ts';
+import { imageGraph } from './picture-graph.ts';
 import { writeConfig, writeForTransformers } from './transformers-files.ts';
 
 test('only the fields that transformers types as float are formatted as floats', async () => {
@@ -42,14 +42,11 @@ test('a ViT is exported with its image processor, or not at all if no processor 
     num_attention_heads: 1,
   };
   const classes = ['no', 'yes'];
-  const graph = pictureGraph(
-    { ...(transformerFacts(vit, 'a test') as PictureFacts), labels: classes },
-    smallPreprocessing,
-  );
+  const graph = imageGraph({ ...(transformerFacts(vit, 'a test') as ImageFacts), labels: classes }, smallPreprocessing);
   const network = {
     task: 'imageClassification',
     graph,
-    weights: drawnWeights(graph),
+    weights: randomWeights(graph),
     weightsDigest: '',
     classes,
     temperature: 1,

@@ -1,14 +1,14 @@
 // Exports a trained model for from_pretrained() in Python transformers: the weights under their original names,
 // config.json and, for image models, the preprocessing.
 
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileWhole, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import type { FinishedNetwork } from '../finished-network.ts';
-import { pictureProcessor } from '../picture-processor.ts';
+import type { ExportableModel } from '../finished-network.ts';
+import { imageProcessor } from '../picture-processor.ts';
 import { type ExportedConfig, exportedConfig } from './exported-config.ts';
-import { isOfPictures } from './family.ts';
+import { isImageTransformer } from './family.ts';
 import { originTensors } from './write-weights.ts';
 
 const doing = 'writing the model';
@@ -19,12 +19,12 @@ interface TransformersForm extends ExportedConfig {
 }
 
 /** Returns the model's transformers config and processor, or null if no transformers class matches. */
-export function transformersForm(network: FinishedNetwork): TransformersForm | null {
-  const { graph, transformersConfig: source, classes, preprocessing } = network;
+export function transformersForm(model: ExportableModel): TransformersForm | null {
+  const { graph, transformersConfig: source, classes, preprocessing } = model;
   const exported = source && exportedConfig(graph, source, classes);
-  if (!exported || !isOfPictures(exported.facts)) return exported || null;
-  const settings = preprocessing as PictureSettings;
-  const processor = settings.channelOrder === 'rgb' ? pictureProcessor(settings) : null;
+  if (!exported || !isImageTransformer(exported.facts)) return exported || null;
+  const settings = preprocessing as ImageSettings;
+  const processor = settings.channelOrder === 'rgb' ? imageProcessor(settings) : null;
   return processor && { ...exported, processor };
 }
 
@@ -36,18 +36,18 @@ export function transformersForm(network: FinishedNetwork): TransformersForm | n
 export async function writeConfig(file: string, config: object): Promise<void> {
   const floats =
     /^( {2}"(?:\w+_)?(?:prob|pdrop|rate|range|value|eps|epsilon|dropout|factor|softcapping)": -?\d+)(?=,?$)/gm;
-  await writeFileWhole(file, `${JSON.stringify(config, null, 2).replace(floats, '$1.0')}\n`, doing);
+  await writeFileAtomic(file, `${JSON.stringify(config, null, 2).replace(floats, '$1.0')}\n`, doing);
 }
 
 /** Writes the files. Returns false and writes nothing if no transformers class matches the model. */
-export async function writeForTransformers(out: string, network: FinishedNetwork): Promise<boolean> {
-  const form = transformersForm(network);
+export async function writeForTransformers(out: string, model: ExportableModel): Promise<boolean> {
+  const form = transformersForm(model);
   if (!form) return false;
   const { config, facts, processor } = form;
   const files = resultFiles(out);
-  const tensors = originTensors(network.graph, network.weights, facts);
+  const tensors = originTensors(model.graph, model.weights, facts);
   await writeSafetensorsFile(files.safetensors, tensors, { format: 'pt' });
-  if (processor) await writeJsonWhole(files.pictureProcessor, processor, doing);
+  if (processor) await writeJsonAtomic(files.pictureProcessor, processor, doing);
   await writeConfig(files.transformersConfig, config);
   return true;
 }

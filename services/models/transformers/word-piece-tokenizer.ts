@@ -3,17 +3,17 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
-const signs = { unknown: '[UNK]', first: '[CLS]', last: '[SEP]' } as const;
-const special = ['[PAD]', signs.unknown, signs.first, signs.last, '[MASK]'];
+const requiredTokens = { unknown: '[UNK]', first: '[CLS]', last: '[SEP]' } as const;
+const special = ['[PAD]', requiredTokens.unknown, requiredTokens.first, requiredTokens.last, '[MASK]'];
 
 /**
- * Returns the content of tokenizer.json. `words` has one token per line, in ID order; `config` is
+ * Returns the content of tokenizer.json. `vocabText` has one token per line, in ID order; `config` is
  * tokenizer_config.json. Throws ModelInvalid if a special token is missing.
  */
-export function wordPieceTokenizer(words: string, config: unknown, what: string): object {
-  const lines = words.replace(/\r?\n$/, '').split(/\r?\n/);
+export function wordPieceTokenizer(vocabText: string, config: unknown, what: string): object {
+  const lines = vocabText.replace(/\r?\n$/, '').split(/\r?\n/);
   const vocab = Object.fromEntries(lines.map((word, id) => [word, id]));
-  const lacking = Object.values(signs).find((sign) => !Object.hasOwn(vocab, sign));
+  const lacking = Object.values(requiredTokens).find((name) => !Object.hasOwn(vocab, name));
   if (lacking !== undefined)
     throw new ThawError('ModelInvalid', `${what}: found no ${lacking}; expected a BERT vocabulary`);
   const { do_lower_case: isLower = true, strip_accents: strip = null } = Object(config) as Readonly<
@@ -46,20 +46,20 @@ export function wordPieceTokenizer(words: string, config: unknown, what: string)
     pre_tokenizer: { type: 'BertPreTokenizer' },
     post_processor: {
       type: 'TemplateProcessing',
-      single: [token(signs.first), { Sequence: { id: 'A', type_id: 0 } }, token(signs.last)],
+      single: [token(requiredTokens.first), { Sequence: { id: 'A', type_id: 0 } }, token(requiredTokens.last)],
       pair: [
-        token(signs.first),
+        token(requiredTokens.first),
         { Sequence: { id: 'A', type_id: 0 } },
-        token(signs.last),
+        token(requiredTokens.last),
         { Sequence: { id: 'B', type_id: 1 } },
-        { SpecialToken: { id: signs.last, type_id: 1 } },
+        { SpecialToken: { id: requiredTokens.last, type_id: 1 } },
       ],
-      special_tokens: Object.fromEntries([named(signs.first), named(signs.last)]),
+      special_tokens: Object.fromEntries([named(requiredTokens.first), named(requiredTokens.last)]),
     },
     decoder: { type: 'WordPiece', prefix: '##', cleanup: true },
     model: {
       type: 'WordPiece',
-      unk_token: signs.unknown,
+      unk_token: requiredTokens.unknown,
       continuing_subword_prefix: '##',
       max_input_chars_per_word: 100,
       vocab,

@@ -23,7 +23,7 @@ async function hungUpAfter(context: TestContext, status: JobStatus) {
     changed: () => news.emit('changed'),
   });
   context.after(() => link.close());
-  coordinator.say(status);
+  coordinator.report(status);
   await once(news, 'changed');
   coordinator.hangUp();
   return { link, news };

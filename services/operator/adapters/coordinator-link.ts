@@ -7,13 +7,13 @@ import { waitingState } from '@thaw/common/cluster/names.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import type { CoordinatorFacts, CoordinatorWords, Problem } from '../core/facts.ts';
-import type { Ask } from '../core/wanted-pods.ts';
+import type { CoordinatorFacts, CoordinatorStatus, Problem } from '../core/facts.ts';
+import type { CoordinatorRequest } from '../core/wanted-pods.ts';
 
 export interface CoordinatorLink {
   facts(): CoordinatorFacts;
   /** Resolves when the coordinator has accepted the request. Throws with the reason if it refuses. */
-  ask(what: Ask): Promise<void>;
+  ask(what: CoordinatorRequest): Promise<void>;
   close(): void;
 }
 
@@ -27,12 +27,12 @@ export interface LinkOptions {
 
 const endStates: readonly string[] = ['Succeeded', 'Failed', 'Cancelled'];
 const retryMilliseconds = 1000;
-const askMilliseconds = 10_000;
+const requestMilliseconds = 10_000;
 const suspendReason = 'its FineTuneJob is suspended';
 
 export function linkCoordinator({ address, certificates, token, changed }: LinkOptions): CoordinatorLink {
   const client = connectJobs(address, { certificates, token });
-  let reported: CoordinatorWords | null = null;
+  let reported: CoordinatorStatus | null = null;
   let isReachable = false;
   let waitsFor: Problem | null = null;
   let isClosed = false;
@@ -47,7 +47,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
       const { state, reason, message } = status;
       isReachable = state !== waitingState;
       waitsFor = isReachable ? null : { reason, message };
-      if (isReachable) reported = wordsOf(status);
+      if (isReachable) reported = coordinatorStatusOf(status);
       changed();
     });
     opened.on('error', () => undefined); // a 'status' event follows
@@ -66,12 +66,12 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
     facts: () => ({ reported, isReachable, ...(waitsFor && { waitsFor }) }),
     ask: (what) =>
       new Promise((resolve, reject) => {
-        const answer = (error: ServiceError | null): void => (error ? reject(new Error(error.details)) : resolve());
-        const options = { deadline: Date.now() + askMilliseconds };
-        if (what.kind === 'scale') client.scale({ replicas: what.replicas }, options, answer);
-        else if (what.kind === 'suspend') client.suspend({ reason: suspendReason }, options, answer);
-        else if (what.kind === 'resume') client.resume({}, options, answer);
-        else client.cancel({ reason: what.reason }, options, answer);
+        const onReply = (error: ServiceError | null): void => (error ? reject(new Error(error.details)) : resolve());
+        const options = { deadline: Date.now() + requestMilliseconds };
+        if (what.kind === 'scale') client.scale({ replicas: what.replicas }, options, onReply);
+        else if (what.kind === 'suspend') client.suspend({ reason: suspendReason }, options, onReply);
+        else if (what.kind === 'resume') client.resume({}, options, onReply);
+        else client.cancel({ reason: what.reason }, options, onReply);
       }),
     close() {
       isClosed = true;
@@ -82,7 +82,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
   };
 }
 
-function wordsOf(status: JobStatus__Output): CoordinatorWords {
+function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
   const { state, reason, message, trainersReady, trainersWanted, trainersAsked, trainersMax } = status;
   const { advice, weightsDigest, progress, trainerNeeds, standing, serving } = status;
   return {

@@ -68,19 +68,19 @@ export function kubernetesApi(config: KubeConfig, budget: RequestBudget): Kubern
       sent.end(sentBody ?? undefined);
     });
   };
-  const answered = async (method: string, path: string, options?: RequestOptions): Promise<unknown> => {
+  const requestJson = async (method: string, path: string, options?: RequestOptions): Promise<unknown> => {
     const response = await open(method, path, options);
-    const answer = await text(response);
+    const responseText = await text(response);
     const status = response.statusCode ?? 0;
-    if (status >= 200 && status < 300) return answer === '' ? undefined : JSON.parse(answer);
-    throw refusalOf(status, answer);
+    if (status >= 200 && status < 300) return responseText === '' ? undefined : JSON.parse(responseText);
+    throw refusalOf(status, responseText);
   };
 
   return {
-    get: async <T>(path: string) => (await answered('GET', path)) as T,
+    get: async <T>(path: string) => (await requestJson('GET', path)) as T,
     async create(object) {
       try {
-        await answered('POST', pathOf(object.kind, object.metadata.namespace), { body: object });
+        await requestJson('POST', pathOf(object.kind, object.metadata.namespace), { body: object });
         return true;
       } catch (thrown) {
         if (thrown instanceof ApiRefusal && thrown.reason === 'AlreadyExists') return false;
@@ -88,13 +88,13 @@ export function kubernetesApi(config: KubeConfig, budget: RequestBudget): Kubern
       }
     },
     patch: async <T>(path: string, body: unknown) =>
-      (await answered('PATCH', path, { body, contentType: 'application/merge-patch+json' })) as T,
+      (await requestJson('PATCH', path, { body, contentType: 'application/merge-patch+json' })) as T,
     patchByName: async <T>(path: string, body: unknown) =>
-      (await answered('PATCH', path, { body, contentType: 'application/strategic-merge-patch+json' })) as T,
-    replace: async <T>(path: string, body: unknown) => (await answered('PUT', path, { body })) as T,
+      (await requestJson('PATCH', path, { body, contentType: 'application/strategic-merge-patch+json' })) as T,
+    replace: async <T>(path: string, body: unknown) => (await requestJson('PUT', path, { body })) as T,
     async remove(path, { uid } = {}) {
       const body = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) };
-      await answered('DELETE', path, { body }).catch((thrown: unknown) => {
+      await requestJson('DELETE', path, { body }).catch((thrown: unknown) => {
         if (!(thrown instanceof ApiRefusal && thrown.status === 404)) throw thrown;
       });
     },
@@ -114,11 +114,11 @@ interface RequestOptions {
   readonly isEndless?: boolean;
 }
 
-function refusalOf(status: number, answer: string): ApiRefusal {
+function refusalOf(status: number, responseText: string): ApiRefusal {
   try {
-    const { reason = '', message = answer } = JSON.parse(answer) as { reason?: string; message?: string };
+    const { reason = '', message = responseText } = JSON.parse(responseText) as { reason?: string; message?: string };
     return new ApiRefusal(status, reason, message);
   } catch {
-    return new ApiRefusal(status, '', `the API server returned ${status}: ${answer.slice(0, 200)}`);
+    return new ApiRefusal(status, '', `the API server returned ${status}: ${responseText.slice(0, 200)}`);
   }
 }

@@ -4,7 +4,7 @@ import { createLogger } from '@thaw/common/system/logger.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { ApiServer } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
-import { takeLease } from './lease.ts';
+import { acquireLease } from './lease.ts';
 
 const settled = async (): Promise<void> => {
   for (let i = 0; i < 10; i++) await new Promise((resolve) => setImmediate(resolve));
@@ -34,7 +34,7 @@ describe('the holder of a lease', () => {
       replace: async (_path: string, object: KubernetesObject) => renewal(second).then(() => stored(object)),
     } as unknown as KubernetesApi;
     const log = createLogger({ name: 'test', level: 'silent' });
-    const held = await takeLease({ api, namespace: 'a', name: 'b', identity: 'c', log, signal: ending.signal });
+    const held = await acquireLease({ api, namespace: 'a', name: 'b', identity: 'c', log, signal: ending.signal });
     let isLost = false;
     void held.lost.then(() => {
       isLost = true;
@@ -79,7 +79,7 @@ describe('a lease that is taken', () => {
     const spec = { holderIdentity, acquireTime, leaseTransitions: 4 };
     api.put({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec });
     const ending = new AbortController();
-    const take = () => takeLease({ api, ...metadata, identity: 'me', log, signal: ending.signal });
+    const take = () => acquireLease({ api, ...metadata, identity: 'me', log, signal: ending.signal });
     return { api, ending, take, held: () => api.all<{ spec: typeof spec }>('Lease')[0]?.spec };
   }
 
@@ -104,7 +104,7 @@ describe('a lease that is taken', () => {
     const api = new ApiServer();
     const ending = new AbortController();
     const takings = ['one', 'other'].map((identity) =>
-      takeLease({ api, ...metadata, identity, log, signal: ending.signal }),
+      acquireLease({ api, ...metadata, identity, log, signal: ending.signal }),
     );
     await settled();
     ending.abort();

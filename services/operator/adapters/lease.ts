@@ -42,7 +42,7 @@ const renewMilliseconds = 5000;
 const retryMilliseconds = 2000;
 
 /** Resolves once this process holds the lease. */
-export async function takeLease(options: LeaseOptions): Promise<HeldLease> {
+export async function acquireLease(options: LeaseOptions): Promise<HeldLease> {
   const { identity, log, signal } = options;
   // Expiry is measured on the local clock from the last observed change, to tolerate clock skew.
   let seen = { version: '', at: 0 };
@@ -54,7 +54,7 @@ export async function takeLease(options: LeaseOptions): Promise<HeldLease> {
       if (seen.version !== version) seen = { version, at: performance.now() };
       const holder = lease?.spec?.holderIdentity ?? '';
       const isFree = holder === '' || holder === identity || performance.now() - seen.at >= durationSeconds * 1000;
-      if (isFree) return keep(options, await write(options, lease));
+      if (isFree) return keepRenewing(options, await write(options, lease));
       log.debug({ holder }, 'another operator holds the lease');
     } catch (thrown) {
       if (!(thrown instanceof ApiRefusal && thrown.status === 409))
@@ -64,7 +64,7 @@ export async function takeLease(options: LeaseOptions): Promise<HeldLease> {
   }
 }
 
-function keep(options: LeaseOptions, taken: Lease): HeldLease {
+function keepRenewing(options: LeaseOptions, taken: Lease): HeldLease {
   const { signal, log } = options;
   let held = taken;
   let lose = (): void => undefined;

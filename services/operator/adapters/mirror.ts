@@ -44,24 +44,24 @@ interface WatchEvent<T> {
 interface Copy<T> {
   readonly objects: Map<string, T>;
   /** Version up to which all changes are known. */
-  told: string;
+  syncedVersion: string;
 }
 
 export function mirror<T extends KubernetesObject>(options: MirrorOptions<T>): Mirror<T> {
-  const copy: Copy<T> = { objects: new Map(), told: '' };
+  const copy: Copy<T> = { objects: new Map(), syncedVersion: '' };
   const { objects } = copy;
   let isFilled = (): void => undefined;
   const filled = new Promise<void>((resolve) => {
     isFilled = resolve;
   });
-  void keep(options, copy, isFilled);
+  void listAndWatch(options, copy, isFilled);
   return {
     objects,
     filled,
     put(object) {
       // Responses use another connection than the watch, which may already have reported a later change or the
       // deletion.
-      if (isLater(object.metadata.resourceVersion, copy.told)) objects.set(keyOf(object), object);
+      if (isLater(object.metadata.resourceVersion, copy.syncedVersion)) objects.set(keyOf(object), object);
     },
   };
 }
@@ -75,7 +75,7 @@ export function keyOf({ metadata }: Pick<KubernetesObject, 'metadata'>): string 
   return `${metadata.namespace}/${metadata.name}`;
 }
 
-async function keep<T extends KubernetesObject>(
+async function listAndWatch<T extends KubernetesObject>(
   options: MirrorOptions<T>,
   copy: Copy<T>,
   filled: () => void,
@@ -106,11 +106,11 @@ async function readList<T extends KubernetesObject>(
   { api, path, labelSelector, changed }: MirrorOptions<T>,
   copy: Copy<T>,
 ): Promise<void> {
-  const { objects, told } = copy;
+  const { objects, syncedVersion } = copy;
   const found = new Set<string>();
   /** Whether an object is newer than the list, which must not be older than the last known version itself. */
-  const isYetToCome = (object: T | undefined): boolean =>
-    !isLater(told, version) && isLater(object?.metadata.resourceVersion, version);
+  const isNewerThanList = (object: T | undefined): boolean =>
+    !isLater(syncedVersion, version) && isLater(object?.metadata.resourceVersion, version);
   let version = '';
   let next = '';
   do {
@@ -122,18 +122,18 @@ async function readList<T extends KubernetesObject>(
       const key = keyOf(item);
       found.add(key);
       const held = objects.get(key);
-      if (held?.metadata.resourceVersion === item.metadata.resourceVersion || isYetToCome(held)) continue;
+      if (held?.metadata.resourceVersion === item.metadata.resourceVersion || isNewerThanList(held)) continue;
       objects.set(key, item);
       changed(item);
     }
     next = list.metadata.continue ?? '';
   } while (next !== '');
   for (const [key, object] of [...objects]) {
-    if (found.has(key) || isYetToCome(object)) continue;
+    if (found.has(key) || isNewerThanList(object)) continue;
     objects.delete(key);
     changed(object);
   }
-  copy.told = version;
+  copy.syncedVersion = version;
 }
 
 /** Follows one watch; resolves when the server ends it. */
@@ -145,7 +145,7 @@ async function follow<T extends KubernetesObject>(
   const query = new URLSearchParams({
     watch: 'true',
     allowWatchBookmarks: 'true',
-    resourceVersion: copy.told,
+    resourceVersion: copy.syncedVersion,
     timeoutSeconds: String(watchSeconds),
   });
   if (labelSelector) query.set('labelSelector', labelSelector);
@@ -157,8 +157,9 @@ async function follow<T extends KubernetesObject>(
       timer.refresh();
       const { type, object } = JSON.parse(line) as WatchEvent<T>;
       if (type === 'ERROR') throw errorIn(object);
-      copy.told = object.metadata.resourceVersion ?? copy.told;
-      if (type === 'BOOKMARK' || isLater(objects.get(keyOf(object))?.metadata.resourceVersion, copy.told)) continue;
+      copy.syncedVersion = object.metadata.resourceVersion ?? copy.syncedVersion;
+      if (type === 'BOOKMARK' || isLater(objects.get(keyOf(object))?.metadata.resourceVersion, copy.syncedVersion))
+        continue;
       if (type === 'DELETED') objects.delete(keyOf(object));
       else objects.set(keyOf(object), object);
       changed(object);

@@ -6,7 +6,7 @@ import { type Settings, type SettingsData, settingsOf } from '../objects/setting
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';
 
-export interface SettingsPlace {
+export interface SettingsSource {
   /** The operator's own namespace. */
   readonly namespace: string;
   /** Settings from the operator's environment, which take precedence over the ConfigMap. */
@@ -14,7 +14,7 @@ export interface SettingsPlace {
 }
 
 /** Reads the settings. Throws SettingInvalid for an invalid value, and ApiRefusal. */
-export async function readSettings(api: KubernetesApi, { namespace, given }: SettingsPlace): Promise<Settings> {
+export async function readSettings(api: KubernetesApi, { namespace, given }: SettingsSource): Promise<Settings> {
   const { data = {} } = await api
     .get<{ readonly data?: SettingsData }>(pathOf('ConfigMap', namespace, managerName))
     .catch((thrown: unknown): { readonly data?: SettingsData } => {
@@ -22,8 +22,8 @@ export async function readSettings(api: KubernetesApi, { namespace, given }: Set
       throw thrown;
     });
   const found = data.podUsers || ((await hasApi(api, podUsersApi)) ? 'cluster' : 'thaw');
-  const said = Object.entries(given).filter(([, value]) => value);
-  return settingsOf({ ...data, podUsers: found, ...Object.fromEntries(said) }, namespace);
+  const overrides = Object.entries(given).filter(([, value]) => value);
+  return settingsOf({ ...data, podUsers: found, ...Object.fromEntries(overrides) }, namespace);
 }
 
 /**

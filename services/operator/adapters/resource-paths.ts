@@ -6,7 +6,7 @@ import { kueueVersion } from '../objects/workload.ts';
 
 const kueueApi = `apis/${kueueVersion}`;
 
-const places: Readonly<Record<string, readonly [string, string]>> = {
+const resources: Readonly<Record<string, readonly [string, string]>> = {
   [jobKind]: [`apis/${apiVersion}`, 'finetunejobs'],
   [sweepKind]: [`apis/${apiVersion}`, 'finetunesweeps'],
   ConfigMap: ['api/v1', 'configmaps'],
@@ -26,9 +26,9 @@ const places: Readonly<Record<string, readonly [string, string]>> = {
 
 /** Path of a collection, in one namespace or in all (null), or of one object in it. */
 export function pathOf(kind: string, namespace: string | null, name?: string): string {
-  const place = places[kind];
-  if (!place) throw new Error(`unknown resource kind ${kind}`);
-  const [group, plural] = place;
+  const resource = resources[kind];
+  if (!resource) throw new Error(`unknown resource kind ${kind}`);
+  const [group, plural] = resource;
   const inside = namespace === null ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   return `/${group}${inside}/${plural}${name === undefined ? '' : `/${encodeURIComponent(name)}`}`;
 }

@@ -3,44 +3,44 @@
 
 import {
   type Condition,
-  type Conditioned,
   type ConditionType,
   conditionOf,
+  type WithConditions,
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { type Facts, isKnownToRun, isNews, missedPod, type Problem, podsOf, trainersAtWork } from './facts.ts';
+import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
 import type { Outcome } from './outcome.ts';
-import { storingSecondsMax } from './overdue.ts';
+import { checkpointSecondsMax } from './overdue.ts';
 import { isHeld } from './pausing.ts';
 import { hasNoPods, isStopped, notAdmitted, trainersAdmitted, trainersNeeded } from './queue.ts';
-import { whyNoMoreRoom } from './queue-room.ts';
+import { quotaShortfallText } from './queue-room.ts';
 import { waitsForEarlier } from './wanted-pods.ts';
 
-export type Stated = Pick<Condition, 'status' | 'reason' | 'message'>;
+export type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>;
 
 /** Coordinator states in which the job is training, evaluating or exporting. */
 const workingStates: readonly string[] = ['Training', 'Evaluating', 'Storing', 'Exporting'];
 
 export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Condition[] {
-  const stated: Partial<Record<ConditionType, Stated>> = {
+  const stated: Partial<Record<ConditionType, ConditionState>> = {
     Running: running(facts, outcome),
     Suspended: suspended(facts, outcome),
     Resizing: resizing(facts, outcome),
     Degraded: degraded(facts, outcome),
     ...(outcome && { [outcome.type]: { status: 'True', reason: outcome.reason, message: outcome.message } }),
   };
-  return dated(facts.job, stated, facts.now);
+  return withTransitionTimes(facts.job, stated, facts.now);
 }
 
 /** Adds lastTransitionTime and observedGeneration to conditions. */
-export function dated(
-  object: Conditioned,
-  stated: Partial<Record<ConditionType, Stated>>,
+export function withTransitionTimes(
+  object: WithConditions,
+  stated: Partial<Record<ConditionType, ConditionState>>,
   now: number,
 ): readonly Condition[] {
   return Object.entries(stated).map(([type, condition]) =>
-    datedOne(object, type as ConditionType, { ...condition, now }),
+    withTransitionTime(object, type as ConditionType, { ...condition, now }),
   );
 }
 
@@ -48,10 +48,10 @@ export function dated(
 const timed: readonly string[] = ['Suspending', 'Cancelling'];
 
 /** Sets lastTransitionTime to the last change of `status` or, for timed reasons, of `reason`. */
-function datedOne(
-  object: Conditioned,
+function withTransitionTime(
+  object: WithConditions,
   type: ConditionType,
-  { now, ...stated }: Stated & { readonly now: number },
+  { now, ...stated }: ConditionState & { readonly now: number },
 ): Condition {
   const before = conditionOf(object, type);
   const isTimed = timed.includes(stated.reason) || type === 'Suspended';
@@ -64,39 +64,40 @@ function datedOne(
   };
 }
 
-function running(facts: Facts, outcome: Outcome | null): Stated {
-  if (outcome) return no(outcome.reason, 'the job has ended');
+function running(facts: Facts, outcome: Outcome | null): ConditionState {
+  if (outcome) return falseCondition(outcome.reason, 'the job has ended');
   const { reported, isReachable } = facts.coordinator;
   if (facts.job.metadata.annotations?.[annotations.cancelled] !== undefined) {
-    return no('Cancelling', `saving a checkpoint (up to ${storingSecondsMax} s) before the job ends`);
+    return falseCondition('Cancelling', `saving a checkpoint (up to ${checkpointSecondsMax} s) before the job ends`);
   }
-  if (facts.job.spec.suspend) return no('Suspended', 'spec.suspend is true');
-  if (isHeld(facts)) return no('Paused', 'paused while the sweep compares this trial with others');
+  if (facts.job.spec.suspend) return falseCondition('Suspended', 'spec.suspend is true');
+  if (isHeld(facts)) return falseCondition('Paused', 'paused while the sweep compares this trial with others');
   const refusal = notAdmitted(facts);
-  if (refusal) return no(refusal.reason, refusal.message);
+  if (refusal) return falseCondition(refusal.reason, refusal.message);
   if (waitsForEarlier(facts)) {
-    return no(
+    return falseCondition(
       'EarlierJobEnding',
       `pods of a deleted job with this name are still terminating: ${facts.earlier.join(', ')}`,
     );
   }
   if (facts.isForeign) {
     const cause = "the job's credentials were issued by an earlier version or another operator";
-    return no('NewCredentials', `${cause}; training resumes from a checkpoint in new pods`);
+    return falseCondition('NewCredentials', `${cause}; training resumes from a checkpoint in new pods`);
   }
   const broker = problemOf(facts, 'broker');
   if (reported && isReachable) {
     // The trainers and the coordinator keep their state until the broker is back.
-    if (broker) return no(broker.reason, `training is stalled because the broker is down; ${broker.message}`);
+    if (broker)
+      return falseCondition(broker.reason, `training is stalled because the broker is down; ${broker.message}`);
     if (workingStates.includes(reported.state))
       return { status: 'True', reason: reported.state, message: reported.message };
     const problem = problemOf(facts, 'trainer');
     return problem
-      ? no(problem.reason, `${reported.message}; ${problem.message}`)
-      : no(reported.state, reported.message || 'preparing the job');
+      ? falseCondition(problem.reason, `${reported.message}; ${problem.message}`)
+      : falseCondition(reported.state, reported.message || 'preparing the job');
   }
   const problem = broker ?? awaited(facts) ?? problemOf(facts, 'coordinator');
-  if (problem) return no(problem.reason, problem.message);
+  if (problem) return falseCondition(problem.reason, problem.message);
   const isUp = podsOf(facts, 'coordinator').some(({ isRunning }) => isRunning);
   if (isKnownToRun(facts)) {
     const message = isUp
@@ -105,8 +106,8 @@ function running(facts: Facts, outcome: Outcome | null): Stated {
     return { status: 'Unknown', reason: 'CoordinatorUnreachable', message };
   }
   return isUp
-    ? no('Preparing', 'the coordinator is loading the model and dataset')
-    : no('Starting', 'the coordinator and broker pods are starting');
+    ? falseCondition('Preparing', 'the coordinator is loading the model and dataset')
+    : falseCondition('Starting', 'the coordinator and broker pods are starting');
 }
 
 /** Time allowed for a Service to route to a ready pod and for the coordinator to retry. */
@@ -122,35 +123,38 @@ function awaited(facts: Facts): Problem | undefined {
   return waitsFor && { ...waitsFor, message: waitsFor.message.replace('NAMESPACE', facts.job.metadata.namespace) };
 }
 
-function suspended(facts: Facts, outcome: Outcome | null): Stated {
-  if (outcome) return no('Over', 'the job has ended');
-  if (!isStopped(facts)) return no('NotAsked', 'spec.suspend is false');
+function suspended(facts: Facts, outcome: Outcome | null): ConditionState {
+  if (outcome) return falseCondition('Over', 'the job has ended');
+  if (!isStopped(facts)) return falseCondition('NotAsked', 'spec.suspend is false');
   if (hasNoPods(facts))
     return { status: 'True', reason: 'Suspended', message: 'progress is saved and all pods have terminated' };
-  return no('Suspending', `saving a checkpoint (up to ${storingSecondsMax} s) before the pods terminate`);
+  return falseCondition(
+    'Suspending',
+    `saving a checkpoint (up to ${checkpointSecondsMax} s) before the pods terminate`,
+  );
 }
 
-function resizing(facts: Facts, outcome: Outcome | null): Stated {
+function resizing(facts: Facts, outcome: Outcome | null): ConditionState {
   const { reported, isReachable } = facts.coordinator;
   const wanted = trainersNeeded(facts);
   if (outcome || isStopped(facts) || !reported || !isReachable || reported.state === 'Exporting') {
-    return no('NotTraining', 'no trainers are needed now');
+    return falseCondition('NotTraining', 'no trainers are needed now');
   }
-  const ready = trainersAtWork(facts);
+  const ready = activeTrainers(facts);
   const counted = `${ready} of ${wanted} trainers are ready`;
   const { replicas } = facts.job.spec.trainers;
   if (ready === wanted && trainersAdmitted(facts) < replicas) {
-    const message = `${counted}, as many as Kueue has admitted; ${whyNoMoreRoom(facts)}`;
+    const message = `${counted}, as many as Kueue has admitted; ${quotaShortfallText(facts)}`;
     return { status: 'True', reason: 'WaitingForQuota', message };
   }
-  if (ready === wanted) return no('AsWanted', counted);
+  if (ready === wanted) return falseCondition('AsWanted', counted);
   const problem = ready < wanted ? problemOf(facts, 'trainer') : null;
   if (problem) return { status: 'True', reason: problem.reason, message: `${counted}; ${problem.message}` };
   return { status: 'True', reason: ready < wanted ? 'TrainersStarting' : 'TrainersLeaving', message: counted };
 }
 
-function degraded(facts: Facts, outcome: Outcome | null): Stated {
-  if (outcome) return no('AllWell', 'no pod is failing repeatedly');
+function degraded(facts: Facts, outcome: Outcome | null): ConditionState {
+  if (outcome) return falseCondition('AllWell', 'no pod is failing repeatedly');
   const failing = facts.pods.find(({ problem, restarts }) => problem !== null && restarts > 0);
   if (!failing?.problem) return replaced(facts);
   const { name, restarts, problem } = failing;
@@ -159,9 +163,9 @@ function degraded(facts: Facts, outcome: Outcome | null): Stated {
 }
 
 /** Reports why a pod was recently replaced. */
-function replaced(facts: Facts): Stated {
-  const [last] = facts.gone.filter((pod) => isNews(facts, pod));
-  if (!last) return no('AllWell', 'no pod is failing repeatedly');
+function replaced(facts: Facts): ConditionState {
+  const [last] = facts.gone.filter((pod) => isRecent(facts, pod));
+  if (!last) return falseCondition('AllWell', 'no pod is failing repeatedly');
   const { reason, message } = last.problem;
   return { status: 'True', reason, message: `${last.name} had to be replaced: ${message}` };
 }
@@ -174,10 +178,10 @@ function problemOf(facts: Facts, role: PodRole): Problem | null {
     ({ isReady, isRunning, problem }) =>
       !isReady && problem !== null && (!isRunning || problem.reason === ('NotUploaded' satisfies ErrorCode)),
   );
-  const pod = living ?? missedPod(facts, role);
+  const pod = living ?? recentlyLostPod(facts, role);
   return pod?.problem ? { ...pod.problem, message: `${pod.name}: ${pod.problem.message}` } : null;
 }
 
-export function no(reason: string, message: string): Stated {
+export function falseCondition(reason: string, message: string): ConditionState {
   return { status: 'False', reason, message };
 }

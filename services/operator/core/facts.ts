@@ -67,14 +67,14 @@ export interface Problem {
 
 export interface CoordinatorFacts {
   /** The coordinator's newest status; null before it has sent any. */
-  readonly reported: CoordinatorWords | null;
+  readonly reported: CoordinatorStatus | null;
   /** True while the coordinator responds. */
   readonly isReachable: boolean;
   /** The coordinator's reported reason for not serving the job yet. */
   readonly waitsFor?: Problem;
 }
 
-export interface CoordinatorWords {
+export interface CoordinatorStatus {
   /** The job's phase, as in JobStatus. */
   readonly state: string;
   readonly reason: string;
@@ -87,7 +87,7 @@ export interface CoordinatorWords {
   readonly trainersMax: number;
   /** The recommended number of trainers, or null if the current number is best. */
   readonly advice: ScaleAdvice__Output | null;
-  readonly progress: ProgressWords | null;
+  readonly progress: CoordinatorProgress | null;
   readonly weightsDigest: string;
   /** Resources that each trainer needs, or null if the coordinator does not report them. */
   readonly trainerNeeds: TrainerNeeds__Output | null;
@@ -97,7 +97,7 @@ export interface CoordinatorWords {
   readonly serving: RunServing__Output | null;
 }
 
-export interface ProgressWords {
+export interface CoordinatorProgress {
   /** What trainers are doing: features, compute, evaluate … */
   readonly phase: string;
   /** Share of the phase that is done, 0 to 1; 0 if it is not counted. */
@@ -149,23 +149,23 @@ export function isKnownToRun({ job, coordinator }: Facts): boolean {
 }
 
 /** Number of active trainers. The pod count and the coordinator's count can each lag behind the other. */
-export function trainersAtWork(facts: Facts): number {
+export function activeTrainers(facts: Facts): number {
   const { reported, isReachable } = facts.coordinator;
   const pods = podsOf(facts, 'trainer').filter(({ isReady }) => isReady);
   return isReachable ? Math.min(reported?.trainersReady ?? 0, pods.length) : 0;
 }
 
 /** How long a terminated pod is still reported. */
-const newsMilliseconds = 600_000;
+const recentMilliseconds = 600_000;
 
 /** A role's recently lost pod, unless a replacement is ready. */
-export function missedPod(facts: Facts, role: PodRole): GonePod | null {
+export function recentlyLostPod(facts: Facts, role: PodRole): GonePod | null {
   if (podsOf(facts, role).some(({ isReady }) => isReady)) return null;
-  return facts.gone.find((pod) => pod.role === role && isNews(facts, pod)) ?? null;
+  return facts.gone.find((pod) => pod.role === role && isRecent(facts, pod)) ?? null;
 }
 
-export function isNews({ now }: Facts, { at }: GonePod): boolean {
-  return now - at < newsMilliseconds;
+export function isRecent({ now }: Facts, { at }: GonePod): boolean {
+  return now - at < recentMilliseconds;
 }
 
 export function podsOf({ pods }: Facts, role: PodRole): readonly PodFacts[] {

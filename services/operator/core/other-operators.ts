@@ -2,7 +2,7 @@
 // watches it from outside. This applies only to an operator's own namespace; otherwise anyone who can create a
 // Deployment could block other teams' jobs.
 
-import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
+import { watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 
 /** Whether the operator in `own` leaves a namespace to one of `operators`. */
@@ -12,6 +12,6 @@ export function isLeftToOther(namespace: string, own: string, operators: Iterabl
     (operator) =>
       operator.metadata.namespace === namespace &&
       operator.spec.replicas !== 0 &&
-      (reachOf(operator)?.includes(namespace) ?? true),
+      (watchedNamespacesOf(operator)?.includes(namespace) ?? true),
   );
 }

@@ -17,21 +17,28 @@ export interface Outcome {
 /** Consecutive restarts of a trainer pod after which the job fails if no trainer is active, as in `thaw run`. */
 const restartsMax = 6;
 /** Error codes of trainers that exit because another process is temporarily unreachable. */
-const othersAway: readonly string[] = ['BrokerLost', 'CoordinatorLost'];
+const transientCodes: readonly string[] = ['BrokerLost', 'CoordinatorLost'];
 
 export function outcomeOf(facts: Facts): Outcome | null {
-  return recorded(facts) ?? said(facts) ?? refused(facts) ?? trainersLost(facts) ?? late(facts) ?? cancelled(facts);
+  return (
+    recordedOutcome(facts) ??
+    reportedOutcome(facts) ??
+    refused(facts) ??
+    trainersLost(facts) ??
+    deadlineExceeded(facts) ??
+    cancelled(facts)
+  );
 }
 
 /** The outcome recorded in the job's status. */
-export function recorded({ job }: Pick<Facts, 'job'>): Outcome | null {
+export function recordedOutcome({ job }: Pick<Facts, 'job'>): Outcome | null {
   const isEnd = (condition: Condition): condition is Condition & Outcome =>
     (condition.type === 'Complete' || condition.type === 'Failed') && condition.status === 'True';
   const end = job.status?.conditions.find(isEnd);
   return end ? { type: end.type, reason: end.reason, message: end.message } : null;
 }
 
-function said({ coordinator }: Facts): Outcome | null {
+function reportedOutcome({ coordinator }: Facts): Outcome | null {
   const { state = '', reason = '', message = '' } = coordinator.reported ?? {};
   if (state === 'Succeeded') return { type: 'Complete', reason: 'Trained', message: 'the model is trained and tested' };
   if (state === 'Cancelled') return { type: 'Failed', reason: 'Cancelled', message };
@@ -57,7 +64,7 @@ function trainersLost(facts: Facts): Outcome | null {
   if (trainers.some(({ isReady }) => isReady) || (facts.coordinator.reported?.trainersReady ?? 0) > 0) return null;
   const worst = trainers.find(
     ({ restarts, hasEndedSoon, problem }) =>
-      restarts >= restartsMax && hasEndedSoon && problem !== null && !othersAway.includes(problem.reason),
+      restarts >= restartsMax && hasEndedSoon && problem !== null && !transientCodes.includes(problem.reason),
   );
   if (!worst?.problem) return evictedAgain(facts);
   const { reason, message } = worst.problem;
@@ -68,13 +75,14 @@ function trainersLost(facts: Facts): Outcome | null {
 function evictedAgain({ gone }: Facts): Outcome | null {
   const last = gone.filter(({ role }) => role === 'trainer').slice(0, restartsMax + 1);
   const [newest] = last;
-  const isRow = last.length > restartsMax && last.every(({ isOverLimit, hasEndedSoon }) => isOverLimit && hasEndedSoon);
-  if (!newest || !isRow) return null;
+  const isStreak =
+    last.length > restartsMax && last.every(({ isOverLimit, hasEndedSoon }) => isOverLimit && hasEndedSoon);
+  if (!newest || !isStreak) return null;
   const { reason, message } = newest.problem;
   return { type: 'Failed', reason, message: `${last.length} trainers in a row were evicted: ${message}` };
 }
 
-function late({ job, now }: Facts): Outcome | null {
+function deadlineExceeded({ job, now }: Facts): Outcome | null {
   const { activeDeadlineSeconds } = job.spec;
   if (activeDeadlineSeconds === undefined || activeSeconds(job.status, now) < activeDeadlineSeconds) return null;
   const message = `the job exceeded activeDeadlineSeconds (${activeDeadlineSeconds})`;

@@ -9,7 +9,7 @@ const messageLengthMax = 1000;
 /** Number of last log lines that are shown of a container that ended without giving a reason. */
 const lastLinesShown = 3;
 /** Run time after which a container's failure streak resets, as the kubelet's backoff does. */
-const rowMilliseconds = 600_000;
+const streakResetMilliseconds = 600_000;
 
 export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
   const failure = status?.conditions?.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
@@ -46,12 +46,12 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
     awaitsWorkspace: awaitsWorkspace(pod),
     problem:
       evicted(pod) ??
-      unplaced(pod) ??
+      unscheduled(pod) ??
       waiting(container) ??
       unmounted(pod, now) ??
       ended(pod, container?.state) ??
       ended(pod, container?.lastState) ??
-      besides(pod, container),
+      sidecarProblem(pod, container),
   };
 }
 
@@ -62,7 +62,9 @@ export function containerOf({ status }: Pod, name: string): ContainerStatus | un
 }
 
 export function hasEndedSoon(start: string | undefined, end: string | undefined): boolean {
-  return start !== undefined && end !== undefined && millisecondsOf(end) - millisecondsOf(start) < rowMilliseconds;
+  return (
+    start !== undefined && end !== undefined && millisecondsOf(end) - millisecondsOf(start) < streakResetMilliseconds
+  );
 }
 
 /** Unix time in milliseconds. */
@@ -71,7 +73,7 @@ export function millisecondsOf(time: string): number {
 }
 
 /** The problem of an init container or sidecar that keeps the pod from being ready. */
-function besides(pod: Pod, own: ContainerStatus | undefined): Problem | null {
+function sidecarProblem(pod: Pod, own: ContainerStatus | undefined): Problem | null {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   for (const container of [...initContainerStatuses, ...containerStatuses]) {
     if (container === own || container.state?.running) continue;
@@ -95,7 +97,7 @@ function missingClaim(message: string): string | undefined {
   return (/persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? lagging.exec(message))?.[1];
 }
 
-function unplaced({ metadata, spec, status }: Pod): Problem | null {
+function unscheduled({ metadata, spec, status }: Pod): Problem | null {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status !== 'False') return null;
   const reason = scheduled.reason === 'SchedulingGated' ? 'WaitingForQuota' : 'Unschedulable';
@@ -153,23 +155,23 @@ function ended(pod: Pod, state: ContainerState | undefined): Problem | null {
   const { terminated } = state ?? {};
   if (!terminated || terminated.exitCode === 0) return null;
   const { exitCode, reason = 'Error', message = '' } = terminated;
-  const said = thawError(message);
-  if (said) return said;
+  const error = thawError(message);
+  if (error) return error;
   if (reason === 'OOMKilled') return { reason: 'OutOfMemory', message: outOfMemory(pod) };
-  const lines = message.trim().split('\n').flatMap(wordsOf).slice(-lastLinesShown).join(' / ');
+  const lines = message.trim().split('\n').flatMap(logText).slice(-lastLinesShown).join(' / ');
   return { reason: 'ContainerFailed', message: shortened(`exited with code ${exitCode}: ${lines || reason}`) };
 }
 
 const warningLevel = 40;
 /** TensorFlow's startup messages. */
-const greeting = /^(WARNING: All log messages before absl|I\d{4} \d\d:)/;
+const startupNoise = /^(WARNING: All log messages before absl|I\d{4} \d\d:)/;
 
 /**
  * Extracts the relevant text of a log line. Thaw's entries are JSON, possibly truncated; only warnings and errors
  * count.
  */
-function wordsOf(line: string): string[] {
-  if (greeting.test(line)) return [];
+function logText(line: string): string[] {
+  if (startupNoise.test(line)) return [];
   if (!line.startsWith('{') && !line.endsWith('"}')) return [line];
   const [, level = 0] = /"level":(\d+)/.exec(line) ?? [];
   const [, text] = /"msg":("(?:[^"\\]|\\.)*")\}$/.exec(line) ?? [];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
-import type { AdditionFacts, CoordinatorWords, WorkloadFacts } from './facts.ts';
+import type { AdditionFacts, CoordinatorStatus, WorkloadFacts } from './facts.ts';
 import type { QueueStep } from './queue.ts';
 import { type Decision, reconcile } from './reconcile.ts';
 
@@ -15,7 +15,7 @@ interface Situation {
   /** Additions are admitted for two trainers, and called more-1, more-2 and so on. */
   readonly more?: readonly Partial<AdditionFacts>[];
   readonly queue?: string | null;
-  readonly says?: Partial<CoordinatorWords>;
+  readonly says?: Partial<CoordinatorStatus>;
   readonly facts?: SomeFacts;
 }
 
@@ -164,7 +164,7 @@ describe('a job that asks for more trainers', () => {
 
   it('autoscales beyond its quota only if the quota can grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
-    const says = { advice: { trainers: 4 } as CoordinatorWords['advice'] };
+    const says = { advice: { trainers: 4 } as CoordinatorStatus['advice'] };
     const rescale = (canGrow: boolean) => decided({ replicas: 2, first: { canGrow }, says, facts: { job } }).rescale;
     assert.deepEqual([rescale(true), rescale(false)], [4, null]);
   });

@@ -6,7 +6,7 @@
 import { type AdditionFacts, type Facts, podsOf, type WorkloadFacts } from './facts.ts';
 import { isHeld } from './pausing.ts';
 
-export type RoomStep =
+export type QuotaStep =
   /** Creates an addition for this many trainers. */
   | { readonly kind: 'add'; readonly trainers: number }
   /** Reduces a Workload's quota to this many trainers. */
@@ -15,7 +15,7 @@ export type RoomStep =
   | { readonly kind: 'start' | 'giveBack' | 'withdraw' | 'decline'; readonly name: string };
 
 /** The next step toward quota for the requested trainers. `needed` is the number that should be running now. */
-export function roomStep(facts: Facts, isOver: boolean, needed: number): RoomStep | null {
+export function quotaStep(facts: Facts, isOver: boolean, needed: number): QuotaStep | null {
   const { name, workload, additions = [] } = facts.queue ?? {};
   const inUse = Math.max(podsOf(facts, 'trainer').length, facts.deployments.get('trainer')?.replicas ?? 0);
   if (name === null || workload?.state !== 'admitted' || isOver || isHeld(facts)) {
@@ -26,19 +26,19 @@ export function roomStep(facts: Facts, isOver: boolean, needed: number): RoomSte
   // Running is enough: a new trainer can take long to compute features, and Kueue may block admissions until PodsReady.
   const areRunning = podsOf(facts, 'trainer').filter(({ isRunning }) => isRunning).length >= needed;
   for (const addition of additions) {
-    const kind = answerTo(addition, { isEmpty: inUse <= roomOf(facts), areRunning });
+    const kind = actionFor(addition, { isEmpty: inUse <= trainerQuota(facts), areRunning });
     if (kind) return { kind, name: addition.name };
   }
   return workload.canGrow ? resizing(facts, workload, inUse) : null;
 }
 
 /** Number of trainers that the job's Workloads have quota for. */
-export function roomOf({ queue }: Facts): number {
+export function trainerQuota({ queue }: Facts): number {
   return sumOf(queue?.workload ? [queue.workload, ...queue.additions.filter(isUsable)] : []);
 }
 
 /** Explains why the job has quota for fewer trainers than requested, with a remedy if waiting will not help. */
-export function whyNoMoreRoom({ job, queue }: Facts): string {
+export function quotaShortfallText({ job, queue }: Facts): string {
   const open = queue?.additions.find((addition) => !isUsable(addition));
   const remedy = `to queue for ${job.spec.trainers.replicas} trainers, suspend and resume the job`;
   if (!queue?.workload?.canGrow) return remedy;
@@ -50,7 +50,7 @@ export function whyNoMoreRoom({ job, queue }: Facts): string {
 }
 
 /** The action that Kueue expects for an addition. `isEmpty` means that the usable quota covers all pods. */
-function answerTo(addition: AdditionFacts, { isEmpty, areRunning }: { isEmpty: boolean; areRunning: boolean }) {
+function actionFor(addition: AdditionFacts, { isEmpty, areRunning }: { isEmpty: boolean; areRunning: boolean }) {
   const { state, isActive, isElsewhere, hasStarted } = addition;
   if (state === 'finished') return 'withdraw';
   if (state === 'evicted') return isEmpty ? 'giveBack' : null;
@@ -60,7 +60,7 @@ function answerTo(addition: AdditionFacts, { isEmpty, areRunning }: { isEmpty: b
 }
 
 /** Grows or shrinks the quota. The newest request is removed first, so older ones keep their position in the queue. */
-function resizing(facts: Facts, workload: WorkloadFacts, inUse: number): RoomStep | null {
+function resizing(facts: Facts, workload: WorkloadFacts, inUse: number): QuotaStep | null {
   const additions = facts.queue?.additions ?? [];
   const { replicas } = facts.job.spec.trainers;
   const missing = replicas - sumOf([workload, ...additions]);
@@ -70,7 +70,7 @@ function resizing(facts: Facts, workload: WorkloadFacts, inUse: number): RoomSte
   if (missing === 0) return null;
   const open = additions.findLast(({ state }) => !mayHavePods(state));
   if (open) return { kind: 'withdraw', name: open.name };
-  const spare = roomOf(facts) - Math.max(replicas, inUse);
+  const spare = trainerQuota(facts) - Math.max(replicas, inUse);
   if (spare <= 0) return null;
   const { name, trainers } = additions.findLast(isUsable) ?? workload;
   return spare >= trainers ? { kind: 'withdraw', name } : { kind: 'shrink', name, trainers: trainers - spare };

@@ -5,15 +5,15 @@ import type { PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, type Problem, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isHeld } from './pausing.ts';
-import { type RoomStep, roomOf, roomStep } from './queue-room.ts';
+import { type QuotaStep, quotaStep, trainerQuota } from './queue-room.ts';
 
 /** An action on the Workload: create, update, set or clear PodsReady, requeue, delete or finish. */
 export type WorkloadStep = 'ask' | 'renew' | 'start' | 'stall' | 'giveBack' | 'withdraw' | 'finish';
 
-export type QueueStep = WorkloadStep | RoomStep;
+export type QueueStep = WorkloadStep | QuotaStep;
 
 export function queueStep(facts: Facts, outcome: Outcome | null): QueueStep | null {
-  return roomStep(facts, outcome !== null, trainersNeeded(facts)) ?? workloadStep(facts, outcome);
+  return quotaStep(facts, outcome !== null, trainersNeeded(facts)) ?? workloadStep(facts, outcome);
 }
 
 function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | null {
@@ -58,7 +58,7 @@ export function notAdmitted(facts: Facts): Problem | null {
   if (queue.workload?.state === 'admitted') {
     // A job cannot scale below its minimum, so it must stop to release this quota.
     const evicted = queue.additions.find(({ state }) => state === 'evicted');
-    return evicted && roomOf(facts) < job.spec.trainers.min ? evicted.problem : null;
+    return evicted && trainerQuota(facts) < job.spec.trainers.min ? evicted.problem : null;
   }
   const message = `the job is waiting in the queue ${queue.name}`;
   return queue.workload?.problem ?? { reason: 'WaitingForQuota', message };
@@ -68,7 +68,7 @@ export function notAdmitted(facts: Facts): Problem | null {
 export function trainersAdmitted(facts: Facts): number {
   const { job, queue } = facts;
   const isQueued = queue !== null && queue.name !== null && queue.workload?.state === 'admitted';
-  return Math.min(job.spec.trainers.replicas, isQueued ? roomOf(facts) : Number.POSITIVE_INFINITY);
+  return Math.min(job.spec.trainers.replicas, isQueued ? trainerQuota(facts) : Number.POSITIVE_INFINITY);
 }
 
 export function hasNoPods({ pods, deployments }: Facts): boolean {

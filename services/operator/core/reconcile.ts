@@ -7,7 +7,7 @@ import { type Facts, podsOf } from './facts.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
 import { hasNoPods, isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
 import { statusOf } from './status.ts';
-import { type Ask, waitsForEarlier, wantedPods } from './wanted-pods.ts';
+import { type CoordinatorRequest, waitsForEarlier, wantedPods } from './wanted-pods.ts';
 
 export interface Decision {
   /** True when the job's objects have to exist; existing ones stay as they are. */
@@ -20,7 +20,7 @@ export interface Decision {
   readonly needsWorkspace: boolean;
   readonly replicas: Readonly<Record<PodRole, number>>;
   /** The request to send to the coordinator. */
-  readonly ask: Ask | null;
+  readonly ask: CoordinatorRequest | null;
   /** The next action on the job's Kueue Workloads. */
   readonly queueStep: QueueStep | null;
   /** New value for `trainers.replicas` of the object; null leaves it as it is. */
@@ -47,7 +47,7 @@ export function reconcile(facts: Facts): Decision {
     rescale: outcome === null && ask === null ? advisedReplicas(facts) : null,
     status: statusOf(facts, outcome),
     isDone,
-    isExpired: isDone && isPastTime(facts, outcome),
+    isExpired: isDone && isTtlExpired(facts, outcome),
   };
 }
 
@@ -72,7 +72,7 @@ function advisedReplicas(facts: Facts): number | null {
   return reported.trainersAsked === trainersAdmitted(facts) && advised !== replicas ? advised : null;
 }
 
-function isPastTime({ job, now }: Facts, outcome: Outcome | null): boolean {
+function isTtlExpired({ job, now }: Facts, outcome: Outcome | null): boolean {
   const { ttlSecondsAfterFinished: seconds } = job.spec;
   const ended = job.status?.completionTime;
   if (outcome === null || seconds === undefined || ended === undefined) return false;

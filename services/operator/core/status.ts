@@ -12,7 +12,7 @@ import { servingText } from '@thaw/common/repeat/serving.ts';
 import { adviceText } from '@thaw/common/results/advice-text.ts';
 import { activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
-import { type Facts, isKnownToRun, type ProgressWords, podsOf, trainersAtWork } from './facts.ts';
+import { activeTrainers, type CoordinatorProgress, type Facts, isKnownToRun, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isHeld, pausedOf } from './pausing.ts';
 import { isStopped, trainersNeeded } from './queue.ts';
@@ -27,7 +27,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
   const advice = reported && !outcome ? adviceText(reported) : null;
   const progress = reported?.progress
     ? { ...progressOf(reported.progress, outcome), ...(advice !== null && { advice }) }
-    : before?.progress && keptProgress(before.progress, outcome);
+    : before?.progress && lastProgress(before.progress, outcome);
   const result = resultOf(facts, outcome);
   const serving = servingOf(facts);
   const state = stateOf(facts, outcome);
@@ -59,7 +59,7 @@ function troubleOf(conditions: readonly Condition[]): string | null {
 
 /** Counts the job's trainers. None is ready after the job has ended, even if pods remain. */
 function trainersOf(facts: Facts, isOver: boolean): FineTuneJobStatus['trainers'] {
-  const ready = isOver ? 0 : trainersAtWork(facts);
+  const ready = isOver ? 0 : activeTrainers(facts);
   return {
     replicas: podsOf(facts, 'trainer').length,
     ready,
@@ -85,7 +85,7 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
 /** Decimal places of a loss or an accuracy that are worth showing. */
 const digits = 4;
 
-function progressOf(reported: ProgressWords, outcome: Outcome | null): JobProgressStatus {
+function progressOf(reported: CoordinatorProgress, outcome: Outcome | null): JobProgressStatus {
   const { stageName, epochInStage, step, ratio, remainingSeconds, metrics, phase, phaseRatio } = reported;
   const texts = Object.fromEntries(Object.entries(metrics).map(([name, value]) => [name, value.toFixed(digits)]));
   const remaining = Math.round(remainingSeconds);
@@ -102,7 +102,7 @@ function progressOf(reported: ProgressWords, outcome: Outcome | null): JobProgre
 }
 
 /** The last progress of a job whose coordinator is gone. Drops the time estimate once the job has ended. */
-function keptProgress(progress: JobProgressStatus, outcome: Outcome | null): JobProgressStatus {
+function lastProgress(progress: JobProgressStatus, outcome: Outcome | null): JobProgressStatus {
   const { now, estimatedRemaining, estimatedRemainingSeconds, advice, ...reached } = progress;
   return outcome ? reached : progress;
 }

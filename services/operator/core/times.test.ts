@@ -4,7 +4,7 @@ import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aJob, annotated, someFacts, startedAt } from '../testing/some-facts.ts';
 import { activeSeconds, activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
-import type { ProgressWords } from './facts.ts';
+import type { CoordinatorProgress } from './facts.ts';
 import { isOverdue } from './overdue.ts';
 import { statusOf, timeText } from './status.ts';
 
@@ -103,8 +103,8 @@ test('a job that ends while it has no coordinator keeps its metrics, and has no 
 });
 
 test('progress names the phases that people know, and the time left in whole seconds if there is any', () => {
-  const shown = (changes: Partial<ProgressWords>) => {
-    const progress = { ...(someFacts().coordinator.reported?.progress as ProgressWords), ...changes };
+  const shown = (changes: Partial<CoordinatorProgress>) => {
+    const progress = { ...(someFacts().coordinator.reported?.progress as CoordinatorProgress), ...changes };
     return statusOf(someFacts({ says: { progress } }), null).progress ?? assert.fail('no progress');
   };
   const phases = ['loading', 'evaluate'].map((phase) => shown({ phase }).now);
@@ -122,7 +122,7 @@ test('the minute of a cancelled job starts when it is cancelled, however long it
 
 test('a status omits empty fields: no metrics before the first, and no advice or phase after the end', () => {
   const progress = {
-    ...(someFacts().coordinator.reported?.progress as ProgressWords),
+    ...(someFacts().coordinator.reported?.progress as CoordinatorProgress),
     metrics: {},
     remainingSeconds: 0,
   };

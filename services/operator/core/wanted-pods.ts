@@ -7,7 +7,7 @@ import type { Outcome } from './outcome.ts';
 import { isOverdue } from './overdue.ts';
 import { hasNoPods, isStopped, trainersAdmitted, trainersNeeded } from './queue.ts';
 
-export type Ask =
+export type CoordinatorRequest =
   | { readonly kind: 'scale'; readonly replicas: number }
   | { readonly kind: 'suspend' }
   | { readonly kind: 'resume' }
@@ -15,30 +15,30 @@ export type Ask =
 
 export interface Wanted {
   readonly replicas: Readonly<Record<PodRole, number>>;
-  readonly ask: Ask | null;
+  readonly ask: CoordinatorRequest | null;
 }
 
 /** Reasons for which a pod has no node. */
-const roomless: readonly string[] = ['Unschedulable', 'WaitingForQuota'];
+const unschedulableReasons: readonly string[] = ['Unschedulable', 'WaitingForQuota'];
 
 /** Seconds that a coordinator stays up after the job ends, so that watchers receive the outcome. */
 export const lingerSeconds = 20;
 
 export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
   if (outcome) return { replicas: afterEnd(facts), ask: null };
-  if (waitsForEarlier(facts)) return { replicas: asTheyAre(facts), ask: null };
+  if (waitsForEarlier(facts)) return { replicas: currentReplicas(facts), ask: null };
   // The operator cannot reach this coordinator. Terminating trainers trigger a checkpoint themselves.
-  if (facts.isForeign && !hasNoPods(facts)) return { replicas: inOrder(facts), ask: null };
+  if (facts.isForeign && !hasNoPods(facts)) return { replicas: teardownReplicas(facts), ask: null };
   const reason = facts.job.metadata.annotations?.[annotations.cancelled];
   if (reason !== undefined && facts.coordinator.isReachable) {
-    return { replicas: asTheyAre(facts), ask: { kind: 'cancel', reason } };
+    return { replicas: currentReplicas(facts), ask: { kind: 'cancel', reason } };
   }
   return isStopped(facts) ? suspending(facts) : running(facts);
 }
 
 /** Pods of a running job. Trainers start only after the coordinator has validated the job. */
 function running(facts: Facts): Wanted {
-  const { trainer: now } = asTheyAre(facts);
+  const { trainer: now } = currentReplicas(facts);
   const replicas = trainersAsked(facts);
   const wanted = trainersNeeded(facts);
   const { reported, isReachable } = facts.coordinator;
@@ -46,13 +46,13 @@ function running(facts: Facts): Wanted {
   if (!reported || !isReachable) return { replicas: pods(now), ask: null };
   if (reported.state === 'Suspended') return { replicas: pods(wanted), ask: { kind: 'resume' } };
   if (reported.state === 'Exporting') return { replicas: pods(now), ask: null };
-  const ask: Ask | null = reported.trainersAsked === replicas ? null : { kind: 'scale', replicas };
+  const ask: CoordinatorRequest | null = reported.trainersAsked === replicas ? null : { kind: 'scale', replicas };
   // Kubernetes removes pods first that are not ready, which are the released ones.
-  const areLetGo =
+  const areReleased =
     ask === null &&
     reported.trainersReady <= wanted &&
     podsOf(facts, 'trainer').filter(({ isReady }) => isReady).length <= wanted;
-  return { replicas: pods(wanted >= now || areLetGo ? wanted : now), ask };
+  return { replicas: pods(wanted >= now || areReleased ? wanted : now), ask };
 }
 
 /**
@@ -63,21 +63,23 @@ function trainersAsked(facts: Facts): number {
   const replicas = trainersAdmitted(facts);
   if (facts.coordinator.reported?.state !== 'Gathering') return replicas;
   const pods = podsOf(facts, 'trainer');
-  const unplaced = pods.filter(({ isRunning, problem }) => !isRunning && roomless.includes(problem?.reason ?? ''));
+  const unscheduled = pods.filter(
+    ({ isRunning, problem }) => !isRunning && unschedulableReasons.includes(problem?.reason ?? ''),
+  );
   const refused = facts.deployments.get('trainer')?.refusal ? Math.max(0, replicas - pods.length) : 0;
-  return Math.max(facts.job.spec.trainers.min, replicas - unplaced.length - refused);
+  return Math.max(facts.job.spec.trainers.min, replicas - unscheduled.length - refused);
 }
 
 /** Pods of a suspending job. Trainers terminate first, then the coordinator, then the broker. */
 function suspending(facts: Facts): Wanted {
-  const now = asTheyAre(facts);
+  const now = currentReplicas(facts);
   const { reported, isReachable } = facts.coordinator;
   const hasRun = facts.job.status?.startTime !== undefined || (reported?.trainersReady ?? 0) > 0;
   const isStored = now.coordinator === 0 || !hasRun || reported?.state === 'Suspended';
   if (!isStored && !isOverdue(facts, 'Suspended', 'Suspending')) {
     return { replicas: now, ask: isReachable ? { kind: 'suspend' } : null };
   }
-  return { replicas: inOrder(facts), ask: null };
+  return { replicas: teardownReplicas(facts), ask: null };
 }
 
 /** Whether the job has to wait for pods of an earlier job of this name, which still write into its folder. */
@@ -88,20 +90,20 @@ export function waitsForEarlier({ deployments, earlier }: Facts): boolean {
 function afterEnd(facts: Facts): Wanted['replicas'] {
   const { job, coordinator, now } = facts;
   const ended = job.status?.completionTime;
-  const isHeard = ended !== undefined && now - new Date(ended).getTime() >= lingerSeconds * 1000;
-  if (isHeard || !coordinator.isReachable) return inOrder(facts);
-  return { ...asTheyAre(facts), trainer: 0 };
+  const hasLingered = ended !== undefined && now - new Date(ended).getTime() >= lingerSeconds * 1000;
+  if (hasLingered || !coordinator.isReachable) return teardownReplicas(facts);
+  return { ...currentReplicas(facts), trainer: 0 };
 }
 
 /** Number of pods while the job ends: each role is removed once the pods before it are gone. */
-function inOrder(facts: Facts): Wanted['replicas'] {
-  const { coordinator, broker } = asTheyAre(facts);
+function teardownReplicas(facts: Facts): Wanted['replicas'] {
+  const { coordinator, broker } = currentReplicas(facts);
   const has = (role: PodRole): boolean => facts.pods.some((pod) => pod.role === role);
   if (has('trainer')) return { trainer: 0, coordinator, broker };
   return { trainer: 0, coordinator: 0, broker: has('coordinator') ? broker : 0 };
 }
 
-function asTheyAre({ deployments }: Facts): Wanted['replicas'] {
+function currentReplicas({ deployments }: Facts): Wanted['replicas'] {
   const of = (role: PodRole): number => deployments.get(role)?.replicas ?? 0;
   return { broker: of('broker'), coordinator: of('coordinator'), trainer: of('trainer') };
 }

@@ -8,11 +8,11 @@ import type { Settings } from '../objects/settings.ts';
 import {
   additionTo,
   finished,
-  givenBack,
   type PodSetUpdate,
   shrunk,
   started,
   type Workload,
+  withQuotaReleased,
   workloadOf,
 } from '../objects/workload.ts';
 import { aJob, startedAt } from '../testing/some-facts.ts';
@@ -122,7 +122,7 @@ describe('a Workload', () => {
   it("releases its quota as Kueue's own controllers do", () => {
     const admission = { podSetAssignments: [{ name: 'trainer', count: 2 }] };
     const conditions = [reserved, is('Admitted'), is('Evicted', 'Preempted', 'for b'), is('PodsReady')];
-    const { status } = givenBack({ ...aWorkload(), status: { conditions, admission } }, now);
+    const { status } = withQuotaReleased({ ...aWorkload(), status: { conditions, admission } }, now);
     assert.equal(status?.admission, undefined);
     const said = status?.conditions?.map(({ type, status: found }) => `${type} ${found}`).sort();
     assert.deepEqual(said, [
@@ -139,13 +139,14 @@ describe('a Workload', () => {
     const smaller = shrunk(placed(aWorkload(), 'spot'), 1);
     const trainers = (workload: Workload) => queueFacts(queued(), workload)?.workload?.trainers;
     assert.deepEqual(smaller.status?.reclaimablePods, [{ name: 'trainer', count: 1 }]);
-    assert.deepEqual([trainers(smaller), trainers(givenBack(smaller, now))], [1, 2]);
+    assert.deepEqual([trainers(smaller), trainers(withQuotaReleased(smaller, now))], [1, 2]);
   });
 
   it('returns to the queue at once only if Kueue expects that', () => {
     const requeued = (reason: string) =>
-      givenBack(aWorkload([is('Evicted', reason)]), now).status?.conditions?.find(({ type }) => type === 'Requeued')
-        ?.status;
+      withQuotaReleased(aWorkload([is('Evicted', reason)]), now).status?.conditions?.find(
+        ({ type }) => type === 'Requeued',
+      )?.status;
     assert.deepEqual(['Preempted', 'NodeFailures', 'PodsReadyTimeout'].map(requeued), ['True', 'True', 'False']);
   });
 

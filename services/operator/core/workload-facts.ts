@@ -37,13 +37,13 @@ function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
 function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
   const { metadata, spec, status = {} } = workload;
   const given = status.admission?.podSetAssignments.find(isOfTrainers)?.count;
-  const kept = trainersOf(workload) - (status.reclaimablePods?.find(isOfTrainers)?.count ?? 0);
+  const retained = trainersOf(workload) - (status.reclaimablePods?.find(isOfTrainers)?.count ?? 0);
   return {
     name: metadata.name,
     state: stateOf(workload),
     isActive: spec.active !== false,
     hasStarted: isTrue(workload, 'PodsReady'),
-    trainers: Math.min(given ?? kept, kept),
+    trainers: Math.min(given ?? retained, retained),
     problem: problemOf(workload),
   };
 }
@@ -79,19 +79,21 @@ function stateOf(workload: Workload): WorkloadFacts['state'] {
 
 function problemOf(workload: Workload): Problem {
   const { queueName } = workload.spec;
-  const evicted = isTrue(workload, 'Evicted') ? found(workload, 'Evicted') : undefined;
+  const evicted = isTrue(workload, 'Evicted') ? findCondition(workload, 'Evicted') : undefined;
   const isHeldBack = workload.spec.active === false || isTrue(workload, 'QuotaReserved');
   if (evicted && isHeldBack) return { reason: evicted.reason || 'Evicted', message: evicted.message ?? '' };
   const waits = `waiting in the queue ${queueName}`;
   const open = workload.status?.admissionChecks?.find(({ state }) => state !== 'Ready');
-  const said = open ? `${open.name}: ${open.message || open.state}` : found(workload, 'QuotaReserved')?.message;
-  return { reason: 'WaitingForQuota', message: said ? `${waits}: ${said}` : waits };
+  const detail = open
+    ? `${open.name}: ${open.message || open.state}`
+    : findCondition(workload, 'QuotaReserved')?.message;
+  return { reason: 'WaitingForQuota', message: detail ? `${waits}: ${detail}` : waits };
 }
 
-function found({ status }: Workload, type: string) {
+function findCondition({ status }: Workload, type: string) {
   return status?.conditions?.find((condition) => condition.type === type);
 }
 
 function isTrue(workload: Workload, type: string): boolean {
-  return found(workload, type)?.status === 'True';
+  return findCondition(workload, type)?.status === 'True';
 }

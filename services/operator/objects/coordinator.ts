@@ -9,7 +9,7 @@ import {
   workspaceCache,
   workspaceFolder,
 } from '@thaw/common/cluster/names.ts';
-import { besideWorkspace, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
+import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { apiVersion, jobKind } from '@thaw/common/job/schema/job.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
@@ -77,7 +77,7 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: 10,
       labels: workspaceLabel(claimOf(job)),
-      affinity: besideWorkspace(claimOf(job)),
+      affinity: workspaceAffinity(claimOf(job)),
     },
     job.spec.coordinator,
   );

@@ -1,26 +1,26 @@
 // Kubernetes Events for `kubectl describe`, one per significant change of a condition.
 
-import type { Condition, Conditioned, FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { Condition, FineTuneJob, WithConditions } from '@thaw/common/cluster/fine-tune-job.ts';
 import { managerName } from '@thaw/common/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 
 /** Routine reasons, which produce no Event. */
-const usual = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Evaluating', 'Storing'];
+const routineReasons = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Evaluating', 'Storing'];
 
 /** Reasons that produce a Normal Event. All others produce a Warning. */
-const expected = [
+const normalReasons = [
   ...['Starting', 'Preparing', 'Gathering', 'Training', 'Exporting', 'Trained', 'Testing', 'Chosen'],
   ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota'],
   ...['TrainersStarting', 'TrainersLeaving', 'Cancelled', 'NewCredentials', 'Scheduled'],
 ];
 
 /** The job or sweep that an Event refers to. */
-type Told = Conditioned & Pick<FineTuneJob, 'apiVersion' | 'kind'>;
+type InvolvedObject = WithConditions & Pick<FineTuneJob, 'apiVersion' | 'kind'>;
 
 /** Builds the Events, timestamped `now` because lastTransitionTime does not change when only the reason does. */
 export function eventsOf(
-  job: Told,
-  status: NonNullable<Conditioned['status']>,
+  job: InvolvedObject,
+  status: NonNullable<WithConditions['status']>,
   now: Date,
 ): readonly KubernetesObject[] {
   const before = job.status?.conditions ?? [];
@@ -28,18 +28,18 @@ export function eventsOf(
   return status.conditions
     .filter(({ type, status: is, reason }) => {
       const known = before.find((one) => one.type === type);
-      const isNews = known?.status !== is || known.reason !== reason;
+      const hasChanged = known?.status !== is || known.reason !== reason;
       // Skip Running if another condition reports the outcome, or if only its reason changes, as it does every epoch.
-      const isTold = type === 'Running' && (isOver || (is === 'True' && known?.status === 'True'));
-      return isNews && !usual.includes(reason) && !isTold;
+      const isRedundant = type === 'Running' && (isOver || (is === 'True' && known?.status === 'True'));
+      return hasChanged && !routineReasons.includes(reason) && !isRedundant;
     })
     .map((condition) => eventOf(job, condition, now.toISOString()));
 }
 
-function eventOf({ apiVersion, kind, metadata }: Told, condition: Condition, at: string): KubernetesObject {
+function eventOf({ apiVersion, kind, metadata }: InvolvedObject, condition: Condition, at: string): KubernetesObject {
   const { name, namespace, uid, resourceVersion } = metadata;
   const { type, status, reason, message } = condition;
-  const isWrong = type === 'Degraded' || status === 'Unknown' || !expected.includes(reason);
+  const isWrong = type === 'Degraded' || status === 'Unknown' || !normalReasons.includes(reason);
   return {
     apiVersion: 'v1',
     kind: 'Event',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { V1PodTemplateSpec } from '@kubernetes/client-node';
-import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
+import { workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
 import { aJob } from '../testing/some-facts.ts';
 import { settingsOf } from './settings.ts';
 import { workloadOf } from './workload.ts';
@@ -31,7 +31,7 @@ it('the pods that mount a workspace have its label, and no others', () => {
     templates(changes).map(({ metadata }) => metadata?.labels?.['thaw.dev/workspace']);
   assert.deepEqual(claims({ workspace: { pvc: 'own' } }), [undefined, 'own', undefined]);
   assert.deepEqual(claims({ trainers: { ...trainers, cache: { shared: 'file:team' } } }), [undefined, 'thaw', 'thaw']);
-  assert.deepEqual(templates({ workspace: { pvc: 'own' } })[1]?.spec?.affinity, besideWorkspace('own'));
+  assert.deepEqual(templates({ workspace: { pvc: 'own' } })[1]?.spec?.affinity, workspaceAffinity('own'));
 });
 
 it('each role has its image, its program, its ports, its folders and its time to end', () => {

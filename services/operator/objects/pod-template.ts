@@ -4,7 +4,7 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import {
-  nodesOf,
+  architectureSelector,
   ownArchitecture,
   type PodUsers,
   restrictedContainer,
@@ -63,14 +63,14 @@ export interface Resources {
 export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserFields = {}): unknown {
   const { role, volumes, graceSeconds, labels, annotations, affinity } = parts;
   const { nodeSelector, tolerations = [], priorityClassName, serviceAccountName, template = {} } = fields;
-  const made = {
+  const base = {
     metadata: { labels: { ...labelsOf(job, role), ...labels }, ...(annotations && { annotations }) },
     spec: {
       ...restrictedPod(parts.users),
       terminationGracePeriodSeconds: graceSeconds,
       ...(affinity !== undefined && { affinity }),
       // The operator runs the coordinator image, so its own CPU architecture is the one that the images were built for.
-      nodeSelector: { ...nodesOf(ownArchitecture), ...nodeSelector },
+      nodeSelector: { ...architectureSelector(ownArchitecture), ...nodeSelector },
       ...(priorityClassName !== undefined && { priorityClassName }),
       ...(serviceAccountName !== undefined && { serviceAccountName }),
       tolerations: [...['not-ready', 'unreachable'].map(lostNode), ...tolerations],
@@ -78,7 +78,7 @@ export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserField
       volumes: volumes.map(({ name, source }) => ({ name, ...source })),
     },
   };
-  return overlaid(made, template);
+  return overlaid(base, template);
 }
 
 function container({ role, image, command, env, ports, volumes, resources, ready }: PodParts, fields: UserFields) {

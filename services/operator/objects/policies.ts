@@ -20,8 +20,8 @@ export function policyObjects(job: FineTuneJob, { namespace }: Settings): readon
 
 /** Lets an operator reach the coordinator of a job that it takes over, whose own policy may name another namespace. */
 export function takeoverPolicy(job: FineTuneJob, namespace: string): KubernetesObject {
-  const made = policy(job, 'coordinator', [open(ports.coordinator, [operatorIn(namespace)])]);
-  return { ...made, metadata: { ...made.metadata, name: `${made.metadata.name}-from-${namespace}` } };
+  const base = policy(job, 'coordinator', [open(ports.coordinator, [operatorIn(namespace)])]);
+  return { ...base, metadata: { ...base.metadata, name: `${base.metadata.name}-from-${namespace}` } };
 }
 
 function policy(

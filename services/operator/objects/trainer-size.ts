@@ -83,9 +83,9 @@ export function resizedTemplate(deployment: Deployment, job: FineTuneJob, needs:
 }
 
 /** The entries of `now` whose values in `held` are absent or still the operator's defaults. */
-function untouched(held: Quantities = {}, made: Quantities = {}, now: Quantities = {}): Quantities {
+function untouched(held: Quantities = {}, defaults: Quantities = {}, now: Quantities = {}): Quantities {
   const isOurs = ([name]: [string, unknown]): boolean =>
-    held[name] === undefined || String(held[name]) === String(made[name]);
+    held[name] === undefined || String(held[name]) === String(defaults[name]);
   return Object.fromEntries(Object.entries(now).filter(isOurs));
 }
 

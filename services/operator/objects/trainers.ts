@@ -4,10 +4,10 @@
 import path from 'node:path';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, ports, workspaceFolder } from '@thaw/common/cluster/names.ts';
-import { besideWorkspace, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
+import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
-import { leadsOut } from '@thaw/common/system/leads-out.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { coordinatorAddress } from './coordinator.ts';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
@@ -59,7 +59,7 @@ export function trainerObjects(
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: graceSecondsOf(job),
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
-      ...(isOnOneNode && { affinity: besideWorkspace(claimOf(job)) }),
+      ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
     },
     { ...job.spec.trainers, tolerations: gpus > 0 ? [gpuToleration, ...tolerations] : tolerations },
@@ -75,7 +75,7 @@ function sharedFeatures(job: FineTuneJob): readonly Volume[] {
   const { shared } = job.spec.trainers.cache ?? {};
   if (!shared?.startsWith('file:')) return [];
   const subPath = path.posix.normalize(shared.slice('file:'.length)).replace(/\/$/, '');
-  if (subPath === '' || subPath === '.' || leadsOut(subPath)) return [];
+  if (subPath === '' || subPath === '.' || escapesFolder(subPath)) return [];
   const source = { persistentVolumeClaim: { claimName: claimOf(job) } };
   return [{ name: 'features', mountPath: `${workspaceFolder}/${subPath}`, subPath, source }];
 }

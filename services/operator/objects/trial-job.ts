@@ -4,7 +4,7 @@
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { annotations, labels } from '@thaw/common/cluster/names.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { jobToBegin } from '@thaw/common/sweep/features-for-all.ts';
+import { trialJobWithSharedFeatures } from '@thaw/common/sweep/features-for-all.ts';
 import type { ParsedSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
 import type { KubernetesObject } from './kubernetes.ts';
@@ -19,7 +19,7 @@ export interface TrialJobOptions {
 
 /** Builds a trial's job. Throws JobInvalid if its hyperparameters do not form a valid job. */
 export function trialJob(sweep: FineTuneSweep, { parsed, trial, pause }: TrialJobOptions): KubernetesObject {
-  const { apiVersion, kind, metadata, spec } = jobToBegin(parsed, trial) as KubernetesObject & {
+  const { apiVersion, kind, metadata, spec } = trialJobWithSharedFeatures(parsed, trial) as KubernetesObject & {
     readonly spec: object;
   };
   const job: KubernetesObject & { readonly spec: object } = {

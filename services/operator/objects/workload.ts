@@ -140,27 +140,31 @@ export function shrunk(workload: Workload, trainers: number): Workload {
 
 /** Reports that the job's pods run. Kueue may evict jobs that do not start in time. */
 export function started(workload: Workload, now: Date): Workload {
-  return stated(workload, now, [condition('PodsReady', true, 'Started', 'the required pods are running')]);
+  return withConditions(workload, now, [condition('PodsReady', true, 'Started', 'the required pods are running')]);
 }
 
 /** Reports that a started job is waiting for pods, which starts Kueue's `recoveryTimeout`. */
 export function stalled(workload: Workload, now: Date): Workload {
-  return stated(workload, now, [condition('PodsReady', false, 'WaitForRecovery', 'the job is waiting for pods')]);
+  return withConditions(workload, now, [
+    condition('PodsReady', false, 'WaitForRecovery', 'the job is waiting for pods'),
+  ]);
 }
 
 export function finished(workload: Workload, now: Date, end: { isComplete: boolean; message: string }): Workload {
-  return stated(workload, now, [condition('Finished', true, end.isComplete ? 'Succeeded' : 'Failed', end.message)]);
+  return withConditions(workload, now, [
+    condition('Finished', true, end.isComplete ? 'Succeeded' : 'Failed', end.message),
+  ]);
 }
 
 /** Reasons of an eviction after which a job returns to the queue at once; for the others Kueue decides when. */
 const requeued = ['Preempted', 'NodeFailures'];
 
 /** Releases the quota of an evicted job, once its pods are gone. */
-export function givenBack(workload: Workload, now: Date): Workload {
+export function withQuotaReleased(workload: Workload, now: Date): Workload {
   const evicted = workload.status?.conditions?.find(({ type }) => type === 'Evicted');
   const { reason = 'Pending', message = '' } = evicted ?? {};
   const { admission: _given, reclaimablePods: _spare, ...status } = workload.status ?? {};
-  return stated({ ...workload, status }, now, [
+  return withConditions({ ...workload, status }, now, [
     condition('Requeued', requeued.includes(reason), reason, message),
     condition('QuotaReserved', false, 'Pending', message),
     condition('Admitted', false, 'NoReservation', 'The workload has no reservation'),
@@ -172,13 +176,13 @@ function condition(type: string, isTrue: boolean, reason: string, message: strin
   return { type, status: isTrue ? 'True' : 'False', reason, message };
 }
 
-function stated(workload: Workload, now: Date, said: readonly ObjectCondition[]): Workload {
+function withConditions(workload: Workload, now: Date, updates: readonly ObjectCondition[]): Workload {
   const before = workload.status?.conditions ?? [];
-  const dated = said.map((one) => {
+  const dated = updates.map((one) => {
     const held = before.find(({ type }) => type === one.type);
     const isSame = held?.status === one.status && held.lastTransitionTime !== undefined;
     return { ...one, lastTransitionTime: isSame ? held.lastTransitionTime : now.toISOString() };
   });
-  const others = before.filter(({ type }) => !said.some((one) => one.type === type));
+  const others = before.filter(({ type }) => !updates.some((one) => one.type === type));
   return { ...workload, status: { ...workload.status, conditions: [...others, ...dated] } };
 }

@@ -2,13 +2,13 @@
 
 import os from 'node:os';
 import { onlyNamespaces, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
-import { requiredIn } from '@thaw/common/environment/variables.ts';
+import { requiredVariable } from '@thaw/common/environment/variables.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
-import type { SettingsPlace } from '../adapters/read-settings.ts';
+import type { SettingsSource } from '../adapters/read-settings.ts';
 
 export interface Environment {
-  readonly settings: SettingsPlace;
+  readonly settings: SettingsSource;
   /** The namespaces whose jobs are served; null serves all. */
   readonly namespaces: readonly string[] | null;
   /** This process's identity for leader election. */
@@ -22,7 +22,7 @@ export interface Environment {
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   return {
     settings: {
-      namespace: requiredIn(env, 'THAW_NAMESPACE', 'the namespace of this operator'),
+      namespace: requiredVariable(env, 'THAW_NAMESPACE', 'the namespace of this operator'),
       given: {
         image: env.THAW_IMAGE,
         trainerImage: env.THAW_TRAINER_IMAGE,

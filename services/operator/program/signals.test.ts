@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { endWhenAsked } from './signals.ts';
+import { handleShutdown } from './signals.ts';
 
 function anOperator() {
-  const { own, note, happened } = playedProcess();
-  const ending = endWhenAsked(own, { info: (facts: unknown) => note(facts) });
+  const { own, note, happened } = fakeProcess();
+  const ending = handleShutdown(own, { info: (facts: unknown) => note(facts) });
   ending.signal.addEventListener('abort', () => note('aborted'));
   const lease = { lost: Promise.resolve(), release: () => Promise.resolve().then(() => note('released')) };
   return { ...ending, own, happened, lease };

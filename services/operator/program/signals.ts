@@ -3,7 +3,7 @@
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { HeldLease } from '../adapters/lease.ts';
 
-export interface Ending {
+export interface Shutdown {
   /** Aborts when the operator ends. */
   readonly signal: AbortSignal;
   /** Registers the lease to release on a signal. */
@@ -16,7 +16,7 @@ export interface Ending {
  * Exits on SIGTERM and SIGINT. Even a standby operator needs the handlers, because PID 1 in a container ignores
  * unhandled signals.
  */
-export function endWhenAsked(own: Pick<NodeJS.Process, 'once' | 'exit'>, log: Pick<Logger, 'info'>): Ending {
+export function handleShutdown(own: Pick<NodeJS.Process, 'once' | 'exit'>, log: Pick<Logger, 'info'>): Shutdown {
   const ending = new AbortController();
   let lease: HeldLease | null = null;
   const end = async (reason: string, status: number): Promise<void> => {

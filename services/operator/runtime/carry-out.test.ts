@@ -8,7 +8,7 @@ import { settingsOf } from '../objects/settings.ts';
 import { ApiServer } from '../testing/api-server.ts';
 import { someKey } from '../testing/scripted-coordinator.ts';
 import { aJob, annotated, someFacts } from '../testing/some-facts.ts';
-import { carryOut } from './carry-out.ts';
+import { applyDecision } from './carry-out.ts';
 import { makeObjects } from './job-objects.ts';
 
 const pause = '{"stage":0,"epochs":2,"comparedBy":"loss"}';
@@ -21,7 +21,11 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   const workloads = { template: async () => ({ spec: { nodeSelector: { pool: 'spot' } } }) };
   const trainerNeeds = { processors: 3, memoryBytes: 1, scratchBytes: 1, featureBytes: 0 };
   const facts = someFacts({ job: annotated({ [annotations.pause]: pause }), replicas, says: { trainerNeeds } });
-  await carryOut(facts, reconcile(facts), { api, deployments: { objects, put: () => undefined }, workloads } as never);
+  await applyDecision(facts, reconcile(facts), {
+    api,
+    deployments: { objects, put: () => undefined },
+    workloads,
+  } as never);
   const [, coordinator, trainer] = api.all<Deployment>('Deployment').map(({ spec }) => spec.template?.spec);
   return {
     pools: [coordinator?.nodeSelector?.pool, trainer?.nodeSelector?.pool],
@@ -44,6 +48,6 @@ it('nothing is written for a job that has the pods it should', async () => {
   const api = new ApiServer();
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
   api.writes.length = 0;
-  await carryOut(someFacts(), reconcile(someFacts()), { api } as never);
+  await applyDecision(someFacts(), reconcile(someFacts()), { api } as never);
   assert.deepEqual(api.writes, []);
 });

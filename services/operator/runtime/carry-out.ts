@@ -20,7 +20,7 @@ import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './j
 import type { Takeovers } from './takeovers.ts';
 import type { Workloads } from './workloads.ts';
 
-interface Means {
+interface Dependencies {
   readonly api: KubernetesApi;
   readonly settings: () => Promise<Settings>;
   readonly key: OperatorKey;
@@ -32,15 +32,15 @@ interface Means {
 }
 
 /** Throws ApiRefusal, and SettingInvalid if the operator's settings are invalid. */
-export async function carryOut(facts: Facts, decision: Decision, means: Means): Promise<void> {
-  const { api, settings, key, clock, deployments, links, taken, workloads } = means;
-  const { job, deployments: there } = facts;
+export async function applyDecision(facts: Facts, decision: Decision, dependencies: Dependencies): Promise<void> {
+  const { api, settings, key, clock, deployments, links, taken, workloads } = dependencies;
+  const { job, deployments: existing } = facts;
   if (decision.takesOver) await taken.begin(job);
   if (decision.needsCredentials) {
     await writeCredentials(api, job, { key, now: new Date(clock.wall()) });
     if (facts.isForeign) await taken.finish(job);
   }
-  if (decision.needsObjects && there.size < 3) await makeObjects(api, job, { settings: await settings(), key });
+  if (decision.needsObjects && existing.size < 3) await makeObjects(api, job, { settings: await settings(), key });
   if (decision.needsWorkspace) await makeWorkspace(api, job, await settings());
   if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
   if (decision.ask) await links.ask(job, decision.ask);
@@ -50,22 +50,22 @@ export async function carryOut(facts: Facts, decision: Decision, means: Means): 
     await api.patch(scale, { spec: { replicas: decision.rescale } });
   }
   for (const [role, replicas] of Object.entries(decision.replicas) as [PodRole, number][]) {
-    const deployment = there.get(role);
+    const deployment = existing.get(role);
     if (!(deployment || decision.needsObjects) || deployment?.replicas === replicas) continue;
     const path = pathOf('Deployment', job.metadata.namespace, roleName(job.metadata, role));
-    const template = replicas > 0 && !deployment?.replicas ? await templateOf(facts, role, means) : null;
+    const template = replicas > 0 && !deployment?.replicas ? await templateOf(facts, role, dependencies) : null;
     deployments.put(
       await api.patchByName<Deployment>(path, { spec: { replicas, ...(template !== null && { template }) } }),
     );
   }
-  if (decision.isDone && there.size > 0) await removeObjects(api, job);
+  if (decision.isDone && existing.size > 0) await removeObjects(api, job);
 }
 
 /** Patches for a role's template while it has no pods: trainer resources, a trial's pause point and Kueue placement. */
 async function templateOf(
   { job, coordinator }: Facts,
   role: PodRole,
-  { deployments, workloads }: Means,
+  { deployments, workloads }: Dependencies,
 ): Promise<unknown> {
   const needs = coordinator.reported?.trainerNeeds;
   const held = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);

@@ -32,7 +32,7 @@ async function aLink(context: TestContext) {
     await once(news, key);
     return links.facts(job, true);
   };
-  return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.say(status)) };
+  return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.report(status)) };
 }
 
 it("the coordinator's status becomes the facts, with trainersAsked defaulted for 0.1.0", async (context) => {

@@ -4,21 +4,21 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { type CoordinatorLink, type LinkOptions, linkCoordinator } from '../adapters/coordinator-link.ts';
 import type { CoordinatorFacts } from '../core/facts.ts';
-import type { Ask } from '../core/wanted-pods.ts';
+import type { CoordinatorRequest } from '../core/wanted-pods.ts';
 import { coordinatorAddress } from '../objects/coordinator.ts';
 
 export interface CoordinatorLinks {
   /** Returns the coordinator's status. `isWanted` is whether a coordinator pod exists or is about to. */
   facts(job: FineTuneJob, isWanted: boolean): Promise<CoordinatorFacts>;
   /** Sends a request to the coordinator. Repeats are suppressed until its reported state changes. */
-  ask(job: FineTuneJob, what: Ask): Promise<void>;
+  ask(job: FineTuneJob, what: CoordinatorRequest): Promise<void>;
   /** Whether the connection is too new for a missing response to mean anything. */
   isConnecting(key: string): boolean;
   drop(key: string): void;
   close(): void;
 }
 
-interface Held {
+interface OpenLink {
   readonly uid: string;
   readonly link: CoordinatorLink;
   readonly openedAt: number;
@@ -37,20 +37,20 @@ const silent: CoordinatorFacts = { reported: null, isReachable: false };
 const connectingMilliseconds = 3000;
 
 export function coordinatorLinks({ access, log, changed }: LinksOptions): CoordinatorLinks {
-  const links = new Map<string, Held>();
+  const links = new Map<string, OpenLink>();
   const keyOf = ({ metadata }: FineTuneJob): string => `${metadata.namespace}/${metadata.name}`;
   const drop = (key: string): void => {
     links.get(key)?.link.close();
     links.delete(key);
   };
-  const open = async (job: FineTuneJob): Promise<Held> => {
+  const open = async (job: FineTuneJob): Promise<OpenLink> => {
     const key = keyOf(job);
     const link = linkCoordinator({
       address: coordinatorAddress(job),
       ...(await access(job)),
       changed: () => changed(key),
     });
-    const held: Held = { uid: job.metadata.uid, link, openedAt: performance.now(), asked: '' };
+    const held: OpenLink = { uid: job.metadata.uid, link, openedAt: performance.now(), asked: '' };
     links.set(key, held);
     return held;
   };

@@ -92,7 +92,7 @@ it('a job gets its Secret, its objects, a workspace when needed, and trainers of
   api.put(aPod(job, 'coordinator', { spec: { volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] } }));
   await api.until(hasWorkspace);
   const trainerNeeds = { processors: 3, memoryBytes: 5 * 2 ** 20, scratchBytes: 2 ** 20, featureBytes: 0 };
-  coordinator.say({ state: 'Gathering', trainersWanted: 2, trainerNeeds });
+  coordinator.report({ state: 'Gathering', trainersWanted: 2, trainerNeeds });
   await api.until(() => current()?.status?.state === 'Gathering');
   const { replicas, template } = deployment('trainer')?.spec ?? {};
   const requests = template?.spec.containers[0]?.resources?.requests;
@@ -115,7 +115,7 @@ it('a job that scales itself takes the advised number, and its coordinator is as
   await makeObjects(api, job, { settings, key: someKey });
   for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });
   const coordinator = await scriptedCoordinator(context, job);
-  coordinator.say({ ...training, advice: { trainers: 5 } });
+  coordinator.report({ ...training, advice: { trainers: 5 } });
   await start();
   await untilReplicas(1, 1, 5);
   assert.deepEqual([current()?.spec.trainers.replicas, coordinator.asked], [5, ['Scale {"replicas":5}']]);
@@ -125,10 +125,10 @@ it('after the end the coordinator lingers, then the objects go, and the job when
   const cluster = await aCluster(context, { ttlSecondsAfterFinished: 60 });
   const { api, job, current, pass, replicas } = cluster;
   const coordinator = await scriptedCoordinator(context, job);
-  coordinator.say(training);
+  coordinator.report(training);
   await cluster.start();
   await cluster.untilReplicas(1, 1, 2);
-  coordinator.say({ state: 'Succeeded', weightsDigest: 'sha256:w' });
+  coordinator.report({ state: 'Succeeded', weightsDigest: 'sha256:w' });
   await api.until(() => current()?.status?.state === 'Complete');
   await pass(19_999);
   assert.deepEqual([replicas(), current()?.status?.result?.weightsDigest], [[1, 1, 0], 'sha256:w']);

@@ -21,7 +21,7 @@ import type { Deployment, KubernetesObject, Pod } from '../objects/kubernetes.ts
 import type { OperatorKey } from '../objects/operator-key.ts';
 import type { Settings } from '../objects/settings.ts';
 import type { Workload } from '../objects/workload.ts';
-import { carryOut } from './carry-out.ts';
+import { applyDecision } from './carry-out.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
@@ -56,12 +56,12 @@ export interface Operator {
 }
 
 /** Resync interval of all jobs, for deadlines and cleanup. */
-const lookMilliseconds = 2000;
+const resyncMilliseconds = 2000;
 const workers = 4;
 
 export function runOperator(options: OperatorOptions): Operator {
   const { api, settings, onlyNamespace, clock, log, signal } = options;
-  const queue = workQueue({ work: (key) => look(key), workers });
+  const queue = workQueue({ work: (key) => reconcileKey(key), workers });
   const watched = <T extends KubernetesObject>(kind: string, changed: (object: T) => void, managed = true): Mirror<T> =>
     mirror({
       api,
@@ -115,7 +115,7 @@ export function runOperator(options: OperatorOptions): Operator {
     written: (job) => jobs.put(job),
   });
 
-  const look = async (key: string): Promise<void> => {
+  const reconcileKey = async (key: string): Promise<void> => {
     await ready;
     const job = jobs.objects.get(key);
     if (!job || job.metadata.deletionTimestamp || !isOwn(job)) {
@@ -132,7 +132,7 @@ export function runOperator(options: OperatorOptions): Operator {
       }
       const facts = await factsOf(job);
       const decision = reconcile(facts);
-      await carryOut(facts, decision, { ...options, deployments, links, taken, workloads });
+      await applyDecision(facts, decision, { ...options, deployments, links, taken, workloads });
       refusals.forget(job.metadata.uid);
       if (!links.isConnecting(key)) await statuses.write(job, decision.status);
       if (decision.isExpired)
@@ -182,8 +182,8 @@ export function runOperator(options: OperatorOptions): Operator {
 
   const timer = setInterval(() => {
     for (const key of jobs.objects.keys()) queue.add(key);
-    sweeps.lookAtAll();
-  }, lookMilliseconds);
+    sweeps.resync();
+  }, resyncMilliseconds);
   signal.addEventListener('abort', () => {
     clearInterval(timer);
     links.close();

@@ -8,7 +8,7 @@ import { pathOf } from '../adapters/resource-paths.ts';
 import { isLeftToOther } from '../core/other-operators.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 
-type Placed = Pick<FineTuneJob, 'metadata'>;
+type Namespaced = Pick<FineTuneJob, 'metadata'>;
 
 interface OwnJobsOptions extends Pick<MirrorOptions<Deployment>, 'api' | 'log' | 'signal'> {
   readonly onlyNamespace: string | null;
@@ -16,8 +16,8 @@ interface OwnJobsOptions extends Pick<MirrorOptions<Deployment>, 'api' | 'log' |
 }
 
 export interface OwnJobs {
-  isOwn(object: Placed): boolean;
-  own<T extends Placed>(all: ReadonlyMap<string, T>): ReadonlyMap<string, T>;
+  isOwn(object: Namespaced): boolean;
+  own<T extends Namespaced>(all: ReadonlyMap<string, T>): ReadonlyMap<string, T>;
   /** Resolves once the operators that are there have been read. */
   readonly filled: Promise<void>;
 }

@@ -50,17 +50,17 @@ async function planOf({ apiVersion, kind, metadata, spec }: FineTuneSweep): Prom
 }
 
 function readParsed({ text, fileName }: { readonly text: string; readonly fileName: string }): ParsedSweep {
-  const parsed = withoutPlaces(fileName, () => parseSweep({ text, fileName, named: null, set: [] }));
-  return { ...parsed, trialJob: (...values) => withoutPlaces(fileName, () => parsed.trialJob(...values)) };
+  const parsed = withoutLocations(fileName, () => parseSweep({ text, fileName, named: null, set: [] }));
+  return { ...parsed, trialJob: (...values) => withoutLocations(fileName, () => parsed.trialJob(...values)) };
 }
 
 /** Strips line and column numbers from errors, because they refer to generated text that the user never sees. */
-function withoutPlaces<T>(fileName: string, work: () => T): T {
+function withoutLocations<T>(fileName: string, work: () => T): T {
   try {
     return work();
   } catch (thrown) {
     const { code, message } = toThawError(thrown);
-    const places = new RegExp(`^${fileName}:\\d+:\\d+: `, 'gm');
-    throw new ThawError(code, message.replace(places, ''), { cause: thrown });
+    const locations = new RegExp(`^${fileName}:\\d+:\\d+: `, 'gm');
+    throw new ThawError(code, message.replace(locations, ''), { cause: thrown });
   }
 }

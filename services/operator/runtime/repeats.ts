@@ -23,13 +23,13 @@ export async function repeatJob(job: FineTuneJob, { api, jobs, now }: RepeatOpti
     .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid))
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const { begin, change, remove, status } = reconcileRepeat({ job, runs, now });
-  const place = (name: string): string => pathOf(jobKind, namespace, name);
+  const runPath = (name: string): string => pathOf(jobKind, namespace, name);
   if (begin !== null) {
     await api.create(repeatedRun(job, begin));
     // Cache the run without waiting for the watch, or the next reconciliation would start another one.
-    jobs.put(await api.get<HeldJob>(place(begin)));
+    jobs.put(await api.get<HeldJob>(runPath(begin)));
   }
-  if (change) jobs.put(await api.patch<HeldJob>(place(change.run), change.body));
-  for (const { metadata } of remove) await api.remove(place(metadata.name), metadata);
+  if (change) jobs.put(await api.patch<HeldJob>(runPath(change.run), change.body));
+  for (const { metadata } of remove) await api.remove(runPath(metadata.name), metadata);
   return status;
 }

@@ -46,7 +46,7 @@ export function statusWriter({ api, log, monotonic, wall, written }: StatusWrite
     const { namespace, name, uid } = job.metadata;
     if (isDeepStrictEqual(job.status, status)) return;
     const isDue = monotonic() - (writtenAt.get(uid) ?? 0) >= progressMilliseconds;
-    if (!isDue && isDeepStrictEqual(lasting(job.status), lasting(status))) return;
+    if (!isDue && isDeepStrictEqual(withoutProgress(job.status), withoutProgress(status))) return;
     const path = `${pathOf(jobKind, namespace, name)}/status`;
     written(await api.replace<FineTuneJob & KubernetesObject>(path, { ...job, status }));
     writtenAt.set(uid, monotonic());
@@ -83,7 +83,7 @@ export function statusWriter({ api, log, monotonic, wall, written }: StatusWrite
 }
 
 /** The status without the fields that change with every step. */
-function lasting(status: FineTuneJobStatus | undefined): unknown {
+function withoutProgress(status: FineTuneJobStatus | undefined): unknown {
   if (!status) return undefined;
   const { progress, conditions, ...rest } = status;
   // The message of a running job counts steps and trainers.

@@ -62,12 +62,12 @@ const aMoment = () => new Promise((resolve) => setTimeout(resolve, 20));
 
 it('a trial is in the status before its job is made, and another operator continues from there', async () => {
   const server = aServer();
-  server.begin().lookAtAll();
+  server.begin().resync();
   await server.settled;
   assert.deepEqual(server.calls, ['status with 1 trials', 'create digits-sweep-1']);
   const [job] = server.jobs.objects.values();
   assert.deepEqual([job?.metadata.ownerReferences?.[0]?.uid, job?.spec.train.seed], ['sweep-1', 7]);
-  server.begin().lookAtAll();
+  server.begin().resync();
   await aMoment();
   assert.equal(server.jobs.objects.size, 1, 'the first one has yet to find room');
   assert.equal(server.calls.filter((call) => call.startsWith('create')).length, 1);
@@ -75,7 +75,7 @@ it('a trial is in the status before its job is made, and another operator contin
 
 it('a quota on jobs is the reason that the sweep gives', async () => {
   const server = aServer('exceeded quota: small');
-  server.begin().lookAtAll();
+  server.begin().resync();
   await server.settled;
   await aMoment();
   assert.equal(server.status()?.reason, 'QuotaExceeded');
@@ -115,7 +115,7 @@ it('a refused trial is tried again after two seconds, and then the refusal is no
   for (const passed of [1999, 2000]) {
     assert.equal(api.all('FineTuneJob').length, 0);
     time.passed = passed;
-    loop.lookAtAll();
+    loop.resync();
     await settled();
   }
   assert.equal(api.all('FineTuneJob').length, 1);

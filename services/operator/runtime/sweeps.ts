@@ -44,18 +44,18 @@ export interface Sweeps {
   readonly objects: ReadonlyMap<string, FineTuneSweep>;
   /** Enqueues the job's sweep, if the job is a trial. */
   jobChanged(job: HeldJob): void;
-  lookAtAll(): void;
+  resync(): void;
 }
 
 export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: SweepsOptions): Sweeps {
-  const queue = workQueue({ work: (key) => look(key), workers: 1 });
+  const queue = workQueue({ work: (key) => reconcileKey(key), workers: 1 });
   const sweeps = watch((sweep) => queue.add(keyOf(sweep)));
   const reader = sweepReader();
   const refusals = refusedJobs(() => clock.monotonic());
   /** The API server's last rejection by sweep uid, until a reconciliation succeeds. */
   const refused = new Map<string, Problem>();
 
-  const look = async (key: string): Promise<void> => {
+  const reconcileKey = async (key: string): Promise<void> => {
     await Promise.all([ready, sweeps.filled]);
     const sweep = sweeps.objects.get(key);
     if (!sweep) return;
@@ -66,7 +66,7 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
       const facts = await factsOf(sweep);
       const { status, changes } = reconcileSweep(facts);
       await write(sweep, status);
-      for (const change of changes) await carryOut(facts, change);
+      for (const change of changes) await applyChange(facts, change);
       refusals.forget(uid);
       refused.delete(uid);
     } catch (thrown) {
@@ -76,11 +76,11 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
 
   const factsOf = async (sweep: HeldSweep): Promise<SweepFacts> => {
     const { namespace, uid } = sweep.metadata;
-    const beside = [...jobs.objects.values()].filter((job) => job.metadata.namespace === namespace);
+    const inNamespace = [...jobs.objects.values()].filter((job) => job.metadata.namespace === namespace);
     return {
       sweep,
       read: await reader.read(sweep),
-      jobs: new Map(beside.map((job) => [job.metadata.name, job])),
+      jobs: new Map(inNamespace.map((job) => [job.metadata.name, job])),
       refusal: refused.get(uid) ?? null,
       now: clock.wall(),
     };
@@ -92,14 +92,14 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
     const path = `${pathOf(sweepKind, namespace, name)}/status`;
     sweeps.put(await api.replace<HeldSweep>(path, { ...sweep, status }));
     // A waiting trial is reported by the Events of its own job.
-    const told = status.conditions.filter(({ type, status: is }) => type !== 'Running' || is === 'True');
-    for (const event of eventsOf(sweep, { conditions: told }, new Date(clock.wall()))) {
+    const reported = status.conditions.filter(({ type, status: is }) => type !== 'Running' || is === 'True');
+    for (const event of eventsOf(sweep, { conditions: reported }, new Date(clock.wall()))) {
       // A lost Event is harmless, because the status has the same information.
       await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'could not create an event'));
     }
   };
 
-  const carryOut = async ({ sweep, read }: SweepFacts, change: TrialChange): Promise<void> => {
+  const applyChange = async ({ sweep, read }: SweepFacts, change: TrialChange): Promise<void> => {
     const { namespace } = sweep.metadata;
     if (change.kind === 'patch') {
       jobs.put(await api.patch<HeldJob>(pathOf(jobKind, namespace, change.name), change.body));
@@ -132,7 +132,7 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
       const sweep = metadata.labels?.[labels.sweep];
       if (sweep !== undefined) queue.add(`${metadata.namespace}/${sweep}`);
     },
-    lookAtAll() {
+    resync() {
       for (const key of sweeps.objects.keys()) queue.add(key);
     },
   };

@@ -9,7 +9,7 @@ import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { QueueFacts } from '../core/facts.ts';
 import type { QueueStep, WorkloadStep } from '../core/queue.ts';
-import type { RoomStep } from '../core/queue-room.ts';
+import type { QuotaStep } from '../core/queue-room.ts';
 import { queueFacts } from '../core/workload-facts.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import { flavorsOf, placedTemplate, type ResourceFlavor } from '../objects/placement.ts';
@@ -17,11 +17,11 @@ import type { Settings } from '../objects/settings.ts';
 import {
   additionTo,
   finished,
-  givenBack,
   shrunk,
   stalled,
   started,
   type Workload,
+  withQuotaReleased,
   workloadOf,
 } from '../objects/workload.ts';
 
@@ -76,7 +76,7 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
     async carryOut(job, step) {
       if (!mirror) return;
       const context = { api, mirror, job, now: new Date(clock.wall()) };
-      return typeof step === 'string' ? changeWorkload(context, step, make) : changeRoom(context, step);
+      return typeof step === 'string' ? changeWorkload(context, step, make) : changeQuota(context, step);
     },
     async template(job, role, held) {
       const workload = mirror && workloadFor(mirror, job);
@@ -106,29 +106,29 @@ async function changeWorkload(
     case 'renew':
       return mirror.put(await api.patch<Workload>(pathTo(workload), { spec: (await make(job)).spec }));
     case 'stall':
-      return tell(context, stalled(workload, now));
+      return writeStatus(context, stalled(workload, now));
     case 'finish': {
       const isComplete = conditionOf(job, 'Complete')?.status === 'True';
       const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job has ended';
-      return tell(context, finished(workload, now, { isComplete, message }));
+      return writeStatus(context, finished(workload, now, { isComplete, message }));
     }
     default:
-      return changeRoom(context, { kind: step, name: workload.metadata.name });
+      return changeQuota(context, { kind: step, name: workload.metadata.name });
   }
 }
 
-async function changeRoom(context: StepContext, step: RoomStep): Promise<void> {
+async function changeQuota(context: StepContext, step: QuotaStep): Promise<void> {
   if (step.kind === 'add') return add(context, step.trainers);
   const { api, mirror, job, now } = context;
   const workload = mirror.objects.get(`${job.metadata.namespace}/${step.name}`);
   if (!workload) return;
   switch (step.kind) {
     case 'start':
-      return tell(context, started(workload, now));
+      return writeStatus(context, started(workload, now));
     case 'shrink':
-      return tell(context, shrunk(workload, step.trainers));
+      return writeStatus(context, shrunk(workload, step.trainers));
     case 'giveBack':
-      return tell(context, givenBack(workload, now));
+      return writeStatus(context, withQuotaReleased(workload, now));
     case 'decline':
       return mirror.put(await api.patch<Workload>(pathTo(workload), { spec: { active: false } }));
     case 'withdraw':
@@ -148,8 +148,8 @@ async function add({ api, mirror, job }: StepContext, trainers: number): Promise
   await api.create(additionTo(first, { name, trainers, nodeLabels }));
 }
 
-async function tell({ api, mirror }: StepContext, told: Workload): Promise<void> {
-  mirror.put(await api.replace<Workload>(`${pathTo(told)}/status`, told));
+async function writeStatus({ api, mirror }: StepContext, workload: Workload): Promise<void> {
+  mirror.put(await api.replace<Workload>(`${pathTo(workload)}/status`, workload));
 }
 
 function readFlavors(api: KubernetesApi, workload: Workload, role: PodRole): Promise<ResourceFlavor[]> {

@@ -28,18 +28,18 @@ export class ApiServer implements KubernetesApi {
   /** Stores an object as another client would. An object without a namespace is cluster-scoped. */
   put<T extends KubernetesObject>(object: T): T {
     const stored = this.#versioned(object);
-    this.#objects.set(placeOf(stored), stored);
+    this.#objects.set(objectPath(stored), stored);
     this.#notify('MODIFIED', stored);
     return stored;
   }
 
   /** Merges changes into an object as another client would. */
   change(object: KubernetesObject, changes: object): void {
-    this.put(overlaid(this.#at(placeOf(object)), changes) as KubernetesObject);
+    this.put(overlaid(this.#at(objectPath(object)), changes) as KubernetesObject);
   }
 
   delete(object: KubernetesObject): void {
-    this.#objects.delete(placeOf(object));
+    this.#objects.delete(objectPath(object));
     this.#notify('DELETED', this.#versioned(object));
   }
 
@@ -63,7 +63,7 @@ export class ApiServer implements KubernetesApi {
 
   async create(object: KubernetesObject): Promise<boolean> {
     this.#note('create', object);
-    if (this.#objects.has(placeOf(object))) return false;
+    if (this.#objects.has(objectPath(object))) return false;
     this.put({ ...object, metadata: { uid: `${this.#changes.length}-made`, generation: 1, ...object.metadata } });
     return true;
   }
@@ -101,16 +101,16 @@ export class ApiServer implements KubernetesApi {
 
   async stream(path: string, signal: AbortSignal): Promise<AsyncIterable<string>> {
     const lines = new PassThrough();
-    let told = Number(queryOf(path).get('resourceVersion'));
-    const tell = (): void => {
-      const changes = this.#changes.slice(told).filter(({ object }) => isListed(object, path));
-      told = this.#changes.length;
+    let sent = Number(queryOf(path).get('resourceVersion'));
+    const flush = (): void => {
+      const changes = this.#changes.slice(sent).filter(({ object }) => isListed(object, path));
+      sent = this.#changes.length;
       for (const change of changes) lines.write(`${JSON.stringify(change)}\n`);
     };
-    tell();
-    this.#events.on('change', tell);
+    flush();
+    this.#events.on('change', flush);
     signal.addEventListener('abort', () => {
-      this.#events.off('change', tell);
+      this.#events.off('change', flush);
       lines.end();
     });
     return lines;
@@ -145,7 +145,7 @@ export class ApiServer implements KubernetesApi {
   }
 }
 
-function placeOf({ kind, metadata }: KubernetesObject): string {
+function objectPath({ kind, metadata }: KubernetesObject): string {
   return pathOf(kind, metadata.namespace || null, metadata.name);
 }
 

@@ -37,7 +37,7 @@ export interface ScriptedCoordinator {
   /** Why requests are refused; null accepts them. */
   refusal: string | null;
   /** Sends a status to all current and future watchers. */
-  say(status: JobStatus): void;
+  report(status: JobStatus): void;
   /** Ends every watch. */
   hangUp(): void;
   /** Resolves once this many requests have arrived. */
@@ -51,12 +51,12 @@ export async function scriptedCoordinator(context: TestContext, job: FineTuneJob
   const [ca, cert, key] = certificateKeys('coordinator').map((name) => Buffer.from(secret[name] ?? ''));
   const watchers = new Set<ServerWritableStream<unknown, JobUpdate>>();
   const news = new EventEmitter();
-  let said: JobStatus | null = null;
+  let current: JobStatus | null = null;
   const coordinator: ScriptedCoordinator = {
     asked: [],
     refusal: null,
-    say(status) {
-      said = status;
+    report(status) {
+      current = status;
       for (const watcher of watchers) watcher.write({ status });
     },
     hangUp() {
@@ -78,7 +78,7 @@ export async function scriptedCoordinator(context: TestContext, job: FineTuneJob
     Watch(watcher: ServerWritableStream<unknown, JobUpdate>) {
       if (watcher.metadata.get(tokenKey)[0] !== secret[credentialKeys.token]) return void watcher.end();
       watchers.add(watcher.once('cancelled', () => watchers.delete(watcher)));
-      watcher.write(said ? { status: said } : {});
+      watcher.write(current ? { status: current } : {});
     },
   });
   context.after(() => server.forceShutdown());

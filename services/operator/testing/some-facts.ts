@@ -8,7 +8,7 @@ import {
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import { apiVersion, type JobSpec, jobKind, jobSchema } from '@thaw/common/job/schema/job.ts';
-import type { CoordinatorWords, Facts, GonePod, PodFacts } from '../core/facts.ts';
+import type { CoordinatorStatus, Facts, GonePod, PodFacts } from '../core/facts.ts';
 
 export const startedAt = new Date('2026-01-01T00:00:00Z').getTime();
 
@@ -75,7 +75,7 @@ export function aGonePod(role: PodRole, changes: Partial<GonePod> = {}): GonePod
   };
 }
 
-const words: CoordinatorWords = {
+const defaultStatus: CoordinatorStatus = {
   state: 'Training',
   reason: '',
   message: 'training head',
@@ -103,7 +103,7 @@ const words: CoordinatorWords = {
 export interface SomeFacts extends Partial<Omit<Facts, 'deployments' | 'coordinator'>> {
   readonly replicas?: Partial<Record<PodRole, number>>;
   /** The coordinator's status, or null if it is unreachable. */
-  readonly says?: Partial<CoordinatorWords> | null;
+  readonly says?: Partial<CoordinatorStatus> | null;
 }
 
 export function someFacts({ replicas, says = {}, ...changes }: SomeFacts = {}): Facts {
@@ -115,7 +115,9 @@ export function someFacts({ replicas, says = {}, ...changes }: SomeFacts = {}): 
     ),
     pods: [aPod('broker'), aPod('coordinator'), aPod('trainer'), aPod('trainer', { name: 'digits-0a1b2-trainer-y' })],
     coordinator:
-      says === null ? { reported: null, isReachable: false } : { reported: { ...words, ...says }, isReachable: true },
+      says === null
+        ? { reported: null, isReachable: false }
+        : { reported: { ...defaultStatus, ...says }, isReachable: true },
     isForeign: false,
     gone: [],
     earlier: [],

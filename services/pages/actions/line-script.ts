@@ -6,7 +6,7 @@ const pixelsOfTime = 76;
 /** Seconds visible at maximum zoom. */
 const shownSeconds = 20;
 
-export const lineScript = `
+export const timelineScript = `
 function clock(seconds) {
   const [hours, minutes, rest] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, Math.floor(seconds) % 60];
   const two = (part) => String(part).padStart(2, '0');

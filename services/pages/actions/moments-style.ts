@@ -1,9 +1,9 @@
 // CSS of the action segments page: the table is next to the video (below it on phones), and the timeline spans the
 // page.
 
-const colours = [1, 2, 3, 4, 5, 6] as const;
+const colors = [1, 2, 3, 4, 5, 6] as const;
 
-export const momentsStyle = `
+export const segmentsStyle = `
 [hidden]{display:none!important}
 .videos{position:static}
 .videos li{color:var(--muted)}
@@ -37,7 +37,7 @@ kbd{font:inherit;border:1px solid var(--rule);border-radius:4px;padding:0 .35em;
 .checked .lane .found{top:.85rem}
 .lane .truth{top:.3rem;height:.35rem;background:var(--text)}
 .lane .chosen{outline:2px solid var(--text);outline-offset:1px;z-index:1}
-${colours.map((i) => `.stripe-${i}{color:var(--c${i})}`).join('')}
+${colors.map((i) => `.stripe-${i}{color:var(--c${i})}`).join('')}
 .over{position:absolute;inset:0 0 0 var(--names);pointer-events:none;overflow:hidden}
 .head{position:absolute;top:0;bottom:0;width:2px;margin-left:-1px;background:var(--bad);z-index:1}
 .listed{grid-area:listed;contain:size;overflow:auto;position:relative}

@@ -4,7 +4,7 @@
 /** Maximum distance in pixels at which a mouse click or a touch selects a segment. */
 const [nearMouse, nearFinger] = [6, 14];
 /** For this many seconds after a selected segment starts, the keys step from that segment instead of the playhead. */
-const justBegun = 1.5;
+const graceSeconds = 1.5;
 
 export const playerScript = `
 function watch(section) {
@@ -54,7 +54,7 @@ function watch(section) {
   };
   const step = (by) => {
     const shown = found.filter(({ row }) => !row.hidden);
-    const index = Math.abs(at - chosen?.start) < ${justBegun} ? shown.indexOf(chosen) : -1;
+    const index = Math.abs(at - chosen?.start) < ${graceSeconds} ? shown.indexOf(chosen) : -1;
     const next = by > 0 ? shown.find(({ start }) => start > at) : shown.findLast(({ start }) => start <= at);
     const segment = index < 0 ? next : shown[index + by];
     if (segment) choose(segment);

@@ -6,7 +6,7 @@ import { type Markup, markup } from '../markup.ts';
 import type { ShownVideo } from './video-moments.ts';
 
 export function playerMarkup({ name, path: file }: ShownVideo): Markup {
-  const source = file === null ? null : markup` src="${addressOf(file)}"`;
+  const source = file === null ? null : markup` src="${urlOf(file)}"`;
   const copy = `${path.basename(name, path.extname(name))}.h264.mp4`;
   const command = `ffmpeg -i ${shellWord(name)} -pix_fmt yuv420p ${shellWord(copy)}`;
   const why =
@@ -19,6 +19,6 @@ unsupported: convert it with <code>${command}</code> and choose the copy.`;
 }
 
 /** Converts a path to a URL, escaping characters such as # and %. */
-function addressOf(file: string): string {
+function urlOf(file: string): string {
   return file.split(path.sep).map(encodeURIComponent).join('/');
 }

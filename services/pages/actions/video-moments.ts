@@ -1,12 +1,12 @@
 // A video with its action segments, as input for the segments page.
 
-import type { FoundMoment, Moment } from '@thaw/common/objectives/action-detection/found-moment.ts';
+import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/found-moment.ts';
 
-export interface VideoMoments {
+export interface VideoSegments {
   readonly video: ShownVideo;
-  readonly moments: readonly FoundMoment[];
+  readonly moments: readonly PredictedSegment[];
   /** The ground-truth segments, if known. */
-  readonly truths?: readonly Moment[];
+  readonly truths?: readonly ActionSegment[];
 }
 
 export interface ShownVideo {

@@ -1,22 +1,22 @@
 // One video on the action segments page: a player, a timeline with a track per class, and a table of segments. The
 // page's script draws the table's segments on the tracks.
 
-import type { FoundMoment, Moment } from '@thaw/common/objectives/action-detection/found-moment.ts';
+import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/found-moment.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../markup.ts';
-import { type Column, note, numbers, tableMarkup } from '../parts.ts';
+import { type Column, collapsible, note, tableMarkup } from '../parts.ts';
 import { playerMarkup } from './player.ts';
-import type { VideoMoments } from './video-moments.ts';
+import type { VideoSegments } from './video-moments.ts';
 
 /** Returns the anchor id of a video's section from its zero-based index. */
-export const idOf = (place: number): string => `video-${place + 1}`;
+export const idOf = (index: number): string => `video-${index + 1}`;
 
-const steering = markup`<div class="steering">
+const controls = markup`<div class="steering">
 <span><button type="button" name="previous">Previous</button> <button type="button" name="next">Next</button></span>
 <label>Confidence threshold <input type="range" name="score" min="0" max="1" step="0.01" value="0"><output></output></label>
 <label>Zoom <input type="range" name="zoom" min="0" max="1" step="any" value="0"></label></div>`;
 
-export function videoSection({ video, moments, truths = [] }: VideoMoments, place: number): Markup {
+export function videoSection({ video, moments, truths = [] }: VideoSegments, index: number): Markup {
   const classes = [...new Set([...moments, ...truths].map((one) => one.class))].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );
@@ -26,30 +26,34 @@ export function videoSection({ video, moments, truths = [] }: VideoMoments, plac
     return markup`<div class="track"><b title="${name}">${name}</b><div class="lane stripe-${1 + (track % 6)}"></div></div>`;
   });
   const columns = columnsOf(classes);
-  const known = momentTable(`Ground-truth segments in ${video.name}`, truths, columns);
+  const known = segmentTable(`Ground-truth segments in ${video.name}`, truths, columns);
   const found =
     moments.length > 0
-      ? momentTable<FoundMoment>(`Action segments in ${video.name}`, moments, [...columns, scoreColumn])
+      ? segmentTable<PredictedSegment>(`Action segments in ${video.name}`, moments, [...columns, scoreColumn])
       : note('No actions were detected.');
-  const id = idOf(place);
+  const id = idOf(index);
   return markup`<section id="${id}" class="watched${truths.length > 0 ? ' checked' : ''}" data-seconds="${seconds}" aria-labelledby="${id}-heading">
 <h2 id="${id}-heading">${video.name}</h2>
 ${playerMarkup(video)}
-<div class="steered">${steering}
+<div class="steered">${controls}
 <p class="playing" role="status"></p>
 <div class="line"><div class="long" role="slider" tabindex="0" aria-label="Time in ${video.name}" aria-valuemin="0" aria-valuemax="${Math.round(seconds)}" aria-valuenow="0">
 <div class="track"><b></b><div class="scale"></div></div>${tracks}<div class="over"><div class="head"></div></div></div></div></div>
-<div class="listed">${found}${truths.length > 0 ? numbers('Ground truth', known) : null}</div>
+<div class="listed">${found}${truths.length > 0 ? collapsible('Ground truth', known) : null}</div>
 </section>`;
 }
 
 /** Renders the segments in time order. The page's script reads them from the cells' data-value attributes. */
-function momentTable<M extends Moment>(caption: string, moments: readonly M[], columns: readonly Column<M>[]): Markup {
+function segmentTable<M extends ActionSegment>(
+  caption: string,
+  moments: readonly M[],
+  columns: readonly Column<M>[],
+): Markup {
   const rows = [...moments].sort((a, b) => a.start - b.start || a.end - b.end);
   return tableMarkup({ caption, columns, rows, isSortable: true });
 }
 
-function columnsOf(classes: readonly string[]): readonly Column<Moment>[] {
+function columnsOf(classes: readonly string[]): readonly Column<ActionSegment>[] {
   const trackOf = new Map(classes.map((name, track) => [name, track]));
   return [
     {
@@ -63,7 +67,7 @@ function columnsOf(classes: readonly string[]): readonly Column<Moment>[] {
   ];
 }
 
-const scoreColumn: Column<FoundMoment> = {
+const scoreColumn: Column<PredictedSegment> = {
   title: 'Score',
   isNumber: true,
   cell: ({ score }) => score.toFixed(2),

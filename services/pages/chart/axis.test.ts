@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { axisOf, scaleOf, wholeTicks } from './axis.ts';
+import { axisOf, integerTicks, scaleOf } from './axis.ts';
 
 const value = fc.double({ min: -1e6, max: 1e6, noNaN: true }).map((x) => (Math.abs(x) < 1e-6 ? 0 : x));
 
@@ -37,15 +37,15 @@ it('takes the ticks that one would draw by hand', () => {
 });
 
 it('counts epochs in whole ticks, from the first one', () => {
-  assert.deepEqual(wholeTicks(1, 20, 8), [1, 5, 10, 15, 20]);
-  assert.deepEqual(wholeTicks(1, 5, 8), [1, 2, 3, 4, 5]);
-  assert.deepEqual(wholeTicks(3, 3, 8), [3]);
-  assert.deepEqual(wholeTicks(0, 100, 8), [0, 20, 40, 60, 80, 100]);
-  assert.deepEqual(wholeTicks(4, 20, 8), [4, 10, 15, 20], 'none is nearer to the first than half a step');
-  assert.deepEqual(wholeTicks(5, 45, 8), [5, 10, 20, 30, 40]);
+  assert.deepEqual(integerTicks(1, 20, 8), [1, 5, 10, 15, 20]);
+  assert.deepEqual(integerTicks(1, 5, 8), [1, 2, 3, 4, 5]);
+  assert.deepEqual(integerTicks(3, 3, 8), [3]);
+  assert.deepEqual(integerTicks(0, 100, 8), [0, 20, 40, 60, 80, 100]);
+  assert.deepEqual(integerTicks(4, 20, 8), [4, 10, 15, 20], 'none is nearer to the first than half a step');
+  assert.deepEqual(integerTicks(5, 45, 8), [5, 10, 20, 30, 40]);
   fc.assert(
     fc.property(fc.nat(1000), fc.nat(10_000), (first, length) => {
-      const ticks = wholeTicks(first, first + length, 8);
+      const ticks = integerTicks(first, first + length, 8);
       assert.ok(ticks.length <= 9 && ticks[0] === first);
       assert.ok(ticks.every((tick) => Number.isInteger(tick) && tick <= first + length));
       assert.deepEqual(

@@ -36,7 +36,7 @@ function axisOfStep(from: number, to: number, step: number): Axis {
 }
 
 /** Returns at most `ticksMax` integer ticks from `first` to `last`, including both ends if they fit. */
-export function wholeTicks(first: number, last: number, ticksMax: number): number[] {
+export function integerTicks(first: number, last: number, ticksMax: number): number[] {
   const steps = Math.max(1, Math.ceil((last - first) / Math.max(1, ticksMax - 1)));
   const step = roundStep(steps);
   const ticks = [first];

@@ -1,14 +1,14 @@
 // Chart CSS, with colors as custom properties for light, dark and print. Text has a contrast ratio of at least 4.5,
 // lines and fills of at least 3. Lines also differ by dash pattern, so no chart relies on color alone.
 
-export const chartColours = {
+export const chartColors = {
   light: `--c1:#1d5fd1;--c2:#c2410c;--c3:#15803d;--c4:#7c3aed;--c5:#be185d;--c6:#6b7280;
 --band-0:#f1f4f9;--band-1:#e4e9f2;--grid:#d5dbe5;--hit:29,95,209;--miss:194,65,12;--heat-text:#fff;`,
   dark: `--c1:#6ea8fe;--c2:#fb923c;--c3:#4ade80;--c4:#c4b5fd;--c5:#f9a8d4;--c6:#9ca3af;
 --band-0:#1b2129;--band-1:#242c37;--grid:#36404d;--hit:110,168,254;--miss:251,146,60;--heat-text:#0d1117;`,
 } as const;
 
-const colours = [1, 2, 3, 4, 5, 6] as const;
+const colors = [1, 2, 3, 4, 5, 6] as const;
 const levels = Array.from({ length: 10 }, (_, level) => level);
 
 /** First heat level with inverted text. The levels skip opacities at which neither text color is readable. */
@@ -28,7 +28,7 @@ svg.chart{display:block;width:100%;height:auto;font:12px system-ui,sans-serif}
 .line{fill:none;stroke-width:2;stroke-linejoin:round;stroke-linecap:round}
 path.line-1{stroke-dasharray:6 4}
 .faint{fill:none;stroke:var(--muted);stroke-width:1;stroke-opacity:.45}
-${colours.map((i) => `.line.line-${i}{stroke:var(--c${i})}.dot.line-${i}{fill:var(--c${i})}.best.line-${i}{fill:var(--page);stroke:var(--c${i});stroke-width:2.5}.fill-${i}{fill:var(--c${i})}`).join('\n')}
+${colors.map((i) => `.line.line-${i}{stroke:var(--c${i})}.dot.line-${i}{fill:var(--c${i})}.best.line-${i}{fill:var(--page);stroke:var(--c${i});stroke-width:2.5}.fill-${i}{fill:var(--c${i})}`).join('\n')}
 .soft-1{fill:var(--c1);fill-opacity:.28;stroke:var(--c1);stroke-width:1.2}
 .part{stroke:var(--page);stroke-width:.7}
 .legend{display:flex;flex-wrap:wrap;gap:.25rem 1.1rem;list-style:none;margin:.5rem 0 0;padding:0;font-size:.85rem;color:var(--muted)}

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { chartsFrame, epochCharts, oldTaskFigure } from '../epoch-charts.ts';
+import { chartsFrame, epochCharts, previousTaskChart } from '../epoch-charts.ts';
 import type { Markup } from '../markup.ts';
-import type { EpochFigures } from '../run-history.ts';
+import type { EpochMetrics } from '../run-history.ts';
 import { dotChart } from './dot-chart.ts';
 import { heatTable } from './heat-table.ts';
 import { lineChart } from './line-chart.ts';
@@ -188,7 +188,7 @@ test('columns have as much of their names as there is room for, and an axis has 
   assert.deepEqual(shapes(chart(null), 'circle', 'cy').flat(), [190, 12]);
 });
 
-function anEpoch(epoch: number, stage: number, given: object = {}): EpochFigures {
+function anEpoch(epoch: number, stage: number, given: object = {}): EpochMetrics {
   const validation = { loss: 2, accuracy: 0.5, count: 1 };
   return {
     epoch,
@@ -199,7 +199,7 @@ function anEpoch(epoch: number, stage: number, given: object = {}): EpochFigures
     validation,
     retention: null,
     ...given,
-  } as unknown as EpochFigures;
+  } as unknown as EpochMetrics;
 }
 
 test('epochs are counted from one, on the background of their stages', () => {
@@ -231,7 +231,7 @@ test('epochs are counted from one, on the background of their stages', () => {
     'Learning rate at each epoch&#39;s end: learning rate: from 0.1 in epoch 1 to 0.1 in epoch 3.',
   ]);
   assert.match(legend.text, /tested and exported \(epoch 2\)/);
-  const kept = oldTaskFigure(run, { accuracy: 0.875 } as never).text;
+  const kept = previousTaskChart(run, { accuracy: 0.875 } as never).text;
   assert.match(kept, /previous task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
 });
 

@@ -36,11 +36,11 @@ export function dotChart(chart: DotChart): Markup {
     6,
   );
   const y = scaleOf([axis.low, axis.high], [plot.bottom, plot.top]);
-  const place = (value: number): number => (isLogarithmic ? Math.log10(value) : value);
-  const places = dots.map((dot) => place(dot.x));
-  const ends = columns ? ([-0.5, columns.length - 0.5] as const) : endsOf(places);
+  const position = (value: number): number => (isLogarithmic ? Math.log10(value) : value);
+  const positions = dots.map((dot) => position(dot.x));
+  const ends = columns ? ([-0.5, columns.length - 0.5] as const) : endsOf(positions);
   const x = scaleOf(ends, [plot.left, plot.right]);
-  const ticks = columns ? columnTicks(columns, x) : numberTicks(dots, (value) => x(place(value)));
+  const ticks = columns ? columnTicks(columns, x) : numberTicks(dots, (value) => x(position(value)));
   const grid = axis.ticks.map(
     (tick) =>
       markup`<line class="grid" x1="${plot.left}" x2="${plot.right}" y1="${px(y(tick))}" y2="${px(y(tick))}"/><text class="tick" x="${plot.left - 6}" y="${px(y(tick) + 4)}" text-anchor="end">${yText(tick)}</text>`,
@@ -50,14 +50,14 @@ export function dotChart(chart: DotChart): Markup {
 <title id="${id}-title">${title}</title><desc id="${id}-about">${description}</desc>
 ${grid}${ticks}${drawn.map(
   (dot) =>
-    markup`<circle class="${dot.isBest ? 'best line-2' : 'soft-1'}" cx="${px(x(place(dot.x)))}" cy="${px(y(dot.y))}" r="${dot.isBest ? 5 : 4}"><title>${dot.title}</title></circle>`,
+    markup`<circle class="${dot.isBest ? 'best line-2' : 'soft-1'}" cx="${px(x(position(dot.x)))}" cy="${px(y(dot.y))}" r="${dot.isBest ? 5 : 4}"><title>${dot.title}</title></circle>`,
 )}
 </svg>`;
 }
 
 /** Both ends of the axis, a little beyond the outermost values. */
-function endsOf(places: readonly number[]): readonly [number, number] {
-  const [low, high] = [Math.min(...places), Math.max(...places)];
+function endsOf(positions: readonly number[]): readonly [number, number] {
+  const [low, high] = [Math.min(...positions), Math.max(...positions)];
   const margin = (high - low || 1) / 20;
   return [low - margin, high + margin];
 }

@@ -29,8 +29,8 @@ function rowMarkup(name: string, row: number, cells: readonly number[], names: r
   const total = cells.reduce((sum, count) => sum + count, 0);
   return markup`<tr><th scope="row" class="row"><span title="${name}">${name}</span></th>${cells.map(
     (count, column) => {
-      const said = `${name}: ${count} of ${total} predicted as ${names[column] ?? ''}`;
-      return markup`<td class="${heatClass(count, total, row === column)}" title="${said}">${count}</td>`;
+      const tooltip = `${name}: ${count} of ${total} predicted as ${names[column] ?? ''}`;
+      return markup`<td class="${heatClass(count, total, row === column)}" title="${tooltip}">${count}</td>`;
     },
   )}</tr>`;
 }

@@ -2,7 +2,7 @@
 // Colors are CSS classes (chart-style.ts), so one SVG works in light, dark and print.
 
 import { type Insert, type Markup, markup } from '../markup.ts';
-import { type Axis, axisOf, scaleOf, wholeTicks } from './axis.ts';
+import { type Axis, axisOf, integerTicks, scaleOf } from './axis.ts';
 import { type Point, thinPoints } from './thin-points.ts';
 
 export interface LineChart {
@@ -100,7 +100,7 @@ interface NamedFrame extends Frame {
 }
 
 function xAxis(first: number, last: number, { x, xName }: NamedFrame): Insert {
-  const ticks = wholeTicks(first, last, 8).map(
+  const ticks = integerTicks(first, last, 8).map(
     (tick) => markup`<text class="tick" x="${px(x(tick))}" y="${plot.bottom + 16}" text-anchor="middle">${tick}</text>`,
   );
   const middle = px((plot.left + plot.right) / 2);
@@ -132,8 +132,8 @@ function seriesMarkup(
   const shown = points.length <= dotsMax ? drawn : drawn.filter(({ x }) => highlights.includes(x));
   const dots = shown.map(({ x, y }) => {
     const isBest = highlights.includes(x);
-    const said = `${frame.xName} ${x}, ${name}: ${yText(y)}${isBest ? ' (best of its stage)' : ''}`;
-    return markup`<circle class="${isBest ? 'best' : 'dot'} line-${style}" cx="${px(frame.x(x))}" cy="${px(frame.y(y))}" r="${isBest ? 4.5 : 2.2}"><title>${said}</title></circle>`;
+    const tooltip = `${frame.xName} ${x}, ${name}: ${yText(y)}${isBest ? ' (best of its stage)' : ''}`;
+    return markup`<circle class="${isBest ? 'best' : 'dot'} line-${style}" cx="${px(frame.x(x))}" cy="${px(frame.y(y))}" r="${isBest ? 4.5 : 2.2}"><title>${tooltip}</title></circle>`;
   });
   return [markup`<path class="line line-${style}" d="${path}"/>`, dots];
 }

@@ -51,6 +51,6 @@ function cellMarkup(cell: ReliabilityChart['cells'][number], index: number, cell
   const { count, correct, confidence } = cell;
   if (count === 0) return null;
   const [left, right, top] = [x(index / cells) + 1, x((index + 1) / cells) - 1, y(correct / count)];
-  const said = `${count} samples, mean confidence ${(confidence * 100).toFixed(1)} %, accuracy ${((correct / count) * 100).toFixed(1)} %`;
-  return markup`<rect class="soft-1" x="${left.toFixed(1)}" y="${top.toFixed(1)}" width="${(right - left).toFixed(1)}" height="${(plot.bottom - top).toFixed(1)}"><title>${said}</title></rect>`;
+  const tooltip = `${count} samples, mean confidence ${(confidence * 100).toFixed(1)} %, accuracy ${((correct / count) * 100).toFixed(1)} %`;
+  return markup`<rect class="soft-1" x="${left.toFixed(1)}" y="${top.toFixed(1)}" width="${(right - left).toFixed(1)}" height="${(plot.bottom - top).toFixed(1)}"><title>${tooltip}</title></rect>`;
 }

@@ -3,7 +3,7 @@
 
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { EpochRecord, Metrics } from '@thaw/common/results/figures.ts';
-import { isLess, mainFigure } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, mainMetric } from '@thaw/common/results/metric-text.ts';
 import type { Advice, Report, StageReport } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 
@@ -15,25 +15,25 @@ interface Finished {
   readonly best: EpochRecord;
 }
 
-type Figures = Pick<Report, 'stages' | 'samples'> & {
+type RunMetrics = Pick<Report, 'stages' | 'samples'> & {
   readonly test?: Pick<Report['test'], 'classes' | 'confusedPairs' | 'accuracy'>;
 };
 
 /** Returns advice for a finished job, or null if its metrics suggest none. */
-export function adviceFor(job: ResolvedJob, figures: Figures): Advice | null {
-  const { stages, test } = figures;
+export function adviceFor(job: ResolvedJob, metrics: RunMetrics): Advice | null {
+  const { stages, test } = metrics;
   const index = stages.findLastIndex(({ rolledBack }) => rolledBack === undefined);
   const [stage, last] = [job.stages[index], stages[index]];
   const best = last?.history.find(({ epoch }) => epoch === last.best.epoch);
   if (!stage || !last || !best?.validation) return null;
   const finished = { job, stage, last, best };
   return (
-    ofMixedClasses(test, shareOfWrongLabels) ??
-    ofOverfitting(finished) ??
-    ofMoreEpochs(finished) ??
-    ofMoreBlocks(finished, figures) ??
-    ofMixedClasses(test, () => 0.25) ??
-    ofFewSamples(finished)
+    confusedClassesAdvice(test, shareOfWrongLabels) ??
+    overfittingAdvice(finished) ??
+    moreEpochsAdvice(finished) ??
+    unfreezingAdvice(finished, metrics) ??
+    confusedClassesAdvice(test, () => 0.25) ??
+    fewSamplesAdvice(finished)
   );
 }
 
@@ -42,7 +42,7 @@ const gapMin = 0.1;
 /** Training accuracy above which the training set counts as memorized. */
 const learnedMin = 0.9;
 
-function ofOverfitting({ job, best }: Finished): Advice | null {
+function overfittingAdvice({ job, best }: Finished): Advice | null {
   const { accuracy = 0, validation } = best;
   const known = validation?.accuracy ?? 1;
   const count = validation?.count ?? 1;
@@ -52,8 +52,8 @@ function ofOverfitting({ job, best }: Finished): Advice | null {
   if (accuracy < learnedMin || gap < Math.max(gapMin, chance)) return null;
   const points = Math.round(100 * gap);
   const reason = `the model is overfitting: training accuracy is ${points} points above validation accuracy`;
-  const isVaried = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
-  return isVaried
+  const isAugmented = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
+  return isAugmented
     ? { reason: `${reason}; more training data would help most` }
     : { reason, set: ['data.augment=[{crop: {}}, {flip: {}}]'] };
 }
@@ -61,7 +61,7 @@ function ofOverfitting({ job, best }: Finished): Advice | null {
 /** Minimum relative loss improvement in the last epoch for more epochs to be worthwhile. */
 const gainMin = 0.03;
 
-function ofMoreEpochs({ job, stage, last, best }: Finished): Advice | null {
+function moreEpochsAdvice({ job, stage, last, best }: Finished): Advice | null {
   const before = last.history.at(-2);
   const isLast = best.epoch === last.history.at(-1)?.epoch && stage.length.kind === 'epochs';
   if (!isLast || !before?.validation || last.epochs < (stage.length.kind === 'epochs' ? stage.length.epochs : 0))
@@ -85,21 +85,21 @@ const fewTexts = 1000;
 /** Minimum number of held-out samples for a perfect score to be credible. Even then the error rate may be up to 3%. */
 const perfectMin = 100;
 
-function ofMoreBlocks({ job, stage, best }: Finished, { test, samples }: Figures): Advice | null {
-  const isPerfect = [best.validation, test].every((figures) => {
-    const main = mainFigure(figures ?? {});
-    return main === null || (!isLess(main.name) && main.value > 0.995);
+function unfreezingAdvice({ job, stage, best }: Finished, { test, samples }: RunMetrics): Advice | null {
+  const isPerfect = [best.validation, test].every((metrics) => {
+    const main = mainMetric(metrics ?? {});
+    return main === null || (!isLowerBetter(main.name) && main.value > 0.995);
   });
   // A backbone that processes long videos in windows stays frozen.
-  const canThaw = !modalityOf(job.task).windows;
+  const canUnfreeze = !modalityOf(job.task).windows;
   const isHeadAlone =
-    canThaw && job.stages.length === 1 && stage.select.every((pattern) => pattern.startsWith('head/'));
+    canUnfreeze && job.stages.length === 1 && stage.select.every((pattern) => pattern.startsWith('head/'));
   const { train = 0, validation = 0, test: tested = 0 } = samples;
   const heldOut = validation + tested;
   if (!isHeadAlone || (isPerfect && heldOut >= perfectMin)) return null;
   const doubt = isPerfect ? `a perfect score on ${heldOut} held-out samples may be chance: ` : '';
   const reason = `${doubt}only the head was trained;`;
-  return modalityOf(job.task).standsInLists && train <= fewTexts
+  return modalityOf(job.task).canBeInline && train <= fewTexts
     ? {
         reason: `${reason} with so few texts, try fine-tuning all layers`,
         set: ['train.schedule={preset: lp-ft, epochs: 4}'],
@@ -108,7 +108,7 @@ function ofMoreBlocks({ job, stage, best }: Finished, { test, samples }: Figures
 }
 
 /** Minimum number of confusions between two classes that is unlikely to be chance. */
-const mixedMin = 4;
+const confusionsMin = 4;
 
 /** Share of all errors, eight times the chance level, above which label errors are the likeliest cause. */
 function shareOfWrongLabels(classes: number): number {
@@ -119,8 +119,8 @@ function shareOfWrongLabels(classes: number): number {
  * Reports the most confused pair of classes, unless there are only two classes. `shareMin` returns the share of all
  * errors that the pair must reach, given the number of classes.
  */
-function ofMixedClasses(
-  { classes = [], confusedPairs = [] }: Figures['test'] = {},
+function confusedClassesAdvice(
+  { classes = [], confusedPairs = [] }: RunMetrics['test'] = {},
   shareMin: (classes: number) => number,
 ): Advice | null {
   if (classes.length < 3) return null;
@@ -134,7 +134,7 @@ function ofMixedClasses(
     between.set(both, (between.get(both) ?? 0) + count);
   }
   const [[both, count] = ['', 0]] = [...between].sort(([, one], [, other]) => other - one);
-  if (count < mixedMin || count < shareMin(classes.length) * total) return null;
+  if (count < confusionsMin || count < shareMin(classes.length) * total) return null;
   const reason = `${count} of ${total} test errors confuse ${both} (see the report)`;
   return { reason: `${reason}; check for wrong labels, and add samples of both classes` };
 }
@@ -142,7 +142,7 @@ function ofMixedClasses(
 /** Below this many validation samples, metrics vary by several points between random splits. */
 const validationFew = 30;
 
-function ofFewSamples({ best }: Finished): Advice | null {
+function fewSamplesAdvice({ best }: Finished): Advice | null {
   const { accuracy = 1, count = validationFew } = best.validation as Metrics;
   if (accuracy > 0.995 || count >= validationFew) return null;
   return {

@@ -1,20 +1,20 @@
 // OUT/README.md: the model card, for people who receive the model without having trained it.
 
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { definedOfClass } from '@thaw/common/objectives/classification/defined-figures.ts';
+import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/defined-figures.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
 import type { Metrics } from '@thaw/common/results/figures.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
-import { figuresIn, figureWords, mainFigure } from '@thaw/common/results/metric-text.ts';
-import type { FigureTable, Report, ReportedClass } from '@thaw/common/results/report.ts';
-import { askCommand, modalityOf, modelWords, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { mainMetric, namedMetricsIn, namedMetricText } from '@thaw/common/results/metric-text.ts';
+import type { MetricTable, Report, ReportedClass } from '@thaw/common/results/report.ts';
+import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { measuredText, percentText, scoreText } from '../number-text.ts';
-import { pictureCode } from './picture-code.ts';
-import { shownSelection, stagesInResult } from './trained-blocks.ts';
+import { imageCode } from './picture-code.ts';
+import { retainedStageCount, shownSelection } from './trained-blocks.ts';
 
 interface CardFacts {
   /** Where the pretrained model comes from, in a sentence. */
@@ -30,21 +30,21 @@ export function modelCard(
   report: Report,
   { origin, isForPeft = false, possible = job.output.formats }: CardFacts,
 ): string {
-  const stages = stagesInResult(report);
+  const stages = retainedStageCount(report);
   const test = definedTest(report.test);
-  const figures = figuresIn(test).filter(({ name }) => name !== 'loss');
+  const metrics = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
   const { perClass } = report.test;
-  const { answers } = objectiveOf(job.task);
+  const { predictions: answers } = objectiveOf(job.task);
   return [
     `# ${markdownText(report.name)}`,
     '',
-    `${modelWords(report.task, report.test.classes)}, fine-tuned in ${stages} ${stages === 1 ? 'stage' : 'stages'} by Thaw.`,
+    `${modelDescription(report.task, report.test.classes)}, fine-tuned in ${stages} ${stages === 1 ? 'stage' : 'stages'} by Thaw.`,
     '',
     `**Pretrained model.** ${markdownText(origin)}`,
     '',
     '| test metric | value |',
     '| --- | --- |',
-    ...figures.map(
+    ...metrics.map(
       ({ name, title, value }) => `| ${title} | ${measuredText(name, value)}${beforeText(report, name)} |`,
     ),
     `| loss | ${scoreText(test.loss)} |`,
@@ -111,8 +111,8 @@ function completionLines({ task, completions = [] }: Report): string[] {
 }
 
 function validationText(validation: Metrics): string {
-  const main = mainFigure(validation);
-  return main ? figureWords(main) : '';
+  const main = mainMetric(validation);
+  return main ? namedMetricText(main) : '';
 }
 
 function classLines(perClass: readonly ReportedClass[]): string[] {
@@ -126,7 +126,7 @@ function classLines(perClass: readonly ReportedClass[]): string[] {
   ];
 }
 
-function tableLines({ title, columns, rows }: FigureTable): string[] {
+function tableLines({ title, columns, rows }: MetricTable): string[] {
   const line = (cells: readonly (string | number)[]): string => {
     return `| ${cells.map((cell) => markdownText(String(cell))).join(' | ')} |`;
   };
@@ -134,9 +134,9 @@ function tableLines({ title, columns, rows }: FigureTable): string[] {
 }
 
 function classRow(one: ReportedClass): string {
-  const { precision, recall, f1 } = definedOfClass(one);
-  const figures = [percentText(precision), percentText(recall), Number.isNaN(f1) ? none : f1.toFixed(3)];
-  return `| ${[markdownText(one.class), ...figures, one.support, one.samples?.train ?? none].join(' | ')} |`;
+  const { precision, recall, f1 } = withUndefinedAsNaN(one);
+  const metrics = [percentText(precision), percentText(recall), Number.isNaN(f1) ? none : f1.toFixed(3)];
+  return `| ${[markdownText(one.class), ...metrics, one.support, one.samples?.train ?? none].join(' | ')} |`;
 }
 
 /** The PyTorch model has no layer for rescaling regression outputs, so the card states the factors. */
@@ -147,7 +147,7 @@ function peftLine(head: ResolvedJob['model']['head']): string {
 }
 
 function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): string[] {
-  const onnx = objectiveOf(task).answers.areTexts ? 'model/onnx/model.onnx' : 'model/model.onnx';
+  const onnx = objectiveOf(task).predictions.isGenerative ? 'model/onnx/model.onnx' : 'model/model.onnx';
   // TensorFlow.js has no layers for video clips.
   const isForTfjs = output.formats.includes('tfjs') && modalityOf(task).inputShape(model.preprocessing).length < 4;
   return [
@@ -169,17 +169,17 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
       ? ['- llama.cpp: `llama-server -m model/model.gguf`. Ollama: `ollama create NAME -f model/Modelfile`.']
       : []),
     ...(isForPeft ? [peftLine(model.head)] : []),
-    `- \`thaw ${askCommand('THIS-FOLDER', task)}\``,
+    `- \`thaw ${inferenceCommand('THIS-FOLDER', task)}\``,
     '',
   ];
 }
 
 /** Returns inference examples for other frameworks. Only image classifiers have them. */
 function codeLines({ task, model, output, train }: ResolvedJob, possible: readonly Format[]): string[] {
-  const isOfPictures = modalityOf(task).inputShape(model.preprocessing).length === 3;
-  if (!isOfPictures || objectiveOf(task).labels !== 'classes') return [];
+  const isOfImages = modalityOf(task).inputShape(model.preprocessing).length === 3;
+  if (!isOfImages || objectiveOf(task).labels !== 'classes') return [];
   const ending = train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
-  return pictureCode(model.preprocessing as PictureSettings, { written: output.formats, possible, ending });
+  return imageCode(model.preprocessing as ImageSettings, { written: output.formats, possible, ending });
 }
 
 function calibrationLines({ test: { calibrated } }: Report, formats: ResolvedJob['output']['formats']): string[] {

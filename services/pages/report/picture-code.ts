@@ -1,8 +1,8 @@
 // Model card examples that run an image classifier in Keras, PyTorch and TensorFlow.js, from a file to probabilities.
 // test/proof/exports/model-card.ts runs them verbatim.
 
-import { pictureCalls } from '@thaw/common/modalities/images/resizing-text.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import { resizeSnippets } from '@thaw/common/modalities/images/resizing-text.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 
 /** The formats that the card has code for. */
@@ -21,7 +21,7 @@ export interface CardFormats {
  * Returns the section with its heading, or nothing if none of these formats supports the model. Formats that were not
  * exported are listed with their export command.
  */
-export function pictureCode(settings: PictureSettings, { written, possible, ending }: CardFormats): string[] {
+export function imageCode(settings: ImageSettings, { written, possible, ending }: CardFormats): string[] {
   if (!shownFormats.some((format) => possible.includes(format))) return [];
   const part = (title: string, format: Format, language: string, code: string): string[] => {
     if (!possible.includes(format)) return [];
@@ -35,7 +35,9 @@ export function pictureCode(settings: PictureSettings, { written, possible, endi
   return [
     '## Use in other frameworks',
     '',
-    ...(inPython.length > 0 ? ['Image preprocessing in Python:', '', '```python', reading(settings), '```', ''] : []),
+    ...(inPython.length > 0
+      ? ['Image preprocessing in Python:', '', '```python', preprocessingCode(settings), '```', '']
+      : []),
     ...inPython,
     ...part('TensorFlow.js, with sharp to read the file', 'tfjs', 'js', tensorflowJs(settings)),
   ];
@@ -52,9 +54,9 @@ model = timm.create_model("local-dir:model/timm", pretrained=True).eval()
 pixels = torch.tensor(read("FILE")).permute(2, 0, 1)[None]
 probabilities = model(pixels).${ending}(${ending === 'softmax' ? '-1' : ''})[0]`;
 
-function reading(settings: PictureSettings): string {
+function preprocessingCode(settings: ImageSettings): string {
   const { channelOrder, scale, mean, std } = settings;
-  const turned = channelOrder === 'bgr' ? '[..., ::-1]' : '';
+  const toBgr = channelOrder === 'bgr' ? '[..., ::-1]' : '';
   return `import numpy as np
 from PIL import Image, ImageOps
 
@@ -64,17 +66,17 @@ def read(file):
     *ink, opaque = image.resize((1, 1), Image.BOX).getpixel((0, 0))
     ground = Image.new("RGBA", image.size, "white" if opaque and max(ink) < 32 else "black")
     image = Image.alpha_composite(ground, image).convert("RGB")
-    pixels = np.asarray(${pictureCalls(settings).pil})${turned}
+    pixels = np.asarray(${resizeSnippets(settings).pil})${toBgr}
     return ((pixels * ${scale} - ${list(mean)}) / ${list(std)}).astype("float32")`;
 }
 
-function tensorflowJs(settings: PictureSettings): string {
+function tensorflowJs(settings: ImageSettings): string {
   const { height, width, channelOrder, scale, mean, std } = settings;
-  const turned = channelOrder === 'bgr' ? '.reverse(2)' : '';
+  const toBgr = channelOrder === 'bgr' ? '.reverse(2)' : '';
   return `const model = await tf.loadLayersModel('http://HOST/model/model.json');
 const bytes = await sharp('FILE').rotate().flatten({ background: 'black' }).toColourspace('srgb')
-  ${pictureCalls(settings).sharp}.raw().toBuffer();
-const pixels = tf.tensor3d(new Uint8Array(bytes), [${height}, ${width}, 3], 'float32')${turned};
+  ${resizeSnippets(settings).sharp}.raw().toBuffer();
+const pixels = tf.tensor3d(new Uint8Array(bytes), [${height}, ${width}, 3], 'float32')${toBgr};
 const probabilities = model.predict(pixels.mul(${scale}).sub(${list(mean)}).div(${list(std)}).expandDims());`;
 }
 

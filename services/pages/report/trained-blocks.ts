@@ -5,7 +5,7 @@ import { withRanked } from '@thaw/common/model/stages/ranked.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 
 /** Counts the stages that were not rolled back. */
-export function stagesInResult({ stages }: Pick<Report, 'stages'>): number {
+export function retainedStageCount({ stages }: Pick<Report, 'stages'>): number {
   return stages.filter(({ rolledBack }) => rolledBack === undefined).length;
 }
 

@@ -3,25 +3,25 @@
 import type { InputBlock, LoadBlock } from './input-level.ts';
 import { refKey, type SampleRef } from './level.ts';
 
-export interface BlockAhead {
+export interface BlockPrefetcher {
   /** Returns the prefetched block, or loads it now. `following` lists the upcoming samples, as in LoadBlock. */
   take(refs: readonly SampleRef[], following?: readonly SampleRef[]): Promise<InputBlock>;
   start(refs: readonly SampleRef[], following?: readonly SampleRef[]): void;
 }
 
-export function blockAhead(loadBlock: LoadBlock): BlockAhead {
+export function blockPrefetcher(loadBlock: LoadBlock): BlockPrefetcher {
   const keyOf = (refs: readonly SampleRef[]): string => refs.map(refKey).join();
-  let ahead: { readonly key: string; readonly block: Promise<InputBlock> } | null = null;
+  let prefetched: { readonly key: string; readonly block: Promise<InputBlock> } | null = null;
   return {
     take(refs, following) {
-      const block = ahead?.key === keyOf(refs) ? ahead.block : loadBlock(refs, following);
-      ahead = null;
+      const block = prefetched?.key === keyOf(refs) ? prefetched.block : loadBlock(refs, following);
+      prefetched = null;
       return block;
     },
     start(refs, following) {
       if (refs.length === 0) return;
-      ahead = { key: keyOf(refs), block: loadBlock(refs, following) };
-      ahead.block.catch(() => {}); // take() surfaces the error; a discarded block must not reject unhandled
+      prefetched = { key: keyOf(refs), block: loadBlock(refs, following) };
+      prefetched.block.catch(() => {}); // take() surfaces the error; a discarded block must not reject unhandled
     },
   };
 }

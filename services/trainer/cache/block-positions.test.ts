@@ -28,7 +28,7 @@ function aTrainer(memoryBytes: number) {
       },
     },
     board: progressBoard(newBoardBuffer()),
-    checkpoint: async () => {},
+    checkCanceled: async () => {},
     async loadBlock(wanted) {
       work.samplesRead += wanted.length;
       const input = Uint8Array.from({ length: blockSize }, (_, row) => wanted[row]?.index ?? 0);

@@ -5,7 +5,7 @@
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { EngineClass } from '../engine/engine.ts';
 import type { SampleRef } from './level.ts';
-import { type Sampled, sampleKeys } from './sample-key.ts';
+import { type SampleKeyInputs, sampleKeys } from './sample-key.ts';
 
 export interface BlockLayout {
   readonly blockSize: number;
@@ -25,7 +25,7 @@ export function hasFixedPositions({ device }: Pick<EngineClass, 'device'>): bool
  * Samples with equal cache keys get equal positions, so duplicates and other jobs agree about every cached row. Where a
  * cache key contains a modification time, the id replaces it: copying a dataset must not change the result.
  */
-export function samplePositions(samples: Sampled, blockSize: number): (ref: SampleRef) => number {
+export function samplePositions(samples: SampleKeyInputs, blockSize: number): (ref: SampleRef) => number {
   const keyOf = sampleKeys(samples, ({ ids, contents, looks }, row) => (contents && !looks ? contents : ids).at(row));
   return (ref) => Number.parseInt((keyOf(ref) as string).slice(0, 8), 16) % blockSize;
 }

@@ -50,7 +50,7 @@ function aTrainer(root: string, { drift = 0, betweenBlocks = (): void => {} } = 
       const input = Uint8Array.from({ length: blockSize }, (_, row) => refs[row]?.index ?? 0);
       return { input, present: refs.map(() => true) };
     },
-    checkpoint: async () => betweenBlocks(),
+    checkCanceled: async () => betweenBlocks(),
   });
   const features = async (refs: readonly SampleRef[]): Promise<number[]> => {
     await source.prepare(refs);

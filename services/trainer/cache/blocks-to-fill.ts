@@ -4,12 +4,12 @@
 // for claimed rows only when nothing else is left.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { findRowsOfOthers } from './disk/rows-of-others.ts';
+import { discoverRows } from './disk/rows-of-others.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import { followingMax } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
 
-export interface ToFill {
+export interface FillRequest {
   readonly level: Level;
   readonly refs: readonly SampleRef[];
   /** Extra samples for the unused positions of the last block. */
@@ -30,12 +30,12 @@ const claimBlocks = 4;
 const claimSecondsMin = 5;
 /** Duration of a claim before any block has been timed. */
 const firstClaimSeconds = 30;
-const lookMilliseconds = 20;
+const pollMilliseconds = 20;
 
 /** Yields blocks until each of `refs` is cached or has been yielded. Store each block before requesting the next. */
-export async function* blocksToFill(toFill: ToFill, options: FeatureSourceOptions): AsyncGenerator<BlockToFill> {
+export async function* blocksToFill(toFill: FillRequest, options: FeatureSourceOptions): AsyncGenerator<BlockToFill> {
   const { level } = toFill;
-  const { store, board, checkpoint } = options;
+  const { store, board, checkCanceled } = options;
   const left = rowsLeft(toFill, options);
   // Only rows that will be written to disk are claimed, since other processes cannot read the rest.
   const claim = (refs: readonly SampleRef[], seconds = 0): void =>
@@ -46,9 +46,9 @@ export async function* blocksToFill(toFill: ToFill, options: FeatureSourceOption
     while (block.length > 0 || left.areClaimed()) {
       if (block.length === 0) {
         claim([]);
-        await delay(lookMilliseconds);
+        await delay(pollMilliseconds);
         board.tick(0);
-        await checkpoint();
+        await checkCanceled();
         block = await left.take();
         continue;
       }
@@ -63,37 +63,37 @@ export async function* blocksToFill(toFill: ToFill, options: FeatureSourceOption
   } finally {
     claim([]);
   }
-  yield* refusedBlocks(level, left.unproven, options);
+  yield* blocksToRecompute(level, left.unproven, options);
 }
 
 /** Tracks the rows of a fill that are not yet assigned to a block. */
-function rowsLeft({ level, refs, spare }: ToFill, { store, blockSize, board }: FeatureSourceOptions) {
-  const unproven: SampleRef[] = [];
+function rowsLeft({ level, refs, spare }: FillRequest, { store, blockSize, board }: FeatureSourceOptions) {
+  const unverified: SampleRef[] = [];
   const spareLeft = [...spare];
   let claimed: SampleRef[] = [];
   let next = 0;
   const addToTotal = (rows: number): void => board.set({ total: board.get('total') + rows });
-  const isHeld = (ref: SampleRef): boolean => store.tierOf(level, ref) !== null;
-  const isUnproven = (ref: SampleRef): boolean => store.disk?.hasUnverified(level, ref) === true;
+  const isCached = (ref: SampleRef): boolean => store.tierOf(level, ref) !== null;
+  const isUnverified = (ref: SampleRef): boolean => store.disk?.hasUnverified(level, ref) === true;
 
   const take = async (): Promise<SampleRef[]> => {
     if (next === refs.length && claimed.length === 0) return [];
     // A process stores rows before it gives up their claim, so claims are read first.
-    const isClaimed = (!store.disk?.isLeft(level) && store.claims?.ofOthers(level)) || (() => false);
-    await store.disk?.lookAgain(level);
+    const isClaimed = (!store.disk?.isDisabled(level) && store.claims?.ofOthers(level)) || (() => false);
+    await store.disk?.rescan(level);
     const block: SampleRef[] = [];
     const before = claimed;
     claimed = [];
     while (block.length < blockSize && (before.length > 0 || next < refs.length)) {
       const ref = before.shift() ?? (refs[next++] as SampleRef);
-      if (isHeld(ref)) addToTotal(-1);
-      else (isUnproven(ref) ? unproven : isClaimed(ref) ? claimed : block).push(ref);
+      if (isCached(ref)) addToTotal(-1);
+      else (isUnverified(ref) ? unverified : isClaimed(ref) ? claimed : block).push(ref);
     }
     claimed.push(...before);
     if (block.length === 0 || block.length === blockSize) return block;
     // Verifying rows costs an extra block, whereas recomputing them in unused positions is free.
-    if (block.length + unproven.length <= blockSize) block.push(...unproven.splice(0));
-    const free = spareLeft.splice(0).filter((ref) => !isHeld(ref) && !isUnproven(ref) && !isClaimed(ref));
+    if (block.length + unverified.length <= blockSize) block.push(...unverified.splice(0));
+    const free = spareLeft.splice(0).filter((ref) => !isCached(ref) && !isUnverified(ref) && !isClaimed(ref));
     const added = free.slice(0, blockSize - block.length);
     addToTotal(added.length);
     return [...block, ...added];
@@ -101,23 +101,23 @@ function rowsLeft({ level, refs, spare }: ToFill, { store, blockSize, board }: F
   return {
     take,
     /** Rows that other processes stored during the fill. They must be verified before use. */
-    unproven,
+    unproven: unverified,
     areClaimed: (): boolean => claimed.length > 0,
     untouched: (count: number): readonly SampleRef[] => refs.slice(next, next + count),
   };
 }
 
 /** Verifies rows that other processes stored during the fill, and yields those that must be recomputed. */
-async function* refusedBlocks(
+async function* blocksToRecompute(
   level: Level,
-  unproven: readonly SampleRef[],
+  unverified: readonly SampleRef[],
   options: FeatureSourceOptions,
 ): AsyncGenerator<BlockToFill> {
-  if (unproven.length === 0) return;
+  if (unverified.length === 0) return;
   const { store, board, blockSize } = options;
-  await findRowsOfOthers(unproven, options);
-  const refused = unproven.filter((ref) => store.tierOf(level, ref) === null);
-  board.set({ total: board.get('total') - unproven.length + refused.length });
+  await discoverRows(unverified, options);
+  const refused = unverified.filter((ref) => store.tierOf(level, ref) === null);
+  board.set({ total: board.get('total') - unverified.length + refused.length });
   for (let start = 0; start < refused.length; start += blockSize) {
     const end = start + blockSize;
     yield { block: refused.slice(start, end), following: refused.slice(end, end + followingMax) };

@@ -32,7 +32,7 @@ export interface FeatureCounts {
   /** Costs of each level since the process started; takeCounts() does not reset them. */
   readonly costs: CostsByLevel;
   /** The savings that takeSavings() has returned so far. */
-  toldSavings: Savings;
+  reportedSavings: Savings;
 }
 
 const none = {
@@ -47,7 +47,7 @@ const none = {
 };
 
 export function noFeatureCounts(): FeatureCounts {
-  return { computed: new Map(), ...none, costs: new Map(), toldSavings: { samples: 0, seconds: 0 } };
+  return { computed: new Map(), ...none, costs: new Map(), reportedSavings: { samples: 0, seconds: 0 } };
 }
 
 export function addComputed({ computed }: FeatureCounts, from: string, samples: number): void {
@@ -69,9 +69,12 @@ export function takeCounts(counts: FeatureCounts): FeatureCounts {
 
 /** Returns the savings since the last call. If new timings lower the estimate, the increment is zero. */
 export function takeSavings(counts: FeatureCounts): Savings {
-  const { costs, toldSavings: told } = counts;
+  const { costs, reportedSavings: reported } = counts;
   const found = savingsOf(costs);
-  const total = { samples: Math.max(told.samples, found.samples), seconds: Math.max(told.seconds, found.seconds) };
-  counts.toldSavings = total;
-  return { samples: total.samples - told.samples, seconds: total.seconds - told.seconds };
+  const total = {
+    samples: Math.max(reported.samples, found.samples),
+    seconds: Math.max(reported.seconds, found.seconds),
+  };
+  counts.reportedSavings = total;
+  return { samples: total.samples - reported.samples, seconds: total.seconds - reported.seconds };
 }

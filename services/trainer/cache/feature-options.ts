@@ -10,7 +10,7 @@ import type { StoreFit } from './store-fit.ts';
 import type { StoredNumbers } from './stored-numbers.ts';
 
 /** A route through the frozen prefix that computes rows of the stage's cache boundary. */
-export interface Way {
+export interface Route {
   /** The starting level; null if the route starts from the samples. */
   readonly from: Level | null;
   /** Intermediate boundaries on the route that later stages read. */
@@ -30,7 +30,7 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly level: Level | null;
   readonly boundaryFloats: number;
   /** Routes in order of preference; the last one starts from the samples. */
-  readonly routes: readonly Way[];
+  readonly routes: readonly Route[];
   /** The level in which `loadBlock` caches decoded samples; null if no stage would read it. */
   readonly inputLevel: Level | null;
   readonly loadBlock: LoadBlock;
@@ -40,7 +40,7 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly counts: FeatureCounts;
   readonly board: ProgressBoard;
   /** Cancellation point, called between blocks; throws if the current work was superseded. */
-  readonly checkpoint: () => Promise<void>;
+  readonly checkCanceled: () => Promise<void>;
   /** Called once, when a fill leaves samples out because the store is full. */
   readonly onFull?: (fit: StoreFit) => void;
   /** Called with the read-or-recompute decision after rows on disk were verified. */

@@ -30,7 +30,7 @@ function aSource(budgetBytes: number) {
     memoryBytes: budgetBytes,
     counts,
     board: progressBoard(newBoardBuffer()),
-    checkpoint: async () => {},
+    checkCanceled: async () => {},
     onFull: (fit) => said.push(fit),
     loadBlock: async (refs, following = []) => {
       loaded.push(refs.map(({ index }) => index).join());

@@ -6,12 +6,12 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
-import { blockAhead } from './block-ahead.ts';
+import { blockPrefetcher } from './block-ahead.ts';
 import { packBlocks, runAtPositions } from './block-positions.ts';
-import { blocksToFill, type ToFill } from './blocks-to-fill.ts';
-import { findRowsOfOthers } from './disk/rows-of-others.ts';
+import { blocksToFill, type FillRequest } from './blocks-to-fill.ts';
+import { discoverRows } from './disk/rows-of-others.ts';
 import { addComputed } from './feature-counts.ts';
-import type { FeatureSourceOptions, Way } from './feature-options.ts';
+import type { FeatureSourceOptions, Route } from './feature-options.ts';
 import { followingMax, type InputBlock, inputLevelName } from './input-level.ts';
 import { type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
 import { addTiming, costsOf, rowSeconds, type Timing } from './level-costs.ts';
@@ -45,18 +45,18 @@ export interface FeatureSource {
 }
 
 /** Bytes copied between two cancellation checks. */
-const spreadBytes = 16 * 2 ** 20;
-const spreadRowsMax = 1024;
+const replicateBytes = 16 * 2 ** 20;
+const replicateRowsMax = 1024;
 
 export function featureSource(options: FeatureSourceOptions): FeatureSource {
   const { level, boundaryFloats: floats, store, counts, blockSize } = options;
-  const blocks = blockAhead(options.loadBlock);
+  const blocks = blockPrefetcher(options.loadBlock);
   const costs = level && costsOf(counts.costs, level);
   /** Rows held for a single use, because they did not fit in the cache or are cached only on disk. */
-  let passing = new Map<string, Row>();
-  let saidFull = false;
+  let transient = new Map<string, Row>();
+  let reportedFull = false;
 
-  const isHeld = (ref: SampleRef): boolean => level !== null && store.tierOf(level, ref) !== null;
+  const isCached = (ref: SampleRef): boolean => level !== null && store.tierOf(level, ref) !== null;
 
   /** Returns the samples that are not cached. Counts the hits per tier and reads the rows that are on disk. */
   const absentOf = async (refs: readonly SampleRef[]): Promise<readonly SampleRef[]> => {
@@ -67,9 +67,9 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     if (onDisk.length > 0) costs.readSeconds += (performance.now() - started) / 1000;
     for (const [i, ref] of onDisk.entries()) {
       const row = rows[i];
-      if (row !== undefined) passing.set(refKey(ref), row);
+      if (row !== undefined) transient.set(refKey(ref), row);
     }
-    const absent = refs.filter((ref) => !passing.has(refKey(ref)) && store.inMemory(level, ref) === undefined);
+    const absent = refs.filter((ref) => !transient.has(refKey(ref)) && store.inMemory(level, ref) === undefined);
     const read = rows.filter((row) => row !== undefined).length;
     counts.diskHits += read;
     counts.memoryHits += refs.length - absent.length - read;
@@ -78,12 +78,12 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   };
 
   /** Computes one block along a route. Returns the boundary's rows and caches the rows for later stages. */
-  const runBlock = (way: Way, block: readonly SampleRef[], { input, present }: InputBlock): Entry[] => {
-    const [own, ...passed] = runAtPositions(way.run, block, input, options).map((features) =>
+  const runBlock = (route: Route, block: readonly SampleRef[], { input, present }: InputBlock): Entry[] => {
+    const [own, ...passed] = runAtPositions(route.run, block, input, options).map((features) =>
       entriesOf(block, present, features, blockSize),
     );
-    for (const [i, entries] of passed.entries()) store.write(way.passes[i] as Level, entries);
-    if (level) addComputed(counts, way.from?.name ?? inputLevelName, present.filter(Boolean).length);
+    for (const [i, entries] of passed.entries()) store.write(route.passes[i] as Level, entries);
+    if (level) addComputed(counts, route.from?.name ?? inputLevelName, present.filter(Boolean).length);
     options.board.tick(block.length);
     return own as Entry[];
   };
@@ -92,18 +92,18 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   const compute: Compute = async (refs, keep, upcoming = []) => {
     const damaged: SampleRef[] = [];
     const blocksToRun = plannedBlocks(refs, options);
-    const toDecode = blocksToRun.flatMap(({ way, wanted }) => (way.from ? [] : wanted));
+    const toDecode = blocksToRun.flatMap(({ way: route, wanted }) => (route.from ? [] : wanted));
     let decoded = 0;
-    for (const [index, { way, wanted }] of blocksToRun.entries()) {
+    for (const [index, { way: route, wanted }] of blocksToRun.entries()) {
       const started = performance.now();
-      if (way.from) {
-        const { block, input, lost } = await heldBlock(way.from, wanted, options);
+      if (route.from) {
+        const { block, input, lost } = await readCachedBlock(route.from, wanted, options);
         damaged.push(...lost);
-        if (block.length > 0) keep(runBlock(way, block, input));
+        if (block.length > 0) keep(runBlock(route, block, input));
       } else {
         decoded += wanted.length;
         const following = decoded < toDecode.length ? toDecode.slice(decoded, decoded + followingMax) : upcoming;
-        const input = await waitedFor(blocks.take(wanted, following), options.board);
+        const input = await timeWait(blocks.take(wanted, following), options.board);
         const next = blocksToRun[index + 1]?.wanted ?? packBlocks(upcoming, options)[0] ?? [];
         blocks.start(
           next,
@@ -111,54 +111,54 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
         );
         // Computing blocks this thread, so yield to the event loop first to let the prefetch start.
         await turn();
-        keep(runBlock(way, wanted, input));
+        keep(runBlock(route, wanted, input));
       }
-      noteTime(way, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
+      recordTime(route, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
       await store.shared?.throttle();
-      await options.checkpoint();
+      await options.checkCanceled();
     }
     if (damaged.length > 0) await compute(damaged, keep);
   };
 
-  const sayWhenFull = (refs: readonly SampleRef[], filled: Level): void => {
+  const reportIfFull = (refs: readonly SampleRef[], filled: Level): void => {
     const fit = fitOf(store, filled, refs);
-    if (saidFull || fit.held === fit.wanted) return;
-    saidFull = true;
+    if (reportedFull || fit.held === fit.wanted) return;
+    reportedFull = true;
     options.onFull?.({ ...fit, what: level ? 'features' : 'pixels' });
   };
 
   const fill = async (refs: readonly SampleRef[], isForOthers: boolean, later: readonly SampleRef[]): Promise<void> => {
     const { inputLevel, routes, board, positionOf } = options;
-    const beside = level && !positionOf ? later.slice(0, blockSize) : [];
-    const all = [...refs, ...beside];
-    await findRowsOfOthers(all, options);
+    const extra = level && !positionOf ? later.slice(0, blockSize) : [];
+    const all = [...refs, ...extra];
+    await discoverRows(all, options);
     const passes = routes.at(-1)?.passes ?? [];
     const demanded = [...(level ? [level] : []), ...passes, ...(inputLevel ? [inputLevel] : [])];
     const demands = demanded.map((wanted) => ({ level: wanted, refs: all }));
     store.allot(demands, isForOthers);
     const filled = level ?? inputLevel;
     if (!filled) return;
-    await spreadRows(filled, refs, options);
+    await replicateRows(filled, refs, options);
     const room = store.roomFor(filled);
     const lacking = (some: readonly SampleRef[]) => some.filter((ref) => store.tierOf(filled, ref) === null);
     const absent = lacking(refs).slice(0, room);
     if (absent.length > 0) board.enter('features', absent.length);
     try {
-      const spare = beside.slice(0, room - absent.length);
+      const spare = extra.slice(0, room - absent.length);
       if (level) await computeToStore({ level, refs: absent, spare }, compute, options);
       else await decode(absent, options);
     } finally {
       // Publish partial results too if the fill was interrupted.
       await store.shared?.publish();
     }
-    if (!isForOthers) sayWhenFull(refs, filled);
+    if (!isForOthers) reportIfFull(refs, filled);
   };
 
   return {
     fill: (refs, later = []) => fill(refs, false, later),
     share: (refs) => fill(refs, true, []),
     async prepare(refs, upcoming = []) {
-      passing = new Map();
+      transient = new Map();
       const absent = await absentOf(refs);
       const asked = new Set(absent.map(refKey));
       const keep = (entries: readonly Entry[]): void => {
@@ -166,19 +166,19 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
         for (const [ref, row] of entries) {
           if (!asked.has(refKey(ref)) || (level && store.tierOf(level, ref) === 'memory')) continue;
           counts.misses += level ? 1 : 0;
-          passing.set(refKey(ref), row === 'bad' ? row : row.slice());
+          transient.set(refKey(ref), row === 'bad' ? row : row.slice());
         }
       };
-      const decodes = upcoming.filter((ref) => !isHeld(ref) && wayOf(ref, options).from === null);
+      const decodes = upcoming.filter((ref) => !isCached(ref) && routeOf(ref, options).from === null);
       await compute(absent, keep, decodes);
     },
     rows(refs, rows) {
       const features = new Float32Array(rows * floats);
       const bytes = new Uint8Array(features.buffer);
-      const present = refs.map((ref, place) => {
-        const row = passing.get(refKey(ref)) ?? (level ? store.inMemory(level, ref) : undefined);
+      const present = refs.map((ref, position) => {
+        const row = transient.get(refKey(ref)) ?? (level ? store.inMemory(level, ref) : undefined);
         invariant(row !== undefined, `the features of ${refKey(ref)} were not prepared`);
-        if (row !== 'bad') bytes.set(floatBytesOf(row, level), place * floats * Float32Array.BYTES_PER_ELEMENT);
+        if (row !== 'bad') bytes.set(floatBytesOf(row, level), position * floats * Float32Array.BYTES_PER_ELEMENT);
         return row !== 'bad';
       });
       return { features, present };
@@ -193,7 +193,7 @@ type Compute = (
 ) => Promise<void>;
 
 /** Records a block's duration, and reports the total time per row, from sample to boundary, to the disk tier. */
-function noteTime({ from, passes }: Way, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
+function recordTime({ from, passes }: Route, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
   if (!level) return;
   const { fromInput, fromCached } = costsOf(counts.costs, level);
   addTiming(from ? fromCached : fromInput, block.seconds, block.rows);
@@ -204,7 +204,7 @@ function noteTime({ from, passes }: Way, block: Timing, { level, counts, store }
 
 /** Computes rows into the store. Spare samples go into a block that is read from the samples. */
 async function computeToStore(
-  { level, refs, spare }: ToFill,
+  { level, refs, spare }: FillRequest,
   compute: Compute,
   options: FeatureSourceOptions,
 ): Promise<void> {
@@ -214,61 +214,61 @@ async function computeToStore(
   };
   // Fixed positions fill blocks only if many samples are packed at once.
   if (options.positionOf) return compute(refs, keep);
-  for (const [{ from }, group] of byWay(refs, options)) {
+  for (const [{ from }, group] of groupByRoute(refs, options)) {
     const blocks = blocksToFill({ level, refs: group, spare: from ? [] : spare }, options);
     for await (const { block, following } of blocks) await compute(block, keep, following);
   }
 }
 
 /** Copies rows between memory, the local disk and the shared cache, to every tier that lacks them. */
-async function spreadRows(
+async function replicateRows(
   level: Level,
   refs: readonly SampleRef[],
-  { level: boundary, store, counts, board, checkpoint }: FeatureSourceOptions,
+  { level: boundary, store, counts, board, checkCanceled }: FeatureSourceOptions,
 ): Promise<void> {
   const costs = boundary && costsOf(counts.costs, boundary);
-  const rows = store.toSpread(level, refs);
+  const rows = store.toReplicate(level, refs);
   if (rows.length > 0) board.enter('features', rows.length);
-  const atOnce = Math.max(1, Math.min(spreadRowsMax, Math.floor(spreadBytes / level.rowBytes)));
+  const atOnce = Math.max(1, Math.min(replicateRowsMax, Math.floor(replicateBytes / level.rowBytes)));
   for (let start = 0; start < rows.length; start += atOnce) {
     const started = performance.now();
     const some = rows.slice(start, start + atOnce);
-    await store.spread(level, some);
+    await store.replicate(level, some);
     if (costs) costs.readSeconds += (performance.now() - started) / 1000;
     board.tick(some.length);
-    await checkpoint();
+    await checkCanceled();
   }
 }
 
-type WayChoice = Pick<FeatureSourceOptions, 'routes' | 'store'>;
+type RouteChoice = Pick<FeatureSourceOptions, 'routes' | 'store'>;
 
 /** Returns the first route whose starting level is cached for the sample. */
-function wayOf(ref: SampleRef, { routes, store }: WayChoice): Way {
-  const way = routes.find(({ from }) => from === null || store.tierOf(from, ref) !== null);
-  invariant(way !== undefined, 'the last route to the features starts from the samples');
-  return way;
+function routeOf(ref: SampleRef, { routes, store }: RouteChoice): Route {
+  const route = routes.find(({ from }) => from === null || store.tierOf(from, ref) !== null);
+  invariant(route !== undefined, 'the last route to the features starts from the samples');
+  return route;
 }
 
 /** Groups samples by route, preserving the order of both. */
-function byWay(refs: readonly SampleRef[], options: WayChoice): Map<Way, SampleRef[]> {
-  const groups = new Map<Way, SampleRef[]>(options.routes.map((way) => [way, []]));
-  for (const ref of refs) groups.get(wayOf(ref, options))?.push(ref);
+function groupByRoute(refs: readonly SampleRef[], options: RouteChoice): Map<Route, SampleRef[]> {
+  const groups = new Map<Route, SampleRef[]>(options.routes.map((route) => [route, []]));
+  for (const ref of refs) groups.get(routeOf(ref, options))?.push(ref);
   return groups;
 }
 
 interface PlannedBlock {
-  readonly way: Way;
+  readonly way: Route;
   readonly wanted: readonly SampleRef[];
 }
 
 /** Plans the blocks to compute, preserving the order of routes and samples. */
 function plannedBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions): PlannedBlock[] {
-  return [...byWay(refs, options)].flatMap(([way, group]) =>
-    packBlocks(group, options).map((wanted) => ({ way, wanted })),
+  return [...groupByRoute(refs, options)].flatMap(([route, group]) =>
+    packBlocks(group, options).map((wanted) => ({ way: route, wanted })),
   );
 }
 
-async function waitedFor<T>(samples: Promise<T>, board: ProgressBoard): Promise<T> {
+async function timeWait<T>(samples: Promise<T>, board: ProgressBoard): Promise<T> {
   const started = performance.now();
   const loaded = await samples;
   board.waited((performance.now() - started) / 1000);
@@ -278,30 +278,30 @@ async function waitedFor<T>(samples: Promise<T>, board: ProgressBoard): Promise<
 /** Caches decoded samples, for a frozen prefix that computes nothing. */
 async function decode(
   refs: readonly SampleRef[],
-  { loadBlock, blockSize, board, checkpoint }: FeatureSourceOptions,
+  { loadBlock, blockSize, board, checkCanceled }: FeatureSourceOptions,
 ): Promise<void> {
   for (let start = 0; start < refs.length; start += blockSize) {
     const block = refs.slice(start, start + blockSize);
-    await waitedFor(loadBlock(block, refs.slice(start + blockSize, start + blockSize + followingMax)), board);
+    await timeWait(loadBlock(block, refs.slice(start + blockSize, start + blockSize + followingMax)), board);
     board.tick(block.length);
-    await checkpoint();
+    await checkCanceled();
   }
 }
 
 /** Reads a block of cached rows. `lost` lists the samples whose rows were corrupt and have been dropped. */
-async function heldBlock(
+async function readCachedBlock(
   from: Level,
   refs: readonly SampleRef[],
   { store, blockSize }: Pick<FeatureSourceOptions, 'store' | 'blockSize'>,
 ): Promise<{ block: SampleRef[]; input: InputBlock; lost: SampleRef[] }> {
   const read = await store.read(from, refs);
   const rows = refs.map((ref, i) => [ref, read[i]] as const);
-  const held = rows.filter((entry): entry is readonly [SampleRef, Row] => entry[1] !== undefined);
+  const cached = rows.filter((entry): entry is readonly [SampleRef, Row] => entry[1] !== undefined);
   const input = new Uint8Array(blockSize * from.rowBytes);
-  for (const [place, [, row]] of held.entries()) if (row !== 'bad') input.set(row, place * from.rowBytes);
+  for (const [position, [, row]] of cached.entries()) if (row !== 'bad') input.set(row, position * from.rowBytes);
   return {
-    block: held.map(([ref]) => ref),
-    input: { input, present: held.map(([, row]) => row !== 'bad') },
+    block: cached.map(([ref]) => ref),
+    input: { input, present: cached.map(([, row]) => row !== 'bad') },
     lost: rows.filter(([, row]) => row === undefined).map(([ref]) => ref),
   };
 }
@@ -313,8 +313,8 @@ function entriesOf(
   blockSize: number,
 ): Entry[] {
   const rowBytes = bytes.length / blockSize;
-  return block.map((ref, place) => [
+  return block.map((ref, position) => [
     ref,
-    present[place] ? bytes.subarray(place * rowBytes, (place + 1) * rowBytes) : ('bad' as const),
+    present[position] ? bytes.subarray(position * rowBytes, (position + 1) * rowBytes) : ('bad' as const),
   ]);
 }

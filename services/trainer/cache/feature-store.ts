@@ -12,7 +12,7 @@ export interface DiskRows {
   /** Whether the folder has a row from another process that is unusable until the level has been verified. */
   hasUnverified(level: Level, ref: SampleRef): boolean;
   /** Scans for rows that other processes have written since the level was opened or last scanned. */
-  lookAgain(level: Level): Promise<void>;
+  rescan(level: Level): Promise<void>;
   /** Reads rows, verified or not, in the order of `refs`. A missing or corrupt row is undefined. */
   read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Uint8Array | undefined)[]>;
   append(level: Level, entries: readonly Entry[]): void;
@@ -25,7 +25,7 @@ export interface DiskRows {
   markVerified(level: Level, rowSeconds?: number): void;
   /** Disables reading and writing of the level. */
   disable(level: Level): void;
-  isLeft(level: Level): boolean;
+  isDisabled(level: Level): boolean;
   /** Bytes that this process has written to the folder. */
   readonly bytesWritten: number;
 }
@@ -72,9 +72,9 @@ export interface FeatureStore {
    * Returns the rows to replicate: those found only in the shared cache (as many as fit locally, in the fastest read
    * order), then the local rows that the shared cache lacks.
    */
-  toSpread(level: Level, refs: readonly SampleRef[]): SampleRef[];
+  toReplicate(level: Level, refs: readonly SampleRef[]): SampleRef[];
   /** Copies cached rows to every tier that lacks them and has room. */
-  spread(level: Level, refs: readonly SampleRef[]): Promise<void>;
+  replicate(level: Level, refs: readonly SampleRef[]): Promise<void>;
   /** All folders, the nearest first. */
   readonly folders: readonly DiskRows[];
   readonly disk: DiskRows | null;
@@ -120,9 +120,9 @@ export function featureStore(
     inMemory: (level, ref) => memory.get(level, ref),
     write,
     allot(demands, isForOthers = false) {
-      const near = isForOthers ? [] : demands;
-      memory.allot(near);
-      disk?.allot(near);
+      const local = isForOthers ? [] : demands;
+      memory.allot(local);
+      disk?.allot(local);
       shared?.allot(demands);
     },
     roomFor: (level) => Math.max(memory.roomFor(level), ...folders.map((folder) => folder.roomFor(level))),
@@ -130,17 +130,17 @@ export function featureStore(
       memory.retain(levels);
       for (const folder of folders) folder.retain(levels);
     },
-    toSpread(level, refs) {
-      if (!shared || shared.isLeft(level)) return [];
-      const isNear = (ref: SampleRef): boolean =>
+    toReplicate(level, refs) {
+      if (!shared || shared.isDisabled(level)) return [];
+      const isLocal = (ref: SampleRef): boolean =>
         memory.get(level, ref) !== undefined || disk?.has(level, ref) === true;
       const isShared = (ref: SampleRef): boolean => shared.has(level, ref) || shared.hasUnverified(level, ref);
       const room = Math.max(memory.roomFor(level), disk?.roomFor(level) ?? 0);
-      const far = refs.filter((ref) => !isNear(ref) && shared.has(level, ref));
-      const own = shared.roomFor(level) > 0 ? refs.filter((ref) => isNear(ref) && !isShared(ref)) : [];
-      return [...shared.inOrder(level, far).slice(0, room), ...own];
+      const remote = refs.filter((ref) => !isLocal(ref) && shared.has(level, ref));
+      const own = shared.roomFor(level) > 0 ? refs.filter((ref) => isLocal(ref) && !isShared(ref)) : [];
+      return [...shared.inOrder(level, remote).slice(0, room), ...own];
     },
-    async spread(level, refs) {
+    async replicate(level, refs) {
       write(level, entriesOf(refs, await read(level, refs)));
     },
     get memoryBytes() {

@@ -35,7 +35,7 @@ function aTrainer(root: string) {
     routes: [{ from: null, passes: [], run: (input) => [Float32Array.from(input)] }],
     loadBlock: cachedInput({ level, store, counts, blockSize, loadBlock: decode }),
     board: progressBoard(newBoardBuffer()),
-    checkpoint: async () => {},
+    checkCanceled: async () => {},
   });
   const epoch = async (...indices: number[]) => {
     await source.fill(refs(...indices));

@@ -34,10 +34,10 @@ export interface InputLevelOptions {
 /** Wraps a LoadBlock with a read-through cache. */
 export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): LoadBlock {
   return async (refs, following = []) => {
-    const held = await store.read(level, refs);
-    const absent = refs.filter((_, row) => held[row] === undefined);
+    const cached = await store.read(level, refs);
+    const absent = refs.filter((_, row) => cached[row] === undefined);
     counts.inputHits += refs.length - absent.length;
-    if (absent.length === 0) return blockOf(held);
+    if (absent.length === 0) return blockOf(cached);
     const read = await loadBlock(
       absent,
       following.filter((ref) => store.tierOf(level, ref) === null),
@@ -53,14 +53,14 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
     );
     if (absent.length === refs.length) return read;
     const fresh = rows.values();
-    return blockOf(held.map((row) => row ?? fresh.next().value));
+    return blockOf(cached.map((row) => row ?? fresh.next().value));
   };
 
-  function blockOf(held: readonly (Uint8Array | 'bad' | undefined)[]): InputBlock {
+  function blockOf(cached: readonly (Uint8Array | 'bad' | undefined)[]): InputBlock {
     const input = new Uint8Array(blockSize * level.rowBytes);
-    const present = held.map((row, place) => {
+    const present = cached.map((row, position) => {
       if (row === undefined || row === 'bad') return false;
-      input.set(row, place * level.rowBytes);
+      input.set(row, position * level.rowBytes);
       return true;
     });
     return { input, present };

@@ -10,7 +10,7 @@ import { noFeatureCounts } from './feature-counts.ts';
 import type { Level, SampleRef } from './level.ts';
 import { diskDefault } from './open-store.ts';
 
-export interface KeptVectors {
+export interface EmbeddingCache {
   /** Whether the cache has a usable embedding for the sample. A null key marks a sample that is never cached. */
   has(key: string | null): boolean;
   /** Reads the sample's embedding; undefined if the entry is corrupt. */
@@ -19,7 +19,7 @@ export interface KeptVectors {
   keep(vectors: ReadonlyMap<string, Float32Array>): Promise<void>;
 }
 
-export function keptVectors(cacheDirectory: string, level: Level): KeptVectors {
+export function embeddingCache(cacheDirectory: string, level: Level): EmbeddingCache {
   const root = path.join(cacheDirectory, featureFolder);
   const log = { info: () => undefined, warn: () => undefined };
   const keys = new WeakMap<SampleRef, string | null>();
@@ -45,12 +45,12 @@ export function keptVectors(cacheDirectory: string, level: Level): KeptVectors {
     },
     async keep(vectors) {
       const entries = Array.from(vectors, ([key, vector]) => [refOf(key), viewBytes(vector)] as const);
-      const unproven = entries.filter(([ref]) => disk.hasUnverified(level, ref));
+      const unverified = entries.filter(([ref]) => disk.hasUnverified(level, ref));
       const stored = await disk.read(
         level,
-        unproven.map(([ref]) => ref),
+        unverified.map(([ref]) => ref),
       );
-      const areSame = unproven.flatMap(([, row], i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
+      const areSame = unverified.flatMap(([, row], i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
       if (areSame.includes(false)) disk.disable(level);
       else if (areSame.length > 0) disk.markVerified(level);
       disk.allot([{ level, refs: entries.map(([ref]) => ref) }]);

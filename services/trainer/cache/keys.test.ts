@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { canonicalJson, digestOf } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { numericsVersion } from '@thaw/common/job/result-facts.ts';
-import { blockAhead } from './block-ahead.ts';
+import { blockPrefetcher } from './block-ahead.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
 import type { InputBlock } from './input-level.ts';
 import { refKey, type SampleRef } from './level.ts';
@@ -119,7 +119,7 @@ test("the job's disk budget overrides the machine's", () => {
 
 test('a block that was read ahead is taken once, and another one is read at once', async () => {
   const read: string[] = [];
-  const ahead = blockAhead(async (refs) => {
+  const ahead = blockPrefetcher(async (refs) => {
     read.push(refs.map(({ index }) => index).join());
     return { input: Uint8Array.of(read.length), present: [] } as InputBlock;
   });
@@ -135,7 +135,7 @@ test('a block that was read ahead is taken once, and another one is read at once
 
 test('a failed prefetch rejects only a request for that same block', async () => {
   const block = { input: Uint8Array.of(1), present: [true] };
-  const ahead = blockAhead(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
+  const ahead = blockPrefetcher(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
   ahead.start([ref(1)]);
   await turn();
   await assert.rejects(ahead.take([ref(1)]), /unreadable/);

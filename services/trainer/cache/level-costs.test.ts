@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { asItIs, choiceText, proveLevel } from './disk/proof.ts';
+import { choiceText, identity, verifyLevel } from './disk/proof.ts';
 import { noFeatureCounts, takeCounts, takeSavings } from './feature-counts.ts';
 import type { DiskRows, FeatureStore } from './feature-store.ts';
 import type { Level } from './level.ts';
@@ -64,7 +64,7 @@ test('verifying a level on disk measures its compute time and reports the decisi
   };
   const said: string[] = [];
   const verify = (found: number) =>
-    proveLevel(
+    verifyLevel(
       level,
       [0, 1, 2].map((index) => ({ set: 'train', index, view: 0 }) as const),
       {
@@ -76,7 +76,7 @@ test('verifying a level on disk measures its compute time and reports the decisi
         loadBlock: async () => ({ input: new Uint8Array(2), present: [true, true] }),
         fromInput: () => [Float32Array.of(7, found), Float32Array.of(7, 7)],
         passes: [passed],
-        fromLevel: asItIs,
+        fromLevel: identity,
         report: (choice) => said.push(choiceText(choice)),
       },
     );

@@ -56,10 +56,10 @@ export function savingsOf(costs: CostsByLevel): Savings {
   let samples = 0;
   let seconds = 0;
   for (const { fromInput, fromCached, readSeconds, served, filled } of costs.values()) {
-    const spared = Math.max(0, served - filled);
+    const saved = Math.max(0, served - filled);
     const each = rowSeconds(fromInput.rows > 0 ? fromInput : fromCached);
-    samples += spared;
-    seconds += Math.max(0, spared * each - readSeconds);
+    samples += saved;
+    seconds += Math.max(0, saved * each - readSeconds);
   }
   return { samples, seconds };
 }

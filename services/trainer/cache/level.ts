@@ -2,7 +2,7 @@
 // one boundary of a model with specific weights, or the decoded samples. A row is one sample's bytes at a level. A ref
 // identifies a sample and its augmented view.
 
-import type { SetName, Stretch } from '@thaw/common/data/manifest.ts';
+import type { SetName, TimeRange } from '@thaw/common/data/manifest.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
 
 export interface SampleRef {
@@ -19,7 +19,7 @@ export interface SampleRef {
 export interface SampleWindow {
   /** Number of the window in its file, from 0. */
   readonly number: number;
-  readonly stretch: Stretch;
+  readonly stretch: TimeRange;
 }
 
 /** Returns a key that is equal for refs with the same sample, split, view, window and framing. */

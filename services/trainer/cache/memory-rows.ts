@@ -19,7 +19,7 @@ export interface MemoryRows {
   readonly bytes: number;
 }
 
-interface Held {
+interface CachedLevel {
   readonly rowBytes: number;
   readonly rows: Map<string, Row>;
   bytes: number;
@@ -27,18 +27,18 @@ interface Held {
 }
 
 export function memoryRows(budgetBytes: number): MemoryRows {
-  const levels = new Map<string, Held>();
-  const heldOf = ({ key, rowBytes }: Level): Held => {
+  const levels = new Map<string, CachedLevel>();
+  const cachedLevelOf = ({ key, rowBytes }: Level): CachedLevel => {
     const known = levels.get(key);
     if (known) return known;
-    const held: Held = { rowBytes, rows: new Map(), bytes: 0, shareBytes: 0 };
+    const held: CachedLevel = { rowBytes, rows: new Map(), bytes: 0, shareBytes: 0 };
     levels.set(key, held);
     return held;
   };
   return {
     get: ({ key }, ref) => levels.get(key)?.rows.get(refKey(ref)),
     put(level, entries) {
-      const held = heldOf(level);
+      const held = cachedLevelOf(level);
       for (const [ref, row] of entries) {
         const size = row === 'bad' ? 0 : level.rowBytes;
         const key = refKey(ref);
@@ -50,7 +50,7 @@ export function memoryRows(budgetBytes: number): MemoryRows {
     allot(demands) {
       let left = budgetBytes;
       const named = demands.map(({ level, refs }) => {
-        const held = heldOf(level);
+        const held = cachedLevelOf(level);
         return { held, lacking: refs.filter((ref) => !held.rows.has(refKey(ref))).length };
       });
       const others = [...levels.values()].filter((held) => !named.some((one) => one.held === held));
@@ -64,8 +64,8 @@ export function memoryRows(budgetBytes: number): MemoryRows {
       const held = levels.get(key);
       return held ? Math.floor((held.shareBytes - held.bytes) / rowBytes) : 0;
     },
-    retain(kept) {
-      const keys = new Set(kept.map(({ key }) => key));
+    retain(retained) {
+      const keys = new Set(retained.map(({ key }) => key));
       for (const key of levels.keys()) if (!keys.has(key)) levels.delete(key);
     },
     get bytes() {
@@ -74,7 +74,7 @@ export function memoryRows(budgetBytes: number): MemoryRows {
   };
 }
 
-function dropBeyondShare(held: Held): void {
+function dropBeyondShare(held: CachedLevel): void {
   for (const [key, row] of held.rows) {
     if (held.bytes <= held.shareBytes) return;
     held.rows.delete(key);

@@ -48,9 +48,9 @@ const budgets: readonly [what: string, opening: Opening, places: string[]][] = [
   ['a disk that samples take', { otherBytes: 1e6 }, ['memory']],
 ];
 
-for (const [what, opening, places] of budgets) {
-  test(`with ${what} rows are stored in: ${places.join(', ')}`, async (context) => {
-    assert.deepEqual(await placesOf(context, opening), { places, warnings: [] });
+for (const [what, opening, tiers] of budgets) {
+  test(`with ${what} rows are stored in: ${tiers.join(', ')}`, async (context) => {
+    assert.deepEqual(await placesOf(context, opening), { places: tiers, warnings: [] });
   });
 }
 
@@ -65,20 +65,20 @@ test('rows that are shared on the disk of the cache are not written to it twice'
 test('rows shared in a bucket are cached on disk too', async (context) => {
   const written: string[] = [];
   const bucket = { list: async () => [], read: async () => [], write: async (key: string) => void written.push(key) };
-  const { places } = await placesOf(context, { sharedFolder: 's3://bucket/features', bucket });
-  assert.deepEqual([places, written], [['memory', 'disk', 'shared'], [level.key]]);
+  const { places: tiers } = await placesOf(context, { sharedFolder: 's3://bucket/features', bucket });
+  assert.deepEqual([tiers, written], [['memory', 'disk', 'shared'], [level.key]]);
 });
 
 test('a missing shared folder is logged, and the job continues', async (context) => {
   const sharedFolder = path.join(await temporaryFolder(context), 'gone');
-  const { places, warnings } = await placesOf(context, { sharedFolder });
-  assert.deepEqual([places, warnings.length], [['memory', 'disk'], 1]);
+  const { places: tiers, warnings } = await placesOf(context, { sharedFolder });
+  assert.deepEqual([tiers, warnings.length], [['memory', 'disk'], 1]);
   assert.ok(warnings[0]?.includes(`not shared: ${sharedFolder} `));
 });
 
 test('a process without bucket access shares nothing', async (context) => {
-  const { places, warnings } = await placesOf(context, { sharedFolder: 's3://bucket/features' });
-  assert.deepEqual([places, warnings.length], [['memory', 'disk'], 1]);
+  const { places: tiers, warnings } = await placesOf(context, { sharedFolder: 's3://bucket/features' });
+  assert.deepEqual([tiers, warnings.length], [['memory', 'disk'], 1]);
 });
 
 test('augmented samples on disk are found by a job with the same seed, and trusted by the same writer', async (context) => {

@@ -8,7 +8,7 @@ import type { Graph, Partition, Weights } from '@thaw/common/model/graph.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-findings.ts';
 import type { EngineClass } from '../engine/engine.ts';
 
-export interface PrefixFacts {
+export interface PrefixKeyInputs {
   readonly graph: Graph;
   readonly preprocessing: object;
   readonly engineClass: EngineClass;
@@ -19,7 +19,7 @@ export interface PrefixFacts {
 
 /** The key of features at a boundary, hex sha256. `digestOf`: the digest of a weight's current value. */
 export function prefixKey(
-  { graph, preprocessing, engineClass, blockSize, rules }: PrefixFacts,
+  { graph, preprocessing, engineClass, blockSize, rules }: PrefixKeyInputs,
   { prefix, boundary }: Partition,
   digestOf: (weight: string) => string,
 ): string {

@@ -17,7 +17,7 @@ export interface ProgramSourceOptions extends BlockLayout {
   readonly memoryBytes: number;
   readonly loadBlock: LoadBlock;
   readonly board: ProgressBoard;
-  readonly checkpoint: () => Promise<void>;
+  readonly checkCanceled: () => Promise<void>;
   readonly counts?: FeatureCounts;
   readonly onFull?: (fit: StoreFit) => void;
 }

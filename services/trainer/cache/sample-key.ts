@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { columnsOf, type DataManifest, identityOf, stretchOf } from '@thaw/common/data/manifest.ts';
+import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { refKey, type SampleRef } from './level.ts';
 
@@ -11,27 +11,27 @@ export const sampleKeyBytes = 16;
 /** Returns a sample's key (32 hex digits), or null if the manifest does not identify the sample's content. */
 export type SampleKeyOf = (ref: SampleRef) => string | null;
 
-export interface Sampled {
+export interface SampleKeyInputs {
   readonly manifest: Pick<DataManifest, 'sets'>;
   readonly data: Pick<ResolvedJob['data'], 'augment'>;
   readonly seed: number;
 }
 
 /** Creates the key function for a job. Without augmentation, a key is independent of the split and the seed. */
-export function sampleKeys({ manifest, data: { augment }, seed }: Sampled, identify = identityOf): SampleKeyOf {
+export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInputs, identify = identityOf): SampleKeyOf {
   const known = new Map<string, string>();
   return (ref) => {
     const columns = columnsOf(manifest, ref.set);
     const content = identify(columns, ref.index);
     if (content === undefined) return null;
-    const isVaried = ref.set === 'train' && augment.length > 0;
-    const stretch = ref.window?.stretch ?? stretchOf(columns, ref.index);
+    const isAugmented = ref.set === 'train' && augment.length > 0;
+    const timeRange = ref.window?.stretch ?? timeRangeOf(columns, ref.index);
     const { framing } = ref;
-    const name = isVaried || stretch || framing ? refKey(ref) : content;
+    const name = isAugmented || timeRange || framing ? refKey(ref) : content;
     const found = known.get(name);
     if (found !== undefined) return found;
-    const variation = isVaried ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
-    const key = keyOf([content, variation, ...(stretch ? [stretch] : []), ...(framing ? [{ framing }] : [])]);
+    const augmentation = isAugmented ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
+    const key = keyOf([content, augmentation, ...(timeRange ? [timeRange] : []), ...(framing ? [{ framing }] : [])]);
     known.set(name, key);
     return key;
   };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type SampleColumns, stretchTimes } from '@thaw/common/data/manifest.ts';
+import { type SampleColumns, timeRangeMilliseconds } from '@thaw/common/data/manifest.ts';
 import type { FeatureSource } from './feature-source.ts';
 import { refKey, type SampleRef } from './level.ts';
 import { windowsIn } from './sample-windows.ts';
@@ -63,7 +63,7 @@ test('the windows of samples are shared and prepared, with those of the samples 
 const numbersOf = (refs: readonly SampleRef[]): string => refs.map(({ window }) => window?.number).join('');
 
 function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
-  const columns = { ...none, paths: parts.map(() => 'a.mp4'), stretches: parts.flatMap(stretchTimes) };
+  const columns = { ...none, paths: parts.map(() => 'a.mp4'), stretches: parts.flatMap(timeRangeMilliseconds) };
   const manifest = { sets: { train: columns, validation: none, test: none }, digest: '' };
   return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
 }

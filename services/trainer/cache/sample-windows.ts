@@ -1,7 +1,7 @@
 // Lists the temporal windows of samples that a model processes window by window. The cache stores one row per window,
 // keyed by its position in the file, so overlapping samples of a video share rows.
 
-import { columnsOf, type DataManifest, type SetName, stretchOf } from '@thaw/common/data/manifest.ts';
+import { columnsOf, type DataManifest, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import type { SampleRef } from './level.ts';
 
@@ -15,7 +15,7 @@ export interface SampleWindows {
 export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count }: Windowing): SampleWindows {
   const known = new Map<SetName, ReadonlyMap<string, number>>();
   const spanOf = (set: SetName, index: number) => {
-    const { start, end = start + count * seconds } = stretchOf(columnsOf(manifest, set), index) ?? { start: 0 };
+    const { start, end = start + count * seconds } = timeRangeOf(columnsOf(manifest, set), index) ?? { start: 0 };
     return { first: Math.round(start / seconds), length: lengthOf((end - start) / seconds, count) };
   };
   /** The first manifest row with the sample's file. All windows of that file use it as their index. */

@@ -17,7 +17,7 @@ export function fitOf(store: FeatureStore, level: Level, refs: readonly SampleRe
   const { rowBytes } = level;
   const held = refs.filter((ref) => store.tierOf(level, ref) !== null).length;
   const wanted = refs.length;
-  const ofFolders = store.folders.every((folder) => folder.isLeft(level)) ? 'left' : 'used';
+  const ofFolders = store.folders.every((folder) => folder.isDisabled(level)) ? 'left' : 'used';
   const disk = store.folders.length === 0 ? 'none' : ofFolders;
   return { held, wanted, heldBytes: held * rowBytes, wantedBytes: wanted * rowBytes, disk };
 }

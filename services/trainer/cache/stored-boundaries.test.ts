@@ -83,7 +83,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
 
   test(`a fill ${stage} that is superseded ends after its block, and has published that`, async (context) => {
     const sharedRoot = await temporaryFolder(context);
-    const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkpoint: superseded });
+    const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkCanceled: superseded });
     await assert.rejects(trainer[stage].fill(...ten), /superseded/);
     assert.deepEqual([trainer.board.get('done'), trainer.board.get('total')], [4, 10]);
     assert.ok(Number(trainer.store.shared?.bytesWritten) > 0);

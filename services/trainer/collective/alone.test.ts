@@ -4,7 +4,7 @@ import { setInterval as every } from 'node:timers/promises';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { reduce } from '../../../test/support/production-step.ts';
-import { collectiveAlone, generationAlone } from './alone.ts';
+import { singleMemberCollective, singleMemberGeneration } from './alone.ts';
 
 const layout = tensorLayout([
   { name: 'head/bias', shape: [3] },
@@ -17,8 +17,8 @@ before(() => mock.timers.enable({ apis: ['setTimeout'] }));
 after(() => mock.timers.reset());
 
 test('a single member gets the same integer sums as any number of members', async () => {
-  const collective = collectiveAlone();
-  const generation = generationAlone(shards, 'alone');
+  const collective = singleMemberCollective();
+  const generation = singleMemberGeneration(shards, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards });
   for (const step of [1, 2, 3]) {
     const gradients = Array.from({ length: shards }, (_, shard) => {
@@ -39,8 +39,8 @@ test('a single member gets the same integer sums as any number of members', asyn
 });
 
 test('counts, weights, losses and statistics are summed separately, and the plan is passed through', async () => {
-  const collective = collectiveAlone();
-  const generation = generationAlone(2, 'alone');
+  const collective = singleMemberCollective();
+  const generation = singleMemberGeneration(2, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
   const shards = [
     { shard: 0, gradient: null, count: 2, weight: 0.5, loss: 8, statistics: BigInt64Array.of(1n, -2n) },
@@ -55,8 +55,8 @@ test('counts, weights, losses and statistics are summed separately, and the plan
 });
 
 test('gradients are summed from any buffer, and are left unchanged', async () => {
-  const collective = collectiveAlone();
-  const generation = generationAlone(4, 'alone');
+  const collective = singleMemberCollective();
+  const generation = singleMemberGeneration(4, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
   const elsewhere = new Float32Array(layout.length).fill(3);
   const [first, second] = [collective.gradientAt(3).fill(1), collective.gradientAt(1).fill(2)];
@@ -71,9 +71,16 @@ test('gradients are summed from any buffer, and are left unchanged', async () =>
 });
 
 test('a shard without a gradient adds nothing to the others', async () => {
-  const collective = collectiveAlone();
+  const collective = singleMemberCollective();
   await collective.open({
-    ...{ generation: generationAlone(2, 'alone'), stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 },
+    ...{
+      generation: singleMemberGeneration(2, 'alone'),
+      stage: 0,
+      self: 0,
+      layout,
+      tensorSet: 'ab'.repeat(32),
+      shards: 2,
+    },
   });
   const gradient = Float32Array.from({ length: layout.length }, (_, i) => i - 7);
   const sums = { count: 1, weight: 1, loss: 1 };
@@ -86,10 +93,10 @@ test('a shard without a gradient adds nothing to the others', async () => {
 
 test('the memory of unused vectors is released', { timeout: 30_000 }, async () => {
   const megabytes = (): number => process.memoryUsage().rss / 1e6;
-  const collective = collectiveAlone();
+  const collective = singleMemberCollective();
   const open = (length: number) => {
     const one = tensorLayout([{ name: 'head/kernel', shape: [length] }]);
-    const generation = generationAlone(4, 'alone');
+    const generation = singleMemberGeneration(4, 'alone');
     return collective.open({ generation, stage: 0, self: 0, layout: one, tensorSet: 'ab'.repeat(32), shards: 4 });
   };
   const fill = (): void => {
@@ -109,8 +116,8 @@ test('the memory of unused vectors is released', { timeout: 30_000 }, async () =
 });
 
 test('a non-finite gradient is reported with its tensor', async () => {
-  const collective = collectiveAlone();
-  const generation = generationAlone(1, 'alone');
+  const collective = singleMemberCollective();
+  const generation = singleMemberGeneration(1, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 1 });
   const gradient = new Float32Array(layout.length);
   gradient[5] = Number.NaN;
@@ -121,8 +128,8 @@ test('a non-finite gradient is reported with its tensor', async () => {
 });
 
 test('an opening that cannot be served fails with its reason', async () => {
-  const generation = { ...generationAlone(1, 'alone'), members: [{ incarnation: 'odd', name: 'alone' }] };
-  const opening = collectiveAlone().open({
+  const generation = { ...singleMemberGeneration(1, 'alone'), members: [{ incarnation: 'odd', name: 'alone' }] };
+  const opening = singleMemberCollective().open({
     generation,
     stage: 0,
     self: 0,

@@ -12,24 +12,24 @@ import { type OpenExchange, openExchange } from './open-exchange.ts';
 const incarnation = '0000000000000001';
 
 /** A generation of one member that hosts every shard. */
-export function generationAlone(shards: number, name: string): Generation {
+export function singleMemberGeneration(shards: number, name: string): Generation {
   const shardOwners = Array.from({ length: shards }, () => 0);
   return { number: 1, members: [{ incarnation, name }], shardOwners, firstStep: 1 };
 }
 
 /** The collective of a generation of one member. Throws EngineUnavailable, see loadVectorKernels. */
-export function collectiveAlone(): Collective {
+export function singleMemberCollective(): Collective {
   const { port1, port2 } = new MessageChannel();
-  serveAlone(port2);
+  serveSingleMember(port2);
   return collectiveClient(port1);
 }
 
 /** Serves the other end of a collectiveClient's port. */
-export function serveAlone(port: MessagePort): void {
-  const tell = (message: FromHost): void => port.postMessage(message);
+export function serveSingleMember(port: MessagePort): void {
+  const post = (message: FromHost): void => port.postMessage(message);
   const fail = (thrown: unknown): void => {
     const { code, message } = toThawError(thrown);
-    tell({ kind: 'failed', code, message });
+    post({ kind: 'failed', code, message });
   };
   let open: OpenExchange | null = null;
   const receive = (message: ToHost): void => {
@@ -42,12 +42,12 @@ export function serveAlone(port: MessagePort): void {
           incarnation: BigInt(`0x${incarnation}`),
           opening: message.opening,
           machineMemory: null,
-          tell,
+          tell: post,
           fail,
           onWaiting: () => undefined,
           onRefused: () => undefined,
         });
-        tell({ kind: 'opened', opening: message.opening.opening, machine: open.machine });
+        post({ kind: 'opened', opening: message.opening.opening, machine: open.machine });
         break;
       case 'begin':
         open?.begin(message);
@@ -55,7 +55,7 @@ export function serveAlone(port: MessagePort): void {
       case 'close':
         open?.leave();
         open = null;
-        tell({ kind: 'closed' });
+        post({ kind: 'closed' });
         break;
       default:
         assertNever(message, 'message');
@@ -76,12 +76,12 @@ export function serveAlone(port: MessagePort): void {
 const noBroker: NatsClient = {
   maxPayload: 0,
   pendingBytes: () => 0,
-  publish: () => nobody(),
-  subscribe: () => nobody(),
+  publish: () => failNoPeers(),
+  subscribe: () => failNoPeers(),
   flush: async () => undefined,
   close: async () => undefined,
 };
 
-function nobody(): never {
+function failNoPeers(): never {
   throw new ThawError('Internal', 'a single-member collective tried to send or receive a frame');
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { generationAlone, serveAlone } from './alone.ts';
+import { serveSingleMember, singleMemberGeneration } from './alone.ts';
 import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/exchange.ts';
@@ -10,7 +10,7 @@ import type { FromHost, ToHost } from './messages.ts';
 
 const layout = tensorLayout([{ name: 'head/bias', shape: [3] }]);
 const opening = {
-  generation: generationAlone(1, 'alone'),
+  generation: singleMemberGeneration(1, 'alone'),
   stage: 0,
   self: 0,
   layout,
@@ -22,7 +22,7 @@ test('a second open() cancels a pending one, and succeeds', {
   timeout: 30_000,
 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
-  serveAlone(port2);
+  serveSingleMember(port2);
   const collective = collectiveClient(port1);
   // If this fails, anything left open would keep the process alive.
   context.after(() => {

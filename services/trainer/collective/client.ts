@@ -5,10 +5,10 @@ import type { MessagePort } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { collectGarbage, collectGarbageLater } from '@thaw/common/system/collect-garbage.ts';
-import { useOnce } from '@thaw/common/tensors/first-use.ts';
+import { prefault } from '@thaw/common/tensors/first-use.ts';
 import { announcementOf, broadcastAnnouncement } from './announce.ts';
 import type { Collective, OpenOptions, StepContribution, StepResult } from './collective.ts';
-import { loadVectorKernels, workIn } from './core/vector-kernels.ts';
+import { attachKernelMemory, loadVectorKernels } from './core/vector-kernels.ts';
 import { loadMemoryFiles } from './memory-file.ts';
 import type { FromHost, ToHost } from './messages.ts';
 import {
@@ -84,9 +84,9 @@ export function collectiveClient(port: MessagePort): Collective {
 function reserve(state: State, size: VectorSize, gradients: number): void {
   const memory = allocate(size, state.memory);
   if (memory.kernel !== state.memory?.kernel) {
-    for (const step of [0, 1]) Object.values(stepBuffers(memory, step)).forEach(useOnce);
+    for (const step of [0, 1]) Object.values(stepBuffers(memory, step)).forEach(prefault);
   }
-  for (let number = 0; number < gradients; number++) useOnce(gradientVector(memory, number));
+  for (let number = 0; number < gradients; number++) prefault(gradientVector(memory, number));
   state.memory = memory;
 }
 
@@ -96,7 +96,7 @@ async function open(state: State, options: OpenOptions): Promise<void> {
   const bits = sender === null ? (options.bits ?? 32) : 32;
   // Broadcast data uses the memory of one gradient.
   const memory = allocate({ length: layout.length, shards: sender === null ? shards : 1 }, state.memory);
-  workIn(memory.kernel, 0);
+  attachKernelMemory(memory.kernel, 0);
   const opening = ++state.openings;
   const words = bufferWords(memory, generation.number);
   const shared = { opening, generation, stage, self, layout, tensorSet, shards, bits, sender, memory };

@@ -5,7 +5,7 @@ import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import type { NatsClient } from '../nats/nats-client.ts';
 import type { OutgoingFrame, Sending } from './core/exchange.ts';
 import { frameSender } from './frame-sender.ts';
-import type { Neighbours } from './neighbours.ts';
+import type { Neighbors } from './neighbours.ts';
 
 const place = { runToken: 9n, generation: 3, stage: 2 };
 
@@ -22,7 +22,7 @@ function aSender({ lends }: { readonly lends: boolean }) {
       return socket.isConnected;
     },
   };
-  const neighbours: Pick<Neighbours, 'lend'> = { lend: () => (lends ? new Uint8Array(24) : null) };
+  const neighbours: Pick<Neighbors, 'lend'> = { lend: () => (lends ? new Uint8Array(24) : null) };
   const identity = {
     ...place,
     incarnation: 1n,
@@ -30,7 +30,7 @@ function aSender({ lends }: { readonly lends: boolean }) {
     subjects: generationSubjects('job', 3, 2),
     bits: 32,
   } as const;
-  return { sender: frameSender(client as NatsClient, identity, neighbours as Neighbours), socket, published };
+  return { sender: frameSender(client as NatsClient, identity, neighbours as Neighbors), socket, published };
 }
 
 function chunk(offset: number, changes: Partial<OutgoingFrame> = {}, to: Sending['to'] = 1): Sending {

@@ -8,8 +8,8 @@ import type { NatsClient } from '../nats/nats-client.ts';
 import type { OutgoingFrame, Sending } from './core/exchange.ts';
 import type { SumBits } from './core/scale.ts';
 import { writeNarrow } from './core/vector-kernels.ts';
-import type { Neighbours } from './neighbours.ts';
-import { type SendingMemory, sendingMemory } from './sending-memory.ts';
+import type { Neighbors } from './neighbours.ts';
+import { type SendRingBuffer, sendRingBuffer } from './sending-memory.ts';
 
 export interface FrameIdentity {
   readonly runToken: bigint;
@@ -45,18 +45,18 @@ interface Lent extends Pick<Sending, 'to'> {
 /** High-water mark of the socket, in bytes. Pending writes are views of the step's buffers, not copies. */
 const socketBytesMax = 2 * 1024 * 1024;
 
-export function frameSender(client: NatsClient, identity: FrameIdentity, neighbours: Neighbours): FrameSender {
+export function frameSender(client: NatsClient, identity: FrameIdentity, neighbors: Neighbors): FrameSender {
   const queue: Sending[] = [];
   const lent = new Map<Sending['to'], Lent>();
   const { subjects, runToken, incarnation, generation, stage, source, bits } = identity;
-  const narrow = bits === 16 ? sendingMemory(socketBytesMax, payloadBytesMax) : null;
+  const narrow = bits === 16 ? sendRingBuffer(socketBytesMax, payloadBytesMax) : null;
   let sentBytes = 0;
   const publish = ({ to, frame }: Pick<Sending, 'to' | 'frame'>, loan: Uint8Array | null, count: number): void => {
     const subject = to === 'everyone' ? subjects.everyone : subjects.member(to);
     const payload = loan ?? (narrow ? narrowPayload(frame, narrow) : frame.payload);
     const { phase, step, slice, offset } = frame;
-    const place = { runToken, incarnation, generation, stage, source, phase, step, slice, offset, count };
-    const header = encodeHeader(place, payload, loan !== null);
+    const fields = { runToken, incarnation, generation, stage, source, phase, step, slice, offset, count };
+    const header = encodeHeader(fields, payload, loan !== null);
     if (client.publish(subject, [header, payload])) sentBytes += headerBytes + (loan ? count * 4 : payload.length);
   };
   const publishLent = (one: Lent): void => {
@@ -68,7 +68,7 @@ export function frameSender(client: NatsClient, identity: FrameIdentity, neighbo
       const sending = queue.shift();
       if (!sending) return;
       const { to, frame } = sending;
-      const loan = neighbours.lend(sending);
+      const loan = neighbors.lend(sending);
       if (!loan) {
         publish(sending, null, frame.count);
         continue;
@@ -101,7 +101,7 @@ export function frameSender(client: NatsClient, identity: FrameIdentity, neighbo
 }
 
 /** Narrows parts and sums to int16, which the scale guarantees to be lossless. Other payloads are unchanged. */
-function narrowPayload({ phase, payload }: OutgoingFrame, memory: SendingMemory): Uint8Array {
+function narrowPayload({ phase, payload }: OutgoingFrame, memory: SendRingBuffer): Uint8Array {
   if (phase !== phases.part && phase !== phases.sum) return payload;
   const wide = new Int32Array(payload.buffer, payload.byteOffset, payload.length / Int32Array.BYTES_PER_ELEMENT);
   const narrow = memory.next(wide.length);

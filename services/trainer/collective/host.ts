@@ -50,7 +50,7 @@ export interface CollectiveHost {
 /**
  * Returns the client if the broker's max_payload is large enough for gradient frames; otherwise closes it and throws.
  */
-async function takingGradients(client: NatsClient, url: string): Promise<NatsClient> {
+async function requirePayloadLimit(client: NatsClient, url: string): Promise<NatsClient> {
   const { host, port } = parseServerAddress(url);
   try {
     requireLargeMessages(client.maxPayload, addressOf(host, port));
@@ -97,7 +97,7 @@ export async function startCollectiveHost(
           ? {}
           : { reconnectMilliseconds: options.reconnectMilliseconds }),
       });
-      return await takingGradients(connected, options.natsUrl);
+      return await requirePayloadLimit(connected, options.natsUrl);
     } catch (thrown) {
       throw fail(thrown);
     }
@@ -108,11 +108,11 @@ export async function startCollectiveHost(
     runToken: identity64(options.runToken, 'run token'),
     incarnation: identity64(options.incarnation, 'incarnation'),
   };
-  const near = options.isMemoryShared === false ? null : machineMemory();
+  const localMemory = options.isMemoryShared === false ? null : machineMemory();
   const waiting = new Map<MessagePort, string>();
   /** The vector length of each port's most recent open(). */
   const lengths = new Map<MessagePort, number>();
-  const toldBy = (port: MessagePort) => ({
+  const callbacksFor = (port: MessagePort) => ({
     tell: (message: FromHost): void => port.postMessage(message),
     fail,
     onWaiting(who: string): void {
@@ -133,11 +133,16 @@ export async function startCollectiveHost(
         const { length } = opening.memory;
         if (lengths.has(port) && lengths.get(port) !== length) collectGarbage();
         lengths.set(port, length);
-        const opened = openExchange(client, { ...identity, ...toldBy(port), opening, machineMemory: near });
+        const opened = openExchange(client, {
+          ...identity,
+          ...callbacksFor(port),
+          opening,
+          machineMemory: localMemory,
+        });
         open.set(port, opened);
         await client.flush();
-        const told: FromHost = { kind: 'opened', opening: opening.opening, machine: opened.machine };
-        return port.postMessage(told);
+        const reply: FromHost = { kind: 'opened', opening: opening.opening, machine: opened.machine };
+        return port.postMessage(reply);
       }
       case 'begin':
         return open.get(port)?.begin(message);

@@ -7,19 +7,19 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { pageBytes } from '@thaw/common/system/instantiate.ts';
 import { payloadBytesMax } from '@thaw/common/wire/frames/frame.ts';
 import type { Loan } from '@thaw/common/wire/frames/loan.ts';
-import { layFileUnder, linkOf, loadMemoryFiles, takeFileAway, wholePages } from './memory-file.ts';
+import { linkOf, loadMemoryFiles, mapFileAt, unmapFile, wholePages } from './memory-file.ts';
 
 export interface MachineMemory {
   /** Identifies the machine: the same number for all trainers that can read each other's memory files; never 0. */
   readonly machine: bigint;
   /**
-   * Creates a reader for peers' files. `place` is the page-aligned region to map them into, one window per chunk.
+   * Creates a reader for peers' files. `region` is the page-aligned region to map them into, one window per chunk.
    * `chunkBytes` is the maximum size of a view; default payloadBytesMax.
    */
-  open(place: Uint8Array, chunkBytes?: number): OthersMemory;
+  open(region: Uint8Array, chunkBytes?: number): PeerMemory;
 }
 
-export interface OthersMemory {
+export interface PeerMemory {
   /**
    * Returns a view of `bytes` bytes at `position` in the file that `loan` identifies. The owner may still write to it,
    * and the view is valid until the next call. Throws if the process has exited, or the file is a different one or too
@@ -36,7 +36,7 @@ export const windowBytes = (chunkBytes = payloadBytesMax): number => wholePages(
 /** Access to the memory files of this machine; null where the system has none. */
 export function machineMemory(): MachineMemory | null {
   const machine = loadMemoryFiles() ? thisMachine() : null;
-  return machine === null ? null : { machine, open: othersMemory };
+  return machine === null ? null : { machine, open: peerMemory };
 }
 
 interface OpenFile {
@@ -47,28 +47,28 @@ interface OpenFile {
 }
 
 /** What a window holds: a part of a file. */
-interface Used {
+interface MappedWindow {
   readonly file: OpenFile;
   readonly position: number;
 }
 
-function othersMemory(place: Uint8Array, chunkBytes?: number): OthersMemory {
+function peerMemory(region: Uint8Array, chunkBytes?: number): PeerMemory {
   const each = windowBytes(chunkBytes);
   const files = new Map<bigint, OpenFile>();
-  const used: Used[] = [];
+  const used: MappedWindow[] = [];
   /** Windows are reused in FIFO order. */
   let next = 0;
 
-  const lay = (file: OpenFile, position: number, bytes: number): Int32Array => {
+  const mapWindow = (file: OpenFile, position: number, bytes: number): Int32Array => {
     if (position + bytes > file.bytes)
       throw new Error(`the file has ${file.bytes} bytes; expected ${position + bytes}`);
     const before = used[next];
     before?.file.views.delete(before.position);
     used[next] = { file, position };
-    const window = place.subarray(next * each, (next + 1) * each);
-    next = (next + 1) % Math.floor(place.length / each);
+    const window = region.subarray(next * each, (next + 1) * each);
+    next = (next + 1) % Math.floor(region.length / each);
     const lead = position % pageBytes;
-    layFileUnder(window.subarray(0, wholePages(lead + bytes)), file.descriptor, position - lead, false);
+    mapFileAt(window.subarray(0, wholePages(lead + bytes)), file.descriptor, position - lead, false);
     return new Int32Array(window.buffer, window.byteOffset + lead, bytes / 4);
   };
   return {
@@ -77,12 +77,12 @@ function othersMemory(place: Uint8Array, chunkBytes?: number): OthersMemory {
       files.set(loan.name, file);
       const known = file.views.get(position);
       if (known?.byteLength === bytes) return known;
-      const view = lay(file, position, bytes);
+      const view = mapWindow(file, position, bytes);
       file.views.set(position, view);
       return view;
     },
     close() {
-      if (used.length > 0) takeFileAway(place);
+      if (used.length > 0) unmapFile(region);
       used.length = 0;
       for (const { descriptor } of files.values()) closeSync(descriptor);
       files.clear();

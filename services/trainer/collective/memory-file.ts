@@ -93,12 +93,12 @@ export function linkOf({ name }: Pick<MemoryFile, 'name'>): string {
  * Maps the file at `position` over `bytes`, discarding their content. Both must be aligned to pageBytes. Accessing
  * memory beyond the end of the file kills the process. Throws if mmap fails.
  */
-export function layFileUnder(bytes: Uint8Array, descriptor: number, position: number, isWritten: boolean): void {
-  map(bytes, isWritten ? access.read | access.write : access.read, flags.shared, { descriptor, position });
+export function mapFileAt(bytes: Uint8Array, descriptor: number, position: number, isWritable: boolean): void {
+  map(bytes, isWritable ? access.read | access.write : access.read, flags.shared, { descriptor, position });
 }
 
 /** Replaces the file mapping with private, zeroed memory. */
-export function takeFileAway(bytes: Uint8Array): void {
+export function unmapFile(bytes: Uint8Array): void {
   map(bytes, access.read | access.write, flags.private | flags.anonymous, { descriptor: -1, position: 0 });
 }
 

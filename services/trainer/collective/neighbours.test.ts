@@ -4,7 +4,7 @@ import { type Phase, phases } from '@thaw/common/wire/frames/frame.ts';
 import type { Borrowed } from './core/exchange.ts';
 import { geometryOf } from './core/geometry.ts';
 import { machineMemory } from './machine-memory.ts';
-import { neighboursOf } from './neighbours.ts';
+import { neighborsOf } from './neighbours.ts';
 import { allocate, type SharedMemory, stepBuffers } from './shared-buffers.ts';
 
 const machine = machineMemory();
@@ -20,7 +20,7 @@ function member(
 ) {
   const machineOf = (other: number): bigint => (elsewhere.includes(other) ? 5n : (machine?.machine ?? 0n));
   const geometry = geometryOf(length, members);
-  return neighboursOf({ machineMemory: machine, memory, place: { generation, stage }, self, geometry, machineOf });
+  return neighborsOf({ machineMemory: machine, memory, scope: { generation, stage }, self, geometry, machineOf });
 }
 
 const none: Uint8Array = new Uint8Array(0);

@@ -11,19 +11,19 @@ import type { Geometry } from './core/geometry.ts';
 import type { MachineMemory } from './machine-memory.ts';
 import { filePosition, labelIn, labels, type SharedMemory, windowsIn } from './shared-buffers.ts';
 
-export interface NeighboursOptions {
+export interface NeighborsOptions {
   /** Access to the memory files of this machine; null: nothing is lent or read. */
   readonly machineMemory: MachineMemory | null;
   readonly memory: SharedMemory;
   /** The generation and the stage that the steps belong to. */
-  readonly place: Pick<FrameHeader, 'generation' | 'stage'>;
+  readonly scope: Pick<FrameHeader, 'generation' | 'stage'>;
   readonly self: number;
   readonly geometry: Geometry;
   /** The machine ID that a member announced; 0 if unknown. */
   machineOf(member: number): bigint;
 }
 
-export interface Neighbours {
+export interface Neighbors {
   /** The machine ID that this member announces. */
   readonly machine: bigint;
   /**
@@ -39,18 +39,18 @@ export interface Neighbours {
 
 const elementBytes = 4;
 
-export function neighboursOf(options: NeighboursOptions): Neighbours {
-  const { machineMemory, memory, place, self, geometry, machineOf } = options;
+export function neighborsOf(options: NeighborsOptions): Neighbors {
+  const { machineMemory, memory, scope, self, geometry, machineOf } = options;
   const { members, chunkElements } = geometry;
   const { file } = memory;
-  if (machineMemory === null || file === null) return nobody;
+  if (machineMemory === null || file === null) return noNeighbors;
   const { machine } = machineMemory;
   const others = machineMemory.open(windowsIn(memory), chunkElements * elementBytes);
 
-  const isNear = (member: number): boolean => member === self || machineOf(member) === machine;
-  const areNear = (to: Sending['to']): boolean => {
-    if (to !== 'everyone') return isNear(to);
-    for (let member = 0; member < members; member++) if (!isNear(member)) return false;
+  const isLocal = (member: number): boolean => member === self || machineOf(member) === machine;
+  const areLocal = (to: Sending['to']): boolean => {
+    if (to !== 'everyone') return isLocal(to);
+    for (let member = 0; member < members; member++) if (!isLocal(member)) return false;
     return true;
   };
   const isIn = (loan: Loan, { generation, stage, step }: Frame): boolean => {
@@ -62,12 +62,12 @@ export function neighboursOf(options: NeighboursOptions): Neighbours {
     claim(step) {
       const label = labelIn(memory, step);
       label[2] = step;
-      label[1] = place.stage;
-      Atomics.store(label, 0, place.generation);
+      label[1] = scope.stage;
+      Atomics.store(label, 0, scope.generation);
     },
     lend({ to, frame, isRetransmission }) {
       const { phase, step, offset } = frame;
-      if (isRetransmission || (phase !== phases.part && phase !== phases.sum) || !areNear(to)) return null;
+      if (isRetransmission || (phase !== phases.part && phase !== phases.sum) || !areLocal(to)) return null;
       const start = filePosition(memory, phase === phases.part ? 'parts' : 'sums', step);
       return encodeLoan({ pid: process.pid, ...file, position: start + offset * elementBytes });
     },
@@ -96,7 +96,7 @@ function orRefusal<T>({ source }: Frame, read: () => T): T | Refusal {
   }
 }
 
-const nobody: Neighbours = {
+const noNeighbors: Neighbors = {
   machine: 0n,
   claim: () => undefined,
   lend: () => null,

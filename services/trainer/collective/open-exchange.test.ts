@@ -9,7 +9,7 @@ import { reduce } from '../../../test/support/production-step.ts';
 import type { NatsClient } from '../nats/nats-client.ts';
 import { announcementOf, broadcastAnnouncement } from './announce.ts';
 import { geometryDefaults } from './core/geometry.ts';
-import { maximaOf, quantiseRange, roundingKey } from './core/gradient-sum.ts';
+import { maximaOf, quantizeRange, roundingKey } from './core/gradient-sum.ts';
 import { scaleOf } from './core/scale.ts';
 import { type MachineMemory, machineMemory } from './machine-memory.ts';
 import type { FromHost, Opening } from './messages.ts';
@@ -126,7 +126,7 @@ test('sums of 16 bits are those of gradients that are rounded by step and shard'
   const { exponents } = scaleOf([maximaOf(layout, gradients)], { tensors: 1, shards: 3, bits: 16 });
   const target = new Int32Array(layout.length);
   const keys = [0, 1, 2].map((shard) => roundingKey(7, shard));
-  quantiseRange({ layout, exponents, gradients, keys, target }, 0, layout.length);
+  quantizeRange({ layout, exponents, gradients, keys, target }, 0, layout.length);
   step(7);
   for (const { sums } of all) assert.deepEqual(sums(7), [...target]);
 });

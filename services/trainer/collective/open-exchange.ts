@@ -5,13 +5,13 @@ import { decodeFrame, headerBytes, identity64, type RefusalReason } from '@thaw/
 import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import type { NatsClient } from '../nats/nats-client.ts';
 import { createExchange, type Effect } from './core/exchange.ts';
-import { type ChunkPlace, type GeometryOptions, geometryDefaults, geometryOf, sendOrder } from './core/geometry.ts';
-import { copyWords, type GradientSum, quantiseRange, roundingKey } from './core/gradient-sum.ts';
-import { workIn } from './core/vector-kernels.ts';
+import { type ChunkLocation, type GeometryOptions, geometryDefaults, geometryOf, sendOrder } from './core/geometry.ts';
+import { copyWords, type GradientSum, quantizeRange, roundingKey } from './core/gradient-sum.ts';
+import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
 import type { MachineMemory } from './machine-memory.ts';
 import type { FromHost, Opening, ToHost } from './messages.ts';
-import { type Neighbours, neighboursOf } from './neighbours.ts';
+import { type Neighbors, neighborsOf } from './neighbours.ts';
 import { refusalCounter } from './refusal-counter.ts';
 import { buffers, bufferWords, gradientVector, stepBuffers } from './shared-buffers.ts';
 
@@ -35,8 +35,8 @@ export interface OpenExchangeOptions {
 /** A clock in monotonic milliseconds. */
 export interface ExchangeTimer {
   now(): number;
-  /** Calls `happen` at a fixed interval. Returns a function that stops the timer. */
-  every(milliseconds: number, happen: () => void): () => void;
+  /** Calls `callback` at a fixed interval. Returns a function that stops the timer. */
+  every(milliseconds: number, callback: () => void): () => void;
 }
 
 export interface OpenExchange {
@@ -51,37 +51,37 @@ const tickMilliseconds = 50;
 
 const ownTimer: ExchangeTimer = {
   now: () => performance.now(),
-  every(milliseconds, happen) {
-    const timer = setInterval(happen, milliseconds);
+  every(milliseconds, callback) {
+    const timer = setInterval(callback, milliseconds);
     return () => clearInterval(timer);
   },
 };
 
 export function openExchange(client: NatsClient, options: OpenExchangeOptions): OpenExchange {
-  const { opening, uid, runToken, incarnation, tell, fail, timer = ownTimer } = options;
+  const { opening, uid, runToken, incarnation, tell: post, fail, timer = ownTimer } = options;
   const { generation, stage, self, memory, layout, tensorSet, shards, bits, sender } = opening;
-  workIn(memory.kernel, 1);
+  attachKernelMemory(memory.kernel, 1);
   const subjects = generationSubjects(uid, generation.number, stage);
   const incarnations = generation.members.map((member) =>
     identity64(member.incarnation, `incarnation of ${member.name}`),
   );
-  const place = { runToken, generation: generation.number, stage };
-  const cut = { ...(options.geometry ?? geometryDefaults), elementBytes: bits / 8 };
-  const geometry = geometryOf(layout.length, generation.members.length, cut, sender);
-  const neighbours: Neighbours = neighboursOf({
+  const scope = { runToken, generation: generation.number, stage };
+  const geometryOptions = { ...(options.geometry ?? geometryDefaults), elementBytes: bits / 8 };
+  const geometry = geometryOf(layout.length, generation.members.length, geometryOptions, sender);
+  const neighbors: Neighbors = neighborsOf({
     machineMemory: options.machineMemory,
     memory,
-    place,
+    scope,
     self,
     geometry,
     machineOf: (member) => exchange.heardFrom(member)?.machine ?? 0n,
   });
   const exchange = createExchange({
     ...{ geometry, self, tensors: layout.entries.length, tensorSet, shards, bits },
-    claim: neighbours.claim,
+    claim: neighbors.claim,
   });
   const order = sendOrder(geometry, self);
-  const frames = frameSender(client, { ...place, incarnation, source: self, subjects, bits }, neighbours);
+  const frames = frameSender(client, { ...scope, incarnation, source: self, subjects, bits }, neighbors);
   const words = bufferWords(memory, generation.number);
   const refusals = refusalCounter(options.onRefused);
   const started = { begun: 0, scaled: 0, sentBytes: 0, receivedBytes: 0 };
@@ -89,10 +89,10 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   let gradients: readonly Float32Array[] = [];
   let shardsGiven: readonly number[] = [];
   /** The sum being quantized, once the step has a scale. `chunks` counts the finished chunks in send order. */
-  let making: (GradientSum & { readonly step: number; chunks: number }) | null = null;
+  let quantizing: (GradientSum & { readonly step: number; chunks: number }) | null = null;
   let waiting = '';
 
-  const carryOut = (effects: readonly Effect[]): void => {
+  const applyEffects = (effects: readonly Effect[]): void => {
     for (const effect of effects) {
       if (effect.kind === 'send') frames.send(effect);
       else if (effect.kind === 'refused') refusals.add(effect.refusal.refused);
@@ -100,22 +100,22 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
         started.scaled = timer.now();
         const { step, exponents } = effect;
         const keys = bits === 16 ? shardsGiven.map((shard) => roundingKey(step, shard)) : null;
-        making = { step, chunks: 0, layout, exponents, gradients, keys, target: stepBuffers(memory, step).parts };
+        quantizing = { step, chunks: 0, layout, exponents, gradients, keys, target: stepBuffers(memory, step).parts };
       } else finished(effect);
     }
   };
   /** Quantizes the chunks that are due, and sends each while it is still in the CPU cache. */
-  const makeParts = (): void => {
-    while (making && exchange.isNextDue()) {
-      const { start, end } = order[making.chunks++] as ChunkPlace;
-      if (sender === null) quantiseRange(making, start, end);
-      else copyWords(making, start, end);
-      carryOut(exchange.made(making.step, making.chunks));
+  const quantizeDueChunks = (): void => {
+    while (quantizing && exchange.isNextDue()) {
+      const { start, end } = order[quantizing.chunks++] as ChunkLocation;
+      if (sender === null) quantizeRange(quantizing, start, end);
+      else copyWords(quantizing, start, end);
+      applyEffects(exchange.quantized(quantizing.step, quantizing.chunks));
     }
   };
   const act = (effects: readonly Effect[]): void => {
-    carryOut(effects);
-    makeParts();
+    applyEffects(effects);
+    quantizeDueChunks();
     frames.flush();
   };
   const finished = ({ outcome }: Extract<Effect, { kind: 'done' }>): void => {
@@ -123,7 +123,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
     const scaled = started.scaled || now;
     words.free(buffers.given, outcome.step);
     words.share(buffers.sums, outcome.step);
-    tell({
+    post({
       kind: 'done',
       opening: opening.opening,
       outcome,
@@ -133,10 +133,10 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   };
   const onMessage = (bytes: Uint8Array): void => {
     try {
-      const frame = decodeFrame(bytes, { ...place, incarnations });
+      const frame = decodeFrame(bytes, { ...scope, incarnations });
       if ('refused' in frame) return void refusals.add(frame.refused);
       receivedBytes += headerBytes + (frame.isLent ? frame.count * 4 : frame.payload.length);
-      act(exchange.receive(frame, neighbours.borrow));
+      act(exchange.receive(frame, neighbors.borrow));
     } catch (thrown) {
       fail(thrown);
     }
@@ -160,10 +160,10 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
       : [];
   const stopTicking = timer.every(tickMilliseconds, tick);
   return {
-    machine: neighbours.machine,
+    machine: neighbors.machine,
     begin({ opening: number, step, announcement, gradients: given, shards: ofShards }) {
       if (number !== opening.opening) return;
-      making = null;
+      quantizing = null;
       gradients = given.map((vector) => gradientVector(memory, vector));
       shardsGiven = ofShards;
       Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
@@ -175,7 +175,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
     leave() {
       stopTicking();
       for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
-      neighbours.close();
+      neighbors.close();
       if (waiting !== '') options.onWaiting('');
       refusals.tick(Number.POSITIVE_INFINITY);
     },

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sendingMemory } from './sending-memory.ts';
+import { sendRingBuffer } from './sending-memory.ts';
 
 test('unsent payloads are never overwritten', () => {
   const [waitingBytes, largestBytes] = [4000, 1000];
-  const memory = sendingMemory(waitingBytes, largestBytes);
+  const memory = sendRingBuffer(waitingBytes, largestBytes);
   let waiting: { readonly room: Int16Array; readonly value: number }[] = [];
   for (let value = 1; value < 2000; value++) {
     let bytes = 0;

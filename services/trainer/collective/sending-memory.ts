@@ -1,6 +1,6 @@
 // A ring buffer for outgoing payloads. Allocating memory for each payload would cost as much as sending it.
 
-export interface SendingMemory {
+export interface SendRingBuffer {
   /**
    * Returns space for `length` int16 values. It is safe to overwrite, provided that at most `waitingBytes` are still
    * waiting to be sent.
@@ -9,15 +9,15 @@ export interface SendingMemory {
 }
 
 /** `waitingBytes` is the maximum of unsent bytes when next() is called; `largestBytes` is the largest payload size. */
-export function sendingMemory(waitingBytes: number, largestBytes: number): SendingMemory {
+export function sendRingBuffer(waitingBytes: number, largestBytes: number): SendRingBuffer {
   // Allow for one payload being written to the socket, and one payload of unused space before wrapping around.
-  const circle = new ArrayBuffer(waitingBytes + 2 * largestBytes);
+  const ring = new ArrayBuffer(waitingBytes + 2 * largestBytes);
   let at = 0;
   return {
     next(length) {
       const bytes = length * Int16Array.BYTES_PER_ELEMENT;
-      if (at + bytes > circle.byteLength) at = 0;
-      const room = new Int16Array(circle, at, length);
+      if (at + bytes > ring.byteLength) at = 0;
+      const room = new Int16Array(ring, at, length);
       // Copies from shared memory are quick where both sides are aligned to 8 bytes.
       at += Math.ceil(bytes / 8) * 8;
       return room;

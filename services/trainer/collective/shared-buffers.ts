@@ -11,7 +11,7 @@ import { payloadBytesMax } from '@thaw/common/wire/frames/frame.ts';
 import type { StepBuffers } from './core/step-record.ts';
 import { pagesBytes } from './core/vector-kernels.ts';
 import { windowBytes } from './machine-memory.ts';
-import { createMemoryFile, layFileUnder, type MemoryFile, wholePages } from './memory-file.ts';
+import { createMemoryFile, type MemoryFile, mapFileAt, wholePages } from './memory-file.ts';
 
 const states = { free: 0, filling: 1, shared: 2 } as const;
 const stateNames = ['FREE', 'FILLING', 'SHARED'];
@@ -25,7 +25,7 @@ const bufferCount = 4;
 const wordsPerBuffer = 3;
 
 /** Vector slots: two for parts, two for sums, then the gradients. */
-const places = { parts: 0, sums: 2, gradients: 4 } as const;
+const slots = { parts: 0, sums: 2, gradients: 4 } as const;
 const elementBytes = 4;
 /** Offset of the step labels, after the kernels' scratch pages. Windows for peers' chunks follow, then the vectors. */
 const labelsAt = pagesBytes;
@@ -76,12 +76,12 @@ export function allocate(
   const words = new SharedArrayBuffer(bufferCount * wordsPerBuffer * 4);
   if (reuse?.length === length && reuse.shards >= shards) return { ...reuse, words };
   const bytes = vectorBytes(length);
-  const count = places.gradients + shards;
+  const count = slots.gradients + shards;
   const reached = Math.min(count, Math.floor((reachableBytes - vectorsAt(length)) / Math.max(1, bytes)));
-  const file = bytes > reachableBytesMax ? null : createFile(pageBytes + places.gradients * bytes);
+  const file = bytes > reachableBytesMax ? null : createFile(pageBytes + slots.gradients * bytes);
   const overflow = Array.from({ length: count - reached }, (_, i) => {
     // Mappings must be page-aligned, which only WebAssembly memory guarantees.
-    const isShared = file !== null && reached + i < places.gradients;
+    const isShared = file !== null && reached + i < slots.gradients;
     return isShared ? kernelMemory(bytes).buffer : new SharedArrayBuffer(bytes);
   });
   const kernel = kernelMemory(vectorsAt(length) + reached * bytes);
@@ -89,20 +89,20 @@ export function allocate(
   if (file === null) return memory;
   files.register(kernel, file.descriptor);
   try {
-    layFile(memory, file);
+    mapVectorsToFile(memory, file);
     return memory;
   } catch {
     return allocate({ length, shards }, null, { reachableBytes, createFile: () => null });
   }
 }
 
-function layFile(memory: SharedMemory, { descriptor }: MemoryFile): void {
+function mapVectorsToFile(memory: SharedMemory, { descriptor }: MemoryFile): void {
   const { length, kernel } = memory;
   const bytes = vectorBytes(length);
-  layFileUnder(new Uint8Array(kernel.buffer, labelsAt, pageBytes), descriptor, 0, true);
-  for (let vector = 0; vector < places.gradients && bytes > 0; vector++) {
+  mapFileAt(new Uint8Array(kernel.buffer, labelsAt, pageBytes), descriptor, 0, true);
+  for (let vector = 0; vector < slots.gradients && bytes > 0; vector++) {
     const [buffer, at] = memoryOfVector(memory, vector);
-    layFileUnder(new Uint8Array(buffer, at, bytes), descriptor, positionOf(length, vector), true);
+    mapFileAt(new Uint8Array(buffer, at, bytes), descriptor, positionOf(length, vector), true);
   }
 }
 
@@ -129,7 +129,7 @@ function memoryOfVector(
   { length, shards, kernel, overflow }: SharedMemory,
   vector: number,
 ): [SharedArrayBuffer, number, number] {
-  const reached = places.gradients + shards - overflow.length;
+  const reached = slots.gradients + shards - overflow.length;
   const other = overflow[vector - reached];
   return other ? [other, 0, length] : [kernel.buffer, vectorsAt(length) + vector * vectorBytes(length), length];
 }
@@ -142,13 +142,13 @@ export function windowsIn({ length, kernel }: SharedMemory): Uint8Array {
 const parity = (step: number): 0 | 1 => ((step & 1) === 0 ? 0 : 1);
 
 export function stepBuffers(memory: SharedMemory, step: number): StepBuffers {
-  const vector = (place: number): Int32Array => new Int32Array(...memoryOfVector(memory, place + parity(step)));
-  return { parts: vector(places.parts), sums: vector(places.sums) };
+  const vector = (slot: number): Int32Array => new Int32Array(...memoryOfVector(memory, slot + parity(step)));
+  return { parts: vector(slots.parts), sums: vector(slots.sums) };
 }
 
 /** Where the step's parts or sums begin in the memory's file, in bytes. */
-export function filePosition({ length }: SharedMemory, place: 'parts' | 'sums', step: number): number {
-  return positionOf(length, places[place] + parity(step));
+export function filePosition({ length }: SharedMemory, slot: 'parts' | 'sums', step: number): number {
+  return positionOf(length, slots[slot] + parity(step));
 }
 
 /** Labels in the file identify the generation, stage and step of the parts and sums for each step parity. */
@@ -161,7 +161,7 @@ export function labelIn({ kernel }: SharedMemory, step: number): Int32Array {
 /** The buffer of one gradient, for 0 <= `number` < `shards`. */
 export function gradientVector(memory: SharedMemory, number: number): Float32Array {
   invariant(number < memory.shards, `gradient ${number} of at most ${memory.shards}`);
-  return new Float32Array(...memoryOfVector(memory, places.gradients + number));
+  return new Float32Array(...memoryOfVector(memory, slots.gradients + number));
 }
 
 export function isSameVector(one: Float32Array, other: Float32Array): boolean {

@@ -13,18 +13,18 @@ import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import { createInbox, type Inbox, Superseded } from './inbox.ts';
 import {
-  buffersAmong,
   type CommsOptions,
   type CommsRequests,
   type FromComms,
   type Observation,
   type ToComms,
+  transferListOf,
 } from './messages.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from './progress-board.ts';
 
 export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFeatures' | 'writeFeatures'> {
   readonly board: ProgressBoard;
-  readonly metrics: MetricsPlace;
+  readonly metrics: MetricsEndpoint;
   /** Resolves when the coordinator has accepted this trainer. */
   welcome(): Promise<Welcome__Output>;
   /**
@@ -54,7 +54,7 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
 }
 
 /** Where this process serves /metrics: its port, and host:port for programs on the same machine. */
-export interface MetricsPlace {
+export interface MetricsEndpoint {
   readonly metricsPort: number;
   readonly metricsAddress: string;
 }
@@ -64,10 +64,10 @@ export type StartComms = (options: Omit<CommsOptions, 'board' | 'fence'>) => Pro
 
 /** Starts the comms thread, which loads its code immediately, even before its options are known. */
 export function commsThread(): StartComms {
-  const isTold = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  const worker = startThread(programFile('comms'), { workerData: isTold });
+  const hasOptions = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const worker = startThread(programFile('comms'), { workerData: hasOptions });
   const inbox = createInbox();
-  const started = new Promise<MetricsPlace>((resolve, reject) => {
+  const started = new Promise<MetricsEndpoint>((resolve, reject) => {
     worker.on('message', (message: FromComms) => {
       if (message.kind === 'started') {
         const { metricsPort, metricsAddress } = message;
@@ -89,8 +89,8 @@ export function commsThread(): StartComms {
     const board = newBoardBuffer();
     const fence = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
     worker.postMessage({ ...options, board, fence } satisfies CommsOptions);
-    Atomics.store(isTold, 0, 1);
-    Atomics.notify(isTold, 0);
+    Atomics.store(hasOptions, 0, 1);
+    Atomics.notify(hasOptions, 0);
     const metrics = await started;
     return linkOver(worker, inbox, { board: progressBoard(board), fence: new Int32Array(fence), metrics });
   };
@@ -99,7 +99,7 @@ export function commsThread(): StartComms {
 interface Shared {
   readonly board: ProgressBoard;
   readonly fence: Int32Array;
-  readonly metrics: MetricsPlace;
+  readonly metrics: MetricsEndpoint;
 }
 
 function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
@@ -107,7 +107,7 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     worker.postMessage(message, transfer);
   const request = <Name extends keyof CommsRequests>(name: Name): CommsRequests[Name] => {
     const ask = (...given: unknown[]) =>
-      inbox.request((id) => post({ kind: 'request', id, name, given }, buffersAmong(given)));
+      inbox.request((id) => post({ kind: 'request', id, name, given }, transferListOf(given)));
     return ask as CommsRequests[Name];
   };
   return {

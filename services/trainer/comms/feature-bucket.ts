@@ -2,8 +2,8 @@
 // credentials.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
-import type { Patience } from '@thaw/common/wire/client/blob-client.ts';
+import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { listFeatures, locateFeatures } from '@thaw/common/wire/client/feature-client.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
@@ -17,23 +17,23 @@ const pauseMilliseconds = 500;
 /** Timeout of a request, which transfers at most about 64 MB. */
 const requestMilliseconds = 120_000;
 /** How long a presigned URL is reused; it is valid for an hour. */
-const addressMilliseconds = 50 * 60_000;
+const urlReuseMilliseconds = 50 * 60_000;
 
-interface Address {
+interface SignedUrl {
   readonly url: Promise<string>;
   readonly until: number;
 }
 
-export function featureBucket(client: FeaturesClient, patience: () => Patience): BucketFiles {
-  const addresses = new Map<string, Address>();
-  const atOnce = limited(requestsMax);
-  const toRead = (level: string, name: string): Promise<string> => {
-    const place = `${level}/${name}`;
-    const known = addresses.get(place);
+export function featureBucket(client: FeaturesClient, patience: () => RetryWindow): BucketFiles {
+  const urls = new Map<string, SignedUrl>();
+  const atOnce = concurrencyLimiter(requestsMax);
+  const readUrl = (level: string, name: string): Promise<string> => {
+    const key = `${level}/${name}`;
+    const known = urls.get(key);
     if (known && performance.now() < known.until) return known.url;
     const url = locateFeatures(client, { level, name, isWritten: false }, patience());
-    url.catch(() => addresses.delete(place));
-    addresses.set(place, { url, until: performance.now() + addressMilliseconds });
+    url.catch(() => urls.delete(key));
+    urls.set(key, { url, until: performance.now() + urlReuseMilliseconds });
     return url;
   };
   return {
@@ -41,19 +41,19 @@ export function featureBucket(client: FeaturesClient, patience: () => Patience):
     read(level, name, ranges) {
       const attempt = async (range: ByteRange): Promise<Uint8Array> => {
         try {
-          return await readRange(await toRead(level, name), range);
+          return await readRange(await readUrl(level, name), range);
         } catch (thrown) {
           // The URL may have been signed with credentials that expire in less than an hour.
-          addresses.delete(`${level}/${name}`);
+          urls.delete(`${level}/${name}`);
           throw thrown;
         }
       };
-      return Promise.all(ranges.map((range) => atOnce(() => tried(() => attempt(range)))));
+      return Promise.all(ranges.map((range) => atOnce(() => retry(() => attempt(range)))));
     },
     write(level, name, bytes) {
-      return tried(async () => {
+      return retry(async () => {
         const url = await locateFeatures(client, { level, name, isWritten: true }, patience());
-        const response = await answered(url, { method: 'PUT', body: bytes });
+        const response = await fetchOk(url, { method: 'PUT', body: bytes });
         await response.body?.cancel();
       });
     },
@@ -61,7 +61,7 @@ export function featureBucket(client: FeaturesClient, patience: () => Patience):
 }
 
 async function readRange(url: string, { from, to }: ByteRange): Promise<Uint8Array<ArrayBuffer>> {
-  const response = await answered(url, { headers: { range: `bytes=${from}-${to - 1}` } });
+  const response = await fetchOk(url, { headers: { range: `bytes=${from}-${to - 1}` } });
   const bytes = new Uint8Array(await response.arrayBuffer());
   // A server may send the whole file instead.
   const part = response.status === 206 ? bytes : bytes.slice(from, to);
@@ -69,8 +69,8 @@ async function readRange(url: string, { from, to }: ByteRange): Promise<Uint8Arr
   throw new Error(`found ${part.length} bytes; expected ${to - from}`);
 }
 
-async function answered(url: string, init: RequestInit): Promise<Response> {
-  const response = await fetchOutside(new URL(url), {
+async function fetchOk(url: string, init: RequestInit): Promise<Response> {
+  const response = await fetchExternal(new URL(url), {
     ...init,
     redirect: 'manual',
     signal: AbortSignal.timeout(requestMilliseconds),
@@ -80,34 +80,34 @@ async function answered(url: string, init: RequestInit): Promise<Response> {
   throw new Error(`${new URL(url).host} returned ${response.status} ${code}`);
 }
 
-async function tried<T>(attempt: () => Promise<T>): Promise<T> {
+async function retry<T>(attempt: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
       return await attempt();
     } catch (thrown) {
-      if (tries === triesMax) throw reachedOr(thrown);
+      if (tries === triesMax) throw causeOf(thrown);
       await delay(pauseMilliseconds * 2 ** (tries - 1));
     }
   }
 }
 
 /** Unwraps the cause of a failed `fetch`, whose own message is only "fetch failed". */
-function reachedOr(thrown: unknown): unknown {
+function causeOf(thrown: unknown): unknown {
   const { cause } = thrown as Error;
   return cause instanceof Error ? cause : thrown;
 }
 
 /** Creates a concurrency limiter that runs at most `most` tasks at once. */
-function limited(most: number): <T>(work: () => Promise<T>) => Promise<T> {
+function concurrencyLimiter(most: number): <T>(work: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = [];
-  let under = 0;
+  let running = 0;
   return async (work) => {
-    if (under >= most) await new Promise<void>((resolve) => waiting.push(resolve));
-    under += 1;
+    if (running >= most) await new Promise<void>((resolve) => waiting.push(resolve));
+    running += 1;
     try {
       return await work();
     } finally {
-      under -= 1;
+      running -= 1;
       waiting.shift()?.();
     }
   };

@@ -67,7 +67,7 @@ export function createInbox(): Inbox {
   const wait = <T>(waiters: Waiter<T>[]): Promise<T> =>
     failure ? Promise.reject(failure) : new Promise((resolve, reject) => waiters.push({ resolve, reject }));
   /** Removes and returns a request's waiter. Undefined if a fatal error rejected it before the response arrived. */
-  const answer = (id: number): Waiter<unknown> | undefined => {
+  const takeWaiter = (id: number): Waiter<unknown> | undefined => {
     const waiter = requests.get(id);
     const isKnown = waiter !== undefined || (failure !== null && id < nextId);
     invariant(isKnown, `the comms thread responded to unknown request ${id}`);
@@ -137,10 +137,10 @@ export function createInbox(): Inbox {
         plan = message.plan;
         return;
       case 'answered':
-        answer(message.id)?.resolve(message.value);
+        takeWaiter(message.id)?.resolve(message.value);
         return;
       case 'refused':
-        answer(message.id)?.reject(new ThawError(errorCodeOf(message.code), message.message));
+        takeWaiter(message.id)?.reject(new ThawError(errorCodeOf(message.code), message.message));
         return;
       case 'fatal':
         fail(new ThawError(errorCodeOf(message.code), message.message));

@@ -70,7 +70,7 @@ export interface CommsRequests {
 }
 
 /** Builds a transfer list: the buffers of all byte arrays in `values`, including those in arrays. */
-export function buffersAmong(values: readonly unknown[]): ArrayBuffer[] {
+export function transferListOf(values: readonly unknown[]): ArrayBuffer[] {
   return values.flat().flatMap((value) => (value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : []));
 }
 

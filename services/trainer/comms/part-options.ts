@@ -3,7 +3,7 @@
 
 import { hostOf } from '@thaw/common/environment/address.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
 import { reachedAt } from '@thaw/common/wire/client/server-address.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { CollectiveHostOptions } from '../collective/host.ts';
@@ -19,7 +19,7 @@ export function exchangeOptions(
   job: string,
 ): Omit<BlobExchangeOptions, 'coordinator' | 'patienceSeconds' | 'observer'> {
   const { incarnation, name, listen, certificates, token } = options;
-  const cache = blobCache(`${options.cacheDirectory}/blobs`, weightFindings(options));
+  const cache = blobCache(`${options.cacheDirectory}/blobs`, weightDigestCache(options));
   return { incarnation, name, listen, access: { job, certificates, token }, cache };
 }
 

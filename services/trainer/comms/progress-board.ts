@@ -5,7 +5,7 @@
 export const phases = ['loading', 'idle', 'features', 'compute', 'exchange', 'apply', 'evaluate'] as const;
 export type Phase = (typeof phases)[number];
 
-const figures = [
+const metricFields = [
   'generation',
   'stage',
   'epoch',
@@ -26,13 +26,13 @@ const figures = [
   'prepared',
   'allWaitedSeconds',
 ] as const;
-export type BoardField = (typeof figures)[number];
+export type BoardField = (typeof metricFields)[number];
 
 /**
  * All fields of the board: the metrics, the current phase, its start time, and the milliseconds previously spent in
  * each phase.
  */
-const fields = [...figures, 'phase', 'since', ...phases] as const;
+const fields = [...metricFields, 'phase', 'since', ...phases] as const;
 
 export interface ProgressBoard {
   enter(phase: Phase, total?: number): void;

@@ -3,7 +3,7 @@
 
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 
-export interface Standing {
+export interface ReadinessState {
   readonly incarnation: string;
   /** Whether the coordinator has admitted the trainer. */
   readonly isWelcome: boolean;
@@ -14,7 +14,7 @@ export interface Standing {
 }
 
 /** Returns why the trainer is not a member of the active generation, or null if it is. */
-export function unready({ incarnation, isWelcome, isReady, directive }: Standing): string | null {
+export function unready({ incarnation, isWelcome, isReady, directive }: ReadinessState): string | null {
   if (!isWelcome) return 'waiting to be admitted by the coordinator';
   if (!isReady) return 'loading the job and running the determinism check';
   if (!directive) return 'waiting to join the trainer group';

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BlobExchange } from './blobs/blob-exchange.ts';
 import type { CommsRequests } from './messages.ts';
-import { answer, commsRequests, type RequestMeans } from './requests.ts';
+import { commsRequests, handleRequest, type RequestDependencies } from './requests.ts';
 
 const patience = { patienceSeconds: 10 };
 
-function requestsWith(given: Partial<RequestMeans>) {
+function requestsWith(given: Partial<RequestDependencies>) {
   const events: unknown[][] = [];
   const noting =
     (name: string) =>
@@ -20,13 +20,13 @@ function requestsWith(given: Partial<RequestMeans>) {
     ...{ bucket: {}, exchange: () => null, patience: () => patience },
     ...given,
   };
-  return { requests: commsRequests(means as RequestMeans), events };
+  return { requests: commsRequests(means as RequestDependencies), events };
 }
 
 /** The response to a request, and its transferred buffers. */
 function answered(requests: CommsRequests, name: keyof CommsRequests, ...given: unknown[]): Promise<unknown[]> {
   return new Promise((resolve) =>
-    answer(requests, { kind: 'request', id: 4, name, given }, (...told) => resolve(told)),
+    handleRequest(requests, { kind: 'request', id: 4, name, given }, (...told) => resolve(told)),
   );
 }
 

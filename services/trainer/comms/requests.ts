@@ -1,28 +1,28 @@
 // Handles the compute thread's requests in the comms thread, records their metrics, and sends the responses.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { digestInSlices, fetchBlob, keepBlob, type Patience } from '@thaw/common/wire/client/blob-client.ts';
+import { digestInSlices, fetchBlob, keepBlob, type RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import type { BlobExchange } from './blobs/blob-exchange.ts';
-import { buffersAmong, type CommsRequests, type FromComms, type ToComms } from './messages.ts';
+import { type CommsRequests, type FromComms, type ToComms, transferListOf } from './messages.ts';
 import type { Session } from './session.ts';
 
-export interface RequestMeans {
+export interface RequestDependencies {
   readonly session: Pick<Session, 'send' | 'takesPart'>;
   readonly blobs: BlobsClient;
   /** Returns the blob exchange; null until this trainer is admitted. */
   readonly exchange: () => Promise<BlobExchange> | null;
-  readonly readSamples: (wanted: WantedSamples, patience: Patience) => Promise<readonly FetchedSample[]>;
+  readonly readSamples: (wanted: WantedSamples, patience: RetryWindow) => Promise<readonly FetchedSample[]>;
   readonly bucket: BucketFiles;
-  readonly patience: () => Patience;
+  readonly patience: () => RetryWindow;
   readonly metrics: Pick<TrainerMetrics, 'fetched' | 'received' | 'sampleFetched'>;
 }
 
-export function commsRequests(means: RequestMeans): CommsRequests {
-  const { session, blobs, exchange, readSamples, bucket, patience, metrics } = means;
+export function commsRequests(dependencies: RequestDependencies): CommsRequests {
+  const { session, blobs, exchange, readSamples, bucket, patience, metrics } = dependencies;
 
   async function fetchFile(digest: string): Promise<string> {
     const opening = exchange();
@@ -71,17 +71,17 @@ export function commsRequests(means: RequestMeans): CommsRequests {
 }
 
 /** Responds to a request with its result or error. */
-export function answer(
+export function handleRequest(
   requests: CommsRequests,
   { id, name, given }: Extract<ToComms, { kind: 'request' }>,
-  tell: (message: FromComms, transfer?: ArrayBuffer[]) => void,
+  post: (message: FromComms, transfer?: ArrayBuffer[]) => void,
 ): void {
   const work = requests[name] as (...given: readonly unknown[]) => Promise<unknown>;
   work(...given).then(
-    (value) => tell({ kind: 'answered', id, value }, buffersAmong([value])),
+    (value) => post({ kind: 'answered', id, value }, transferListOf([value])),
     (thrown: unknown) => {
       const { code, message } = toThawError(thrown);
-      tell({ kind: 'refused', id, code, message });
+      post({ kind: 'refused', id, code, message });
     },
   );
 }

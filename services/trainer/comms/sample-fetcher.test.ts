@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { connectSamples } from '@thaw/common/wire/client/connect.ts';
-import type { SampleAddress } from '@thaw/common/wire/client/sample-client.ts';
+import type { SampleUrl } from '@thaw/common/wire/client/sample-client.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import { coordinatorWith, webServer } from '../testing/loopback-servers.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
@@ -9,7 +9,7 @@ import { sampleFetcher } from './sample-fetcher.ts';
 const look = 'a'.repeat(32);
 
 /** Samples at these locations on a server whose file has six letters. The coordinator returns its own name for each. */
-async function samplesAt(context: TestContext, places: readonly Partial<SampleAddress>[]) {
+async function samplesAt(context: TestContext, places: readonly Partial<SampleUrl>[]) {
   const host = await webServer(context, ({ url, headers: { range }, socket }, response) => {
     const [from = 0, last = 0] = (range?.match(/\d+/g) ?? []).map(Number);
     response.setHeader('etag', `"${look}"`);
@@ -40,7 +40,7 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleAd
 }
 
 test('a sample is read from its URL, unless the response does not match the request', async (context) => {
-  const cases: readonly [place: Partial<SampleAddress>, found: string][] = [
+  const cases: readonly [place: Partial<SampleUrl>, found: string][] = [
     [{}, 'abcdef'],
     [{ look: 'b'.repeat(32) }, 'coordinator 1'],
     [{ look: '' }, 'abcdef'],

@@ -2,14 +2,14 @@
 // server. The coordinator supplies a URL for each sample, since trainers have no credentials. If a direct download
 // fails, the sample is requested from the coordinator, which reports the reason if it fails too.
 
-import { etagLook } from '@thaw/common/data/etag-look.ts';
-import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
-import type { Patience } from '@thaw/common/wire/client/blob-client.ts';
+import { etagStamp } from '@thaw/common/data/etag-look.ts';
+import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import {
   type FetchedSample,
   fetchOrLocate,
   fetchSamples,
-  type SampleAddress,
+  type SampleUrl,
   type WantedSamples,
 } from '@thaw/common/wire/client/sample-client.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
@@ -19,7 +19,7 @@ export interface FetcherObserver {
   unreachable(host: string, reason: string): void;
 }
 
-type Fetch = (wanted: WantedSamples, patience?: Patience) => Promise<readonly FetchedSample[]>;
+type Fetch = (wanted: WantedSamples, patience?: RetryWindow) => Promise<readonly FetchedSample[]>;
 
 /** How many samples of a call are read at once. */
 const readingMax = 16;
@@ -30,17 +30,17 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
   let pausedUntil = 0;
   const isReachable = (): boolean => performance.now() >= pausedUntil;
   /** Downloads a sample from its URL. Returns null if it must be requested from the coordinator instead. */
-  const readAt = async ({ url, look, offset, bytes }: SampleAddress): Promise<Uint8Array<ArrayBuffer> | null> => {
+  const readAt = async ({ url, look, offset, bytes }: SampleUrl): Promise<Uint8Array<ArrayBuffer> | null> => {
     if (!isReachable()) return null;
     if (offset > 0 && bytes === 0) return new Uint8Array();
     try {
       // Redirects are not followed, because only URLs checked by the coordinator may be requested.
-      const response = await fetchOutside(new URL(url), {
+      const response = await fetchExternal(new URL(url), {
         headers: bytes > 0 ? { range: `bytes=${offset}-${offset + bytes - 1}` } : {},
         redirect: 'manual',
         signal: AbortSignal.timeout(readMilliseconds),
       });
-      const isSame = look === '' || etagLook(response.headers.get('etag') ?? '') === look;
+      const isSame = look === '' || etagStamp(response.headers.get('etag') ?? '') === look;
       const isPart = response.status === 206;
       if (response.ok && isSame && isPart === bytes > 0) return new Uint8Array(await response.arrayBuffer());
       await response.body?.cancel();
@@ -54,18 +54,18 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
     return null;
   };
   return async (wanted, patience) => {
-    const placed = await fetchOrLocate(client, { ...wanted, wantsBytes: !isReachable() }, patience);
+    const located = await fetchOrLocate(client, { ...wanted, wantsBytes: !isReachable() }, patience);
     const found: (FetchedSample | null)[] = [];
-    const queue = placed.entries();
+    const queue = located.entries();
     const work = async (): Promise<void> => {
       for (const [i, one] of queue) found[i] = 'url' in one ? await readAt(one) : one;
     };
-    await Promise.all(Array.from({ length: Math.min(readingMax, placed.length) }, work));
+    await Promise.all(Array.from({ length: Math.min(readingMax, located.length) }, work));
     const left = [...found.keys()].filter((i) => found[i] === null);
     if (left.length > 0) {
       const rows = left.map((i) => wanted.rows[i] as number);
-      const come = await fetchSamples(client, { ...wanted, rows }, patience);
-      for (const [i, place] of left.entries()) found[place] = come[i] as FetchedSample;
+      const relayed = await fetchSamples(client, { ...wanted, rows }, patience);
+      for (const [i, index] of left.entries()) found[index] = relayed[i] as FetchedSample;
     }
     return found as FetchedSample[];
   };

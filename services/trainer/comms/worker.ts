@@ -4,9 +4,9 @@
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
-import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
+import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
-import type { Patience } from '@thaw/common/wire/client/blob-client.ts';
+import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { thawProto } from '@thaw/proto/load.ts';
@@ -21,7 +21,7 @@ import type { CommsOptions, FromComms, ToComms } from './messages.ts';
 import { blobObserver, collectiveOptions, exchangeOptions } from './part-options.ts';
 import { coordinatorSeconds } from './patience.ts';
 import { progressBoard } from './progress-board.ts';
-import { answer, commsRequests } from './requests.ts';
+import { commsRequests, handleRequest } from './requests.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
 import { createSession } from './session.ts';
 import { keepSessionOpen } from './session-stream.ts';
@@ -32,7 +32,7 @@ const compute: MessagePort = parentPort;
 thawProto();
 Atomics.wait(workerData as Int32Array, 0, 0);
 const options = receiveMessageOnPort(compute)?.message as CommsOptions;
-heedNetwork(options.network);
+configureNetwork(options.network);
 const log = createLogger({ name: `${options.name}/comms`, file: options.logFile, level: options.logLevel });
 const board = progressBoard(options.board);
 const fence = new Int32Array(options.fence);
@@ -51,10 +51,10 @@ const readSamples = sampleFetcher(samples, {
 });
 const features = connectFeatures(options.coordinator, options);
 const bucket = featureBucket(features, patience);
-const tell = (message: FromComms, transfer: ArrayBuffer[] = []): void => compute.postMessage(message, transfer);
+const post = (message: FromComms, transfer: ArrayBuffer[] = []): void => compute.postMessage(message, transfer);
 const fail = ({ code, message }: ThawError): void => {
   log.error({ code }, message);
-  tell({ kind: 'fatal', code, message });
+  post({ kind: 'fatal', code, message });
 };
 
 /** The blob exchange; it starts once the job's UID is known. */
@@ -68,16 +68,16 @@ const session = createSession(
     welcome(welcome) {
       registry.setDefaultLabels({ finetunejob: welcome.name, trainer: options.name });
       exchange = startBlobExchange(welcome.uid);
-      tell({ kind: 'welcome', welcome });
+      post({ kind: 'welcome', welcome });
     },
     directive(directive) {
       log.info({ term: directive.term, revision: directive.revision, work: directive.work }, 'directive');
       Atomics.store(fence, 0, directive.revision);
-      tell({ kind: 'directive', directive });
+      post({ kind: 'directive', directive });
     },
     plan(plan) {
       log.info({ term: plan.term, number: plan.number, change: plan.change }, 'plan');
-      tell({ kind: 'plan', plan });
+      post({ kind: 'plan', plan });
     },
     fatal: fail,
   },
@@ -98,7 +98,7 @@ function patienceSeconds(): number {
   return coordinatorSeconds({ launched: options.launched, isWelcome: session.isWelcome() });
 }
 
-function patience(): Patience {
+function patience(): RetryWindow {
   return { patienceSeconds: patienceSeconds() };
 }
 
@@ -141,7 +141,7 @@ async function close(): Promise<void> {
   blobs.close();
   samples.close();
   features.close();
-  tell({ kind: 'closed' });
+  post({ kind: 'closed' });
 }
 
 compute.on('message', (message: ToComms) => {
@@ -153,7 +153,7 @@ compute.on('message', (message: ToComms) => {
       startCollectives(message.ports, message.welcome);
       return;
     case 'request':
-      answer(requests, message, tell);
+      handleRequest(requests, message, post);
       return;
     case 'observe':
       metrics.observe(message.observation);
@@ -165,6 +165,6 @@ compute.on('message', (message: ToComms) => {
 });
 
 startMetricsServer({ registry, listen: options.metricsListen, unready: () => session.unready() }).then(
-  ({ port, address }) => tell({ kind: 'started', metricsPort: port, metricsAddress: address }),
+  ({ port, address }) => post({ kind: 'started', metricsPort: port, metricsAddress: address }),
   (thrown: unknown) => fail(toThawError(thrown)),
 );

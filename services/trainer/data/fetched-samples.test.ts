@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SetName } from '@thaw/common/data/manifest.ts';
-import { contentOf, type SamplePlace } from '@thaw/common/data/sample-file.ts';
+import { contentOf, type SamplePosition } from '@thaw/common/data/sample-file.ts';
 import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { type FetchLimits, fetchedSamples } from './fetched-samples.ts';
 
@@ -43,15 +43,15 @@ function aCoordinator(changes: Partial<FetchLimits> = {}, answer = textOf, stret
       await nextTurn();
     }
   };
-  const read = async (place: SamplePlace): Promise<string> => {
+  const read = async (place: SamplePosition): Promise<string> => {
     const [bytes] = await Promise.all([reader.read(place), go()]);
     return Buffer.from(bytes).toString();
   };
   return { reader, asked, go, read, time };
 }
 
-const train = (...rows: number[]): SamplePlace[] => rows.map((index) => ({ set: 'train', index }));
-const [first] = train(0) as [SamplePlace];
+const train = (...rows: number[]): SamplePosition[] => rows.map((index) => ({ set: 'train', index }));
+const [first] = train(0) as [SamplePosition];
 
 test('expected samples are prefetched in order, in batched concurrent calls', async () => {
   const { reader, asked, go, read } = aCoordinator();

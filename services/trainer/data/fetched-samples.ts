@@ -7,18 +7,18 @@ import {
   assumedBytes,
   contentOf,
   requireContent,
-  type SamplePlace,
+  type SamplePosition,
   sampleFile,
 } from '@thaw/common/data/sample-file.ts';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Clock, systemClock } from '@thaw/common/system/clock.ts';
 import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
-import { ReadingPace } from './reading-pace.ts';
+import { ReadThroughput } from './reading-pace.ts';
 import type { SampleReader, SampleRoot } from './sample-reader.ts';
 
-/** Fetches samples in the order of `rows`. `isAgain` marks a retry after corrupt data. */
-export type FetchRows = (set: SetName, rows: readonly number[], isAgain: boolean) => Promise<readonly FetchedSample[]>;
+/** Fetches samples in the order of `rows`. `isRetry` marks a retry after corrupt data. */
+export type FetchRows = (set: SetName, rows: readonly number[], isRetry: boolean) => Promise<readonly FetchedSample[]>;
 
 export interface FetchedSamplesOptions extends SampleRoot {
   readonly fetch: FetchRows;
@@ -38,7 +38,7 @@ export interface FetchLimits {
   readonly callRows: number;
 }
 
-export const usualLimits: FetchLimits = {
+export const defaultFetchLimits: FetchLimits = {
   windowBytes: 64 * 1024 * 1024,
   aheadBytes: 4 * 1024 * 1024,
   callsMax: 4,
@@ -51,7 +51,7 @@ export function fetchedSamples(options: FetchedSamplesOptions): SampleReader {
   return new FetchedSamples(options);
 }
 
-interface Held {
+interface CachedSample {
   readonly bytes: number;
   readonly sample: Promise<Uint8Array>;
   /** Whether the sample was prefetched and has not been read yet. */
@@ -62,32 +62,32 @@ class FetchedSamples implements SampleReader {
   readonly #options: FetchedSamplesOptions;
   readonly #limits: FetchLimits;
   /** Cached and in-flight samples, least recently read first. */
-  readonly #held = new Map<string, Held>();
+  readonly #held = new Map<string, CachedSample>();
   #heldBytes = 0;
   /** Bytes of prefetched samples, cached or in flight, that have not been read yet. */
   #aheadBytes = 0;
   #calls = 0;
-  readonly #pace: ReadingPace;
+  readonly #pace: ReadThroughput;
   /** Remaining reads per file, according to the last call to expect(). */
   #expected = new Map<string, number>();
   /** Expected samples that have not been requested yet. */
-  #queue: SamplePlace[] = [];
+  #queue: SamplePosition[] = [];
 
   constructor(options: FetchedSamplesOptions) {
     this.#options = options;
-    this.#limits = options.limits ?? usualLimits;
+    this.#limits = options.limits ?? defaultFetchLimits;
     const { monotonic } = options.clock ?? systemClock;
-    this.#pace = new ReadingPace(monotonic);
+    this.#pace = new ReadThroughput(monotonic);
   }
 
-  expect(places: readonly SamplePlace[]): void {
+  expect(locations: readonly SamplePosition[]): void {
     this.#expected = new Map();
     this.#queue = [];
-    for (const place of places) {
-      const key = this.#keyOf(place);
+    for (const location of locations) {
+      const key = this.#keyOf(location);
       const before = this.#expected.get(key) ?? 0;
       this.#expected.set(key, before + 1);
-      if (before === 0 && !this.#held.has(key)) this.#queue.push(place);
+      if (before === 0 && !this.#held.has(key)) this.#queue.push(location);
     }
     for (const [key, held] of this.#held) if (!this.#expected.has(key)) this.#endAhead(held);
     this.#fetchAhead();
@@ -97,12 +97,12 @@ class FetchedSamples implements SampleReader {
     return null;
   }
 
-  async read(place: SamplePlace): Promise<Uint8Array> {
-    const key = this.#keyOf(place);
-    const held = this.#held.get(key) ?? this.#ask([place]);
-    if (this.#endAhead(held)) this.#pace.note(held.bytes);
+  async read(location: SamplePosition): Promise<Uint8Array> {
+    const key = this.#keyOf(location);
+    const held = this.#held.get(key) ?? this.#ask([location]);
+    if (this.#endAhead(held)) this.#pace.record(held.bytes);
     try {
-      return await this.#checked(place, await held.sample);
+      return await this.#checked(location, await held.sample);
     } finally {
       const left = (this.#expected.get(key) ?? 1) - 1;
       if (left > 0) this.#expected.set(key, left);
@@ -119,19 +119,19 @@ class FetchedSamples implements SampleReader {
    * Verifies a sample against the manifest and retries once on a mismatch. The retry fixes corruption in transit, but
    * not a file that has changed at the coordinator.
    */
-  async #checked(place: SamplePlace, bytes: Uint8Array): Promise<Uint8Array> {
+  async #checked(location: SamplePosition, bytes: Uint8Array): Promise<Uint8Array> {
     const { manifest, root, fetch } = this.#options;
-    const sample = sampleFile(manifest, root, place);
+    const sample = sampleFile(manifest, root, location);
     if (sample.content === undefined || contentOf(bytes) === sample.content) return bytes;
-    this.#forget(this.#keyOf(place));
-    const [again] = await fetch(place.set, [place.index], true);
+    this.#forget(this.#keyOf(location));
+    const [again] = await fetch(location.set, [location.index], true);
     const second = requireBytes(again);
     requireContent(sample, second);
     return second;
   }
 
   /** Clears the sample's prefetch flag and returns its previous value. */
-  #endAhead(held: Held): boolean {
+  #endAhead(held: CachedSample): boolean {
     const { isAhead, bytes } = held;
     if (isAhead) this.#aheadBytes -= bytes;
     held.isAhead = false;
@@ -140,50 +140,51 @@ class FetchedSamples implements SampleReader {
 
   #fetchAhead(): void {
     while (this.#calls < this.#limits.callsMax) {
-      const places = this.#nextCall();
-      if (places.length === 0) return;
-      this.#ask(places);
+      const locations = this.#nextCall();
+      if (locations.length === 0) return;
+      this.#ask(locations);
     }
   }
 
   /** Selects the samples of the next request: all from one split, within the memory limits. */
-  #nextCall(): SamplePlace[] {
+  #nextCall(): SamplePosition[] {
     const { callBytes, callRows } = this.#limits;
-    const places: SamplePlace[] = [];
+    const locations: SamplePosition[] = [];
     let bytes = 0;
     for (let next = this.#queue[0]; next; next = this.#queue[0]) {
       const own = this.#bytesListed(next);
-      const isFull = places.length === callRows || bytes + own > callBytes || next.set !== (places[0] ?? next).set;
-      if (places.length > 0 && isFull) break;
+      const isFull =
+        locations.length === callRows || bytes + own > callBytes || next.set !== (locations[0] ?? next).set;
+      if (locations.length > 0 && isFull) break;
       const isHeld = this.#held.has(this.#keyOf(next));
       if (!isHeld && !(this.#isSoon(bytes, own) && this.#makeRoom(bytes + own))) break;
       this.#queue.shift();
       if (isHeld) continue;
-      places.push(next);
+      locations.push(next);
       bytes += own;
     }
-    return places;
+    return locations;
   }
 
   /** Whether a sample fits in the prefetch budget after `bytes` more bytes. One sample is always allowed. */
   #isSoon(bytes: number, own: number): boolean {
     const before = this.#aheadBytes + bytes;
-    return before === 0 || before + own <= Math.max(this.#limits.aheadBytes, this.#pace.newest);
+    return before === 0 || before + own <= Math.max(this.#limits.aheadBytes, this.#pace.recentBytes);
   }
 
-  #ask(places: readonly SamplePlace[]): Held {
-    const rows = places.map(({ index }) => index);
-    const answer = this.#options.fetch((places[0] as SamplePlace).set, rows, false);
+  #ask(locations: readonly SamplePosition[]): CachedSample {
+    const rows = locations.map(({ index }) => index);
+    const response = this.#options.fetch((locations[0] as SamplePosition).set, rows, false);
     this.#calls += 1;
     const ended = (): void => {
       this.#calls -= 1;
       this.#fetchAhead();
     };
-    answer.then(ended, ended);
-    const all = places.map((place, i): Held => {
-      const key = this.#keyOf(place);
-      const sample = answer.then((samples) => requireBytes(samples[i]));
-      const held = { bytes: this.#bytesListed(place), sample, isAhead: true };
+    response.then(ended, ended);
+    const all = locations.map((location, i): CachedSample => {
+      const key = this.#keyOf(location);
+      const sample = response.then((samples) => requireBytes(samples[i]));
+      const held = { bytes: this.#bytesListed(location), sample, isAhead: true };
       this.#held.set(key, held);
       this.#heldBytes += held.bytes;
       this.#aheadBytes += held.bytes;
@@ -191,7 +192,7 @@ class FetchedSamples implements SampleReader {
       sample.catch(() => this.#forget(key));
       return held;
     });
-    return all[0] as Held;
+    return all[0] as CachedSample;
   }
 
   /** Evicts samples to make room for `bytes`. Returns false if all remaining samples are still needed. */
@@ -213,13 +214,13 @@ class FetchedSamples implements SampleReader {
   }
 
   /** All time ranges of a file have the same key, so the file is downloaded once. */
-  #keyOf({ set, index }: SamplePlace): string {
+  #keyOf({ set, index }: SamplePosition): string {
     return fileNameOf(columnsOf(this.#options.manifest, set), index);
   }
 
-  #bytesListed(place: SamplePlace): number {
+  #bytesListed(location: SamplePosition): number {
     const { manifest, root } = this.#options;
-    return sampleFile(manifest, root, place).bytes ?? assumedBytes;
+    return sampleFile(manifest, root, location).bytes ?? assumedBytes;
   }
 }
 

@@ -4,41 +4,42 @@
 import { columnsOf, contentDigits } from '@thaw/common/data/manifest.ts';
 import {
   contentOf,
-  lookOfSample,
   requireContent,
-  type SamplePlace,
+  type SamplePosition,
   sampleFile,
+  sampleStamp,
 } from '@thaw/common/data/sample-file.ts';
 import type { SampleReader, SampleRoot } from './sample-reader.ts';
 
 const contentBytes = contentDigits / 2;
 
 /** Wraps a sample reader. Samples with content digests in the manifest are verified elsewhere. */
-export function firstReads(samples: SampleReader, { manifest, root }: SampleRoot): SampleReader {
+export function detectChanges(samples: SampleReader, { manifest, root }: SampleRoot): SampleReader {
   const known = new Map<string, Buffer>();
-  /** Throws if a sample has changed. `told` returns bytes that identify its content, derived the same way each time. */
-  const requireSame = (place: SamplePlace, told: () => Uint8Array): void => {
-    const { looks, ids } = columnsOf(manifest, place.set);
+  /** Throws if a sample has changed. `fingerprint` returns bytes that identify its content, derived the same way each time. */
+  const requireSame = (location: SamplePosition, fingerprint: () => Uint8Array): void => {
+    const { looks, ids } = columnsOf(manifest, location.set);
     if (!looks) return;
-    const ofSet = known.get(place.set) ?? Buffer.alloc(ids.length * contentBytes);
-    known.set(place.set, ofSet);
-    const start = place.index * contentBytes;
+    const ofSet = known.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
+    known.set(location.set, ofSet);
+    const start = location.index * contentBytes;
     const before = ofSet.toString('hex', start, start + contentBytes);
-    if (/[^0]/.test(before)) requireContent({ ...sampleFile(manifest, root, place), content: before }, told());
-    else ofSet.write(contentOf(told()), start, 'hex');
+    if (/[^0]/.test(before))
+      requireContent({ ...sampleFile(manifest, root, location), content: before }, fingerprint());
+    else ofSet.write(contentOf(fingerprint()), start, 'hex');
   };
   return {
-    expect: (places) => samples.expect(places),
-    async read(place) {
-      const bytes = await samples.read(place);
-      requireSame(place, () => bytes);
+    expect: (locations) => samples.expect(locations),
+    async read(location) {
+      const bytes = await samples.read(location);
+      requireSame(location, () => bytes);
       return bytes;
     },
-    async fileOf(place) {
-      const file = await samples.fileOf(place);
-      if (file === null || !columnsOf(manifest, place.set).looks) return file;
-      const look = await lookOfSample(sampleFile(manifest, root, place));
-      requireSame(place, () => Buffer.from(look));
+    async fileOf(location) {
+      const file = await samples.fileOf(location);
+      if (file === null || !columnsOf(manifest, location.set).looks) return file;
+      const stamp = await sampleStamp(sampleFile(manifest, root, location));
+      requireSame(location, () => Buffer.from(stamp));
       return file;
     },
   };

@@ -4,17 +4,17 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { filesOpenIn } from '../testing/files-open-in.ts';
-import { type KeptSamplesOptions, keptSamples, keptSamplesFolder, type NamedSample } from './kept-samples.ts';
+import { type NamedSample, type SampleCacheOptions, sampleCache, sampleCacheFolder } from './kept-samples.ts';
 
 const sampleBytes = 1000;
 const sampleOf = (content: string): NamedSample => [content, Buffer.alloc(sampleBytes, content)];
 
 /** Opens the sample cache as a separate process would, for a job that reads these contents. */
-function opened(cacheDirectory: string, contents: string, changes: Partial<KeptSamplesOptions> = {}) {
+function opened(cacheDirectory: string, contents: string, changes: Partial<SampleCacheOptions> = {}) {
   const warnings: string[] = [];
-  const log = { warn: (_: object, text: string) => warnings.push(text) } as unknown as KeptSamplesOptions['log'];
+  const log = { warn: (_: object, text: string) => warnings.push(text) } as unknown as SampleCacheOptions['log'];
   const wanted = new Map([...contents].map((content) => [content, sampleBytes]));
-  const opening = keptSamples({ cacheDirectory, budgetBytes: 1e6, wanted, log, ...changes });
+  const opening = sampleCache({ cacheDirectory, budgetBytes: 1e6, wanted, log, ...changes });
   return opening.then((kept) => ({ ...kept, warnings }));
 }
 
@@ -29,7 +29,7 @@ async function heldBy(kept: Kept, contents: string): Promise<string> {
 }
 
 async function filesOf(cacheDirectory: string): Promise<string[]> {
-  const folder = path.join(cacheDirectory, keptSamplesFolder);
+  const folder = path.join(cacheDirectory, sampleCacheFolder);
   return (await readdir(folder)).map((name) => path.join(folder, name));
 }
 
@@ -120,7 +120,7 @@ test('a file may take the last byte of the room, and one that is being written i
   const [measured, cache] = [await temporaryFolder(context), await temporaryFolder(context)];
   await (await opened(measured, 'a')).write([sampleOf('a')]);
   const { size } = await stat((await filesOf(measured))[0] as string);
-  await writeFiles(cache, { [path.join(keptSamplesFolder, '9999-other.samples.part')]: 'half' });
+  await writeFiles(cache, { [path.join(sampleCacheFolder, '9999-other.samples.part')]: 'half' });
   const kept = await opened(cache, 'a', { budgetBytes: size });
   await kept.write([sampleOf('a')]);
   assert.deepEqual([await heldBy(kept, 'a'), (await filesOf(cache)).length], ['a', 2]);

@@ -9,9 +9,9 @@ import { contentOf } from '@thaw/common/data/sample-file.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 
 /** The folder under the cache directory. Increment the version when the layout changes. */
-export const keptSamplesFolder = path.join('samples', 'v1');
+export const sampleCacheFolder = path.join('samples', 'v1');
 
-export interface KeptSamplesOptions {
+export interface SampleCacheOptions {
   readonly cacheDirectory: string;
   /** Maximum size of the folder, over all jobs. */
   readonly budgetBytes: number;
@@ -22,14 +22,14 @@ export interface KeptSamplesOptions {
 
 export type NamedSample = readonly [content: string, bytes: Uint8Array];
 
-export interface KeptSamples {
+export interface SampleCache {
   /** Reads a sample; null if it is not cached. The caller must verify the bytes against the content ID. */
   read(content: string): Promise<Uint8Array<ArrayBuffer> | null>;
   /** Writes samples, as far as there is room. */
   write(samples: readonly NamedSample[]): Promise<void>;
 }
 
-interface Place {
+interface CachedLocation {
   readonly file: string;
   readonly offset: number;
   readonly bytes: number;
@@ -40,37 +40,37 @@ interface Place {
  * A file's index. The file contains the index length (uint32, little-endian), the index as JSON, then the samples.
  * `digest` is present if the sample's name is not its content digest.
  */
-type SampleList = readonly (readonly [name: string, bytes: number, digest?: string])[];
+type FileIndex = readonly (readonly [name: string, bytes: number, digest?: string])[];
 
 const lengthBytes = 4;
 /** Upper bound on the size of one index entry, including its share of the length prefix. */
 const entryBytesMax = 100;
-const ending = '.samples';
+const extension = '.samples';
 
 /** Upper bound on the disk space needed to cache samples of these sizes. */
-export function bytesToKeep(samples: Iterable<number>): number {
+export function bytesToCache(samples: Iterable<number>): number {
   let sum = 0;
   for (const bytes of samples) sum += bytes + entryBytesMax;
   return sum;
 }
 
-export async function keptSamples({
+export async function sampleCache({
   cacheDirectory,
   budgetBytes,
   wanted,
   log,
-}: KeptSamplesOptions): Promise<KeptSamples> {
-  const folder = path.join(cacheDirectory, keptSamplesFolder);
-  const places = await placesIn(folder, wanted);
-  await makeRoom(folder, { budgetBytes, places, wanted });
+}: SampleCacheOptions): Promise<SampleCache> {
+  const folder = path.join(cacheDirectory, sampleCacheFolder);
+  const locations = await locationsIn(folder, wanted);
+  await makeRoom(folder, { budgetBytes, locations, wanted });
   let writes = true;
   return {
     async read(content) {
-      const place = places.get(content);
-      if (!place) return null;
-      const bytes = await readPlace(place).catch(() => null);
-      if (bytes && (place.digest === undefined || place.digest === contentOf(bytes))) return bytes;
-      places.delete(content);
+      const location = locations.get(content);
+      if (!location) return null;
+      const bytes = await readLocation(location).catch(() => null);
+      if (bytes && (location.digest === undefined || location.digest === contentOf(bytes))) return bytes;
+      locations.delete(content);
       return null;
     },
     async write(samples) {
@@ -81,10 +81,10 @@ export async function keptSamples({
         if ((await bytesIn(folder)) + size > budgetBytes) return;
         await mkdir(folder, { recursive: true });
         // The name contains the file size, so measuring the folder needs no stat() calls.
-        const file = path.join(folder, `${size}-${randomBytes(8).toString('hex')}${ending}`);
+        const file = path.join(folder, `${size}-${randomBytes(8).toString('hex')}${extension}`);
         await writeFile(`${file}.part`, parts);
         await rename(`${file}.part`, file);
-        for (const [content, place] of samplesOfPack(file, parts[0] as Buffer)) places.set(content, place);
+        for (const [content, location] of samplesOfPack(file, parts[0] as Buffer)) locations.set(content, location);
       } catch (thrown) {
         writes = false;
         const reason = thrown instanceof Error ? thrown.message : String(thrown);
@@ -95,7 +95,7 @@ export async function keptSamples({
 }
 
 function fileParts(samples: readonly NamedSample[]): Uint8Array[] {
-  const list: SampleList = samples.map(([name, bytes]) => {
+  const list: FileIndex = samples.map(([name, bytes]) => {
     const digest = contentOf(bytes);
     return digest === name ? [name, bytes.length] : [name, bytes.length, digest];
   });
@@ -105,19 +105,19 @@ function fileParts(samples: readonly NamedSample[]): Uint8Array[] {
   return [Buffer.concat([length, text]), ...samples.map(([, bytes]) => bytes)];
 }
 
-function samplesOfPack(file: string, begin: Buffer): [content: string, Place][] {
-  const list = JSON.parse(begin.toString('utf8', lengthBytes)) as SampleList;
+function samplesOfPack(file: string, begin: Buffer): [content: string, CachedLocation][] {
+  const list = JSON.parse(begin.toString('utf8', lengthBytes)) as FileIndex;
   let offset = begin.length;
   return list.map(([name, bytes, digest]) => {
-    const place = { file, offset, bytes, digest };
+    const location = { file, offset, bytes, digest };
     offset += bytes;
-    return [name, place];
+    return [name, location];
   });
 }
 
 /** Locates the job's cached samples. Deleted or corrupt files are treated as empty. */
-async function placesIn(folder: string, wanted: ReadonlyMap<string, number>): Promise<Map<string, Place>> {
-  const places = new Map<string, Place>();
+async function locationsIn(folder: string, wanted: ReadonlyMap<string, number>): Promise<Map<string, CachedLocation>> {
+  const locations = new Map<string, CachedLocation>();
   const now = new Date();
   for (const name of await filesIn(folder)) {
     const file = path.join(folder, name);
@@ -126,27 +126,27 @@ async function placesIn(folder: string, wanted: ReadonlyMap<string, number>): Pr
       return samplesOfPack(file, await readAt(handle, 0, lengthBytes + length));
     }).catch(() => []);
     const useful = found.filter(([content]) => wanted.has(content));
-    for (const [content, place] of useful) places.set(content, place);
+    for (const [content, location] of useful) locations.set(content, location);
     if (useful.length > 0) await utimes(file, now, now).catch(() => undefined);
   }
-  return places;
+  return locations;
 }
 
-interface Room extends Pick<KeptSamplesOptions, 'budgetBytes' | 'wanted'> {
-  readonly places: ReadonlyMap<string, Place>;
+interface Room extends Pick<SampleCacheOptions, 'budgetBytes' | 'wanted'> {
+  readonly locations: ReadonlyMap<string, CachedLocation>;
 }
 
 /** Evicts files that this job does not use, least recently used first, until its remaining samples fit. */
-async function makeRoom(folder: string, { budgetBytes, wanted, places }: Room): Promise<void> {
-  const used = new Set([...places.values()].map(({ file }) => file));
+async function makeRoom(folder: string, { budgetBytes, wanted, locations }: Room): Promise<void> {
+  const used = new Set([...locations.values()].map(({ file }) => file));
   const others: { file: string; bytes: number; usedAt: number }[] = [];
   for (const name of await filesIn(folder)) {
     const file = path.join(folder, name);
     const found = used.has(file) ? null : await stat(file).catch(() => null);
     if (found) others.push({ file, bytes: found.size, usedAt: found.mtimeMs });
   }
-  const lacking = [...wanted].filter(([content]) => !places.has(content)).map(([, bytes]) => bytes);
-  let needed = (await bytesIn(folder)) + bytesToKeep(lacking) - budgetBytes;
+  const lacking = [...wanted].filter(([content]) => !locations.has(content)).map(([, bytes]) => bytes);
+  let needed = (await bytesIn(folder)) + bytesToCache(lacking) - budgetBytes;
   for (const { file, bytes } of others.sort((a, b) => a.usedAt - b.usedAt)) {
     if (needed <= 0) return;
     await rm(file, { force: true });
@@ -155,14 +155,14 @@ async function makeRoom(folder: string, { budgetBytes, wanted, places }: Room): 
 }
 
 async function filesIn(folder: string): Promise<string[]> {
-  return (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(ending));
+  return (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(extension));
 }
 
 async function bytesIn(folder: string): Promise<number> {
   return (await filesIn(folder)).reduce((sum, name) => sum + Number.parseInt(name, 10), 0);
 }
 
-function readPlace({ file, offset, bytes }: Place): Promise<Uint8Array<ArrayBuffer>> {
+function readLocation({ file, offset, bytes }: CachedLocation): Promise<Uint8Array<ArrayBuffer>> {
   return withFile(file, (handle) => readAt(handle, offset, bytes));
 }
 

@@ -7,7 +7,7 @@ import { contentOf } from '@thaw/common/data/sample-file.ts';
 import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
-import { keptSamplesFolder } from './kept-samples.ts';
+import { sampleCacheFolder } from './kept-samples.ts';
 import { openSamples } from './open-samples.ts';
 
 const names = ['0', '1', '2'];
@@ -91,7 +91,7 @@ for (const isRead of [true, false])
 async function damaged(context: TestContext, isRead: boolean): Promise<void> {
   const { asked, readAll, cacheDirectory } = await aHost(context, { here: ['test'], isRead });
   await readAll();
-  const kept = path.join(cacheDirectory, keptSamplesFolder);
+  const kept = path.join(cacheDirectory, sampleCacheFolder);
   const file = path.join(kept, (await readdir(kept))[0] as string);
   const bytes = await readFile(file);
   bytes[bytes.length - 1] = 0;

@@ -17,11 +17,11 @@ import { diskBudget } from '../cache/open-store.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
 import { type FetchRows, fetchedSamples } from './fetched-samples.ts';
-import { firstReads } from './first-reads.ts';
-import { bytesToKeep, type KeptSamples, keptSamples, type NamedSample } from './kept-samples.ts';
+import { detectChanges } from './first-reads.ts';
+import { bytesToCache, type NamedSample, type SampleCache, sampleCache } from './kept-samples.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
 
-export interface SamplePlaces {
+export interface OpenSamplesOptions {
   readonly context: Pick<JobContext, 'job' | 'manifest' | 'dataRoot'>;
   /** The data's folder on the coordinator's machine, for messages about its files. */
   readonly servedRoot: string;
@@ -43,46 +43,47 @@ export interface OpenedSamples {
 /** Fraction of the disk budget for samples. The rest is for features, which save more time than a download does. */
 const diskShare = 0.25;
 
-export async function openSamples(places: SamplePlaces): Promise<OpenedSamples> {
-  const { context, servedRoot, cacheDirectory, log } = places;
+export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSamples> {
+  const { context, servedRoot, cacheDirectory, log } = options;
   const { manifest, dataRoot: root } = context;
-  const local = firstReads(localSamples({ manifest, root }), { manifest, root });
-  const lacking = await setsLacking(context);
-  if (lacking.size === 0) return { samples: local, areLocal: true, cacheBytes: 0 };
-  log.info({ folder: root, sets: [...lacking] }, 'samples that are not on this machine come from the coordinator');
-  const wanted = identitiesOf(manifest, lacking);
-  const cacheBytes = Math.min(bytesToKeep(wanted.values()), Math.floor(diskBudget(places) * diskShare));
-  const kept = await keptSamples({ cacheDirectory, budgetBytes: cacheBytes, wanted, log });
+  const local = detectChanges(localSamples({ manifest, root }), { manifest, root });
+  const remote = await remoteSplits(context);
+  if (remote.size === 0) return { samples: local, areLocal: true, cacheBytes: 0 };
+  log.info({ folder: root, sets: [...remote] }, 'samples that are not on this machine come from the coordinator');
+  const wanted = identitiesOf(manifest, remote);
+  const cacheBytes = Math.min(bytesToCache(wanted.values()), Math.floor(diskBudget(options) * diskShare));
+  const cache = await sampleCache({ cacheDirectory, budgetBytes: cacheBytes, wanted, log });
   const served = { manifest, root: servedRoot };
-  const fetched = firstReads(fetchedSamples({ ...served, fetch: keeping(kept, places) }), served);
+  const fetched = detectChanges(fetchedSamples({ ...served, fetch: cachingFetch(cache, options) }), served);
   const samples: SampleReader = {
-    expect: (soon) => fetched.expect(soon.filter(({ set }) => lacking.has(set))),
-    read: (place) => (lacking.has(place.set) ? fetched : local).read(place),
-    fileOf: (place) => (lacking.has(place.set) ? fetched : local).fileOf(place),
+    expect: (soon) => fetched.expect(soon.filter(({ set }) => remote.has(set))),
+    read: (location) => (remote.has(location.set) ? fetched : local).read(location),
+    fileOf: (location) => (remote.has(location.set) ? fetched : local).fileOf(location),
   };
   return { samples, areLocal: false, cacheBytes };
 }
 
 /** Downloads and caches the samples that are not cached. It awaits the disk write, so pending writes cannot pile up. */
-function keeping(kept: KeptSamples, { context: { manifest }, link }: SamplePlaces): FetchRows {
-  return async (set, rows, isAgain) => {
+function cachingFetch(cache: SampleCache, { context: { manifest }, link }: OpenSamplesOptions): FetchRows {
+  return async (set, rows, isRetry) => {
     const columns = columnsOf(manifest, set);
     const nameOf = (row: number): string => fileIdentityOf(columns, row) as string;
     const found = new Map<number, FetchedSample>();
-    const readKept = async (row: number): Promise<void> => {
-      const bytes = await kept.read(nameOf(row));
+    const readCached = async (row: number): Promise<void> => {
+      const bytes = await cache.read(nameOf(row));
       if (bytes) found.set(row, bytes);
     };
-    if (!isAgain) await Promise.all(rows.map(readKept));
+    if (!isRetry) await Promise.all(rows.map(readCached));
     const absent = rows.filter((row) => !found.has(row));
-    const come = absent.length === 0 ? [] : await link.fetchSamples({ dataDigest: manifest.digest, set, rows: absent });
+    const downloaded =
+      absent.length === 0 ? [] : await link.fetchSamples({ dataDigest: manifest.digest, set, rows: absent });
     const whole: NamedSample[] = [];
-    for (const [i, sample] of come.entries()) {
+    for (const [i, sample] of downloaded.entries()) {
       const row = absent[i] as number;
       found.set(row, sample);
       if (sample instanceof Uint8Array) whole.push([nameOf(row), sample]);
     }
-    await kept.write(whole);
+    await cache.write(whole);
     return rows.map((row) => found.get(row) as FetchedSample);
   };
 }
@@ -91,8 +92,8 @@ function keeping(kept: KeptSamples, { context: { manifest }, link }: SamplePlace
  * Returns the splits whose samples are not on this machine, judging by each split's first file. Splits listed without
  * digests or file stamps can only be read locally.
  */
-async function setsLacking({ manifest, dataRoot }: Pick<JobContext, 'manifest' | 'dataRoot'>): Promise<Set<SetName>> {
-  const lacking = new Set<SetName>();
+async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' | 'dataRoot'>): Promise<Set<SetName>> {
+  const remote = new Set<SetName>();
   for (const set of setNames) {
     if (!manifest.sets[set]?.ids.length || !isKnown(manifest.sets[set])) continue;
     const { file } = sampleFile(manifest, dataRoot, { set, index: 0 });
@@ -100,9 +101,9 @@ async function setsLacking({ manifest, dataRoot }: Pick<JobContext, 'manifest' |
       () => true,
       () => false,
     );
-    if (!isHere) lacking.add(set);
+    if (!isHere) remote.add(set);
   }
-  return lacking;
+  return remote;
 }
 
 function isKnown({ contents, looks }: SampleColumns): boolean {

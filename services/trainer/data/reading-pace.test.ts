@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReadingPace } from './reading-pace.ts';
+import { ReadThroughput } from './reading-pace.ts';
 
 test('bytes count in the second they were read and in the next', () => {
   const newestAt = (...times: number[]): number[] => {
     let now = 0;
-    const pace = new ReadingPace(() => now);
-    pace.note(3);
-    pace.note(4);
+    const pace = new ReadThroughput(() => now);
+    pace.record(3);
+    pace.record(4);
     return times.map((time) => {
       now = time;
-      return pace.newest;
+      return pace.recentBytes;
     });
   };
   assert.deepEqual(newestAt(999, 1000, 1999, 2000), [7, 7, 7, 0]);

@@ -3,7 +3,7 @@
 
 const periodMilliseconds = 1000;
 
-export class ReadingPace {
+export class ReadThroughput {
   readonly #monotonic: () => number;
   /** Bytes read in the previous period, and so far in the current one. */
   #before = 0;
@@ -14,13 +14,13 @@ export class ReadingPace {
     this.#monotonic = monotonic;
   }
 
-  note(bytes: number): void {
+  record(bytes: number): void {
     this.#turn();
     this.#now += bytes;
   }
 
   /** Bytes read in the last one to two seconds. */
-  get newest(): number {
+  get recentBytes(): number {
     this.#turn();
     return this.#before + this.#now;
   }

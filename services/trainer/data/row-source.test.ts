@@ -3,11 +3,11 @@ import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
-import type { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import type { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import type { Augmentation } from '@thaw/common/modalities/images/augmentation/augmentation.ts';
-import { openPictureReader } from '@thaw/common/modalities/images/open-reader.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import { openImageReader } from '@thaw/common/modalities/images/open-reader.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { createRowSource, type RowSource, type UnreadableSample } from './row-source.ts';
@@ -15,7 +15,7 @@ import { createRowSource, type RowSource, type UnreadableSample } from './row-so
 const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
 const blockSize = 8;
 const imageBytes = 2 * 2 * 3;
-const geometry: PictureSettings = {
+const geometry: ImageSettings = {
   height: 2,
   width: 2,
   resize: 'squash',
@@ -29,7 +29,7 @@ const geometry: PictureSettings = {
 async function aSource(
   context: TestContext,
   names: readonly string[],
-  { settings = geometry, augment = [] }: { settings?: PictureSettings; augment?: readonly Augmentation[] } = {},
+  { settings = geometry, augment = [] }: { settings?: ImageSettings; augment?: readonly Augmentation[] } = {},
 ): Promise<{ source: RowSource; bad: UnreadableSample[]; tellings: number[]; root: string }> {
   const root = await temporaryFolder(context);
   const byteLengths: number[] = [];
@@ -59,7 +59,7 @@ async function aSource(
   const source = createRowSource({
     manifest,
     root,
-    reader: openPictureReader({ settings, augment }),
+    reader: openImageReader({ settings, augment }),
     seed: 1,
     blockSize,
     onBad(samples) {
@@ -196,7 +196,7 @@ test('windows and whole samples are each read at their own time range', async ()
 test('a reader that opens files gets one of any size, its seconds, the framing, and the stream of the view', async () => {
   const train = { ids: ['id'], paths: ['a.mp4'], labels: [0], byteLengths: [2 ** 31], contents: ['content'] };
   const given: unknown[] = [];
-  const lengths: Pick<KeptLengths, 'of'> = {
+  const lengths: Pick<DurationCache, 'of'> = {
     of: (content, ask) => (content === 'content' ? ask() : assert.fail(content)),
   };
   const { loadBlock } = createRowSource({
@@ -209,7 +209,7 @@ test('a reader that opens files gets one of any size, its seconds, the framing, 
         return Uint8Array.of(1);
       },
     },
-    ...{ lengths: lengths as KeptLengths, root: '/data', seed: 5, blockSize: 1, onBad() {} },
+    ...{ lengths: lengths as DurationCache, root: '/data', seed: 5, blockSize: 1, onBad() {} },
   });
   const framing = { crop: 2 };
   await loadBlock([{ set: 'train', index: 0, view: 3, framing }]);

@@ -4,9 +4,9 @@
 // indexed is an error.
 
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
-import type { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
-import { columnsOf, type DataManifest, fileIdentityOf, type SetName, stretchOf } from '@thaw/common/data/manifest.ts';
-import { readsAtOnce } from '@thaw/common/data/reads-at-once.ts';
+import type { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { readConcurrency } from '@thaw/common/data/reads-at-once.ts';
 import { requireOpenable, sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { withRetries } from '@thaw/common/errors/with-retries.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
@@ -29,7 +29,7 @@ export interface RowSourceOptions {
   readonly samples?: SampleReader;
   readonly reader: RowReader;
   /** A cache of file durations; absent if the process reads only a few samples. */
-  readonly lengths?: KeptLengths | undefined;
+  readonly lengths?: DurationCache | undefined;
   readonly seed: number;
   readonly blockSize: number;
   /** Called with the bad samples of a block that were not reported before, if there are any. */
@@ -45,10 +45,10 @@ export function createRowSource(given: RowSourceOptions): RowSource {
   const options = { ...given, samples: given.samples ?? localSamples(given) };
   const { reader, blockSize, manifest } = options;
   const { rowBytes } = reader;
-  const told = new Set<string>();
-  const tellOnce = (samples: readonly UnreadableSample[]): void => {
-    const fresh = samples.filter(({ set, id }) => !told.has(`${set}/${id}`));
-    for (const { set, id } of fresh) told.add(`${set}/${id}`);
+  const reported = new Set<string>();
+  const reportOnce = (samples: readonly UnreadableSample[]): void => {
+    const fresh = samples.filter(({ set, id }) => !reported.has(`${set}/${id}`));
+    for (const { set, id } of fresh) reported.add(`${set}/${id}`);
     if (fresh.length > 0) options.onBad(fresh);
   };
   return {
@@ -57,7 +57,7 @@ export function createRowSource(given: RowSourceOptions): RowSource {
       const reasons = new Map<number, string>();
       const isOpenable = (ref: SampleRef): boolean => bytesListed(manifest, ref) <= sampleBytesMax;
       options.samples.expect([...refs, ...following].filter(isOpenable));
-      const atOnce = readsAtOnce(
+      const atOnce = readConcurrency(
         reader,
         refs.map((ref) => bytesListed(manifest, ref)),
       );
@@ -75,7 +75,7 @@ export function createRowSource(given: RowSourceOptions): RowSource {
         const id = columnsOf(manifest, set).ids.at(index) as string;
         if (reason !== undefined) bad.set(`${set}/${id}`, { set, id, reason });
       }
-      tellOnce([...bad.values()]);
+      reportOnce([...bad.values()]);
       return { input, present: refs.map((_, row) => !reasons.has(row)) };
     },
   };
@@ -97,11 +97,14 @@ async function loadSample(
   } as const;
   const columns = columnsOf(manifest, set);
   const id = columns.ids.at(index) as string;
-  const stretch = ref.window?.stretch ?? stretchOf(columns, index);
+  const timeRange = ref.window?.stretch ?? timeRangeOf(columns, index);
   const { secondsOf } = reader;
   const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
   return withRetries(blame, () =>
-    reader.read({ bytes, stretch, fileSeconds, framing }, set === 'train' ? viewStream(seed, view, id) : null),
+    reader.read(
+      { bytes, stretch: timeRange, fileSeconds, framing },
+      set === 'train' ? viewStream(seed, view, id) : null,
+    ),
   );
 }
 

@@ -9,7 +9,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { createRowSource, type UnreadableSample } from './row-source.ts';
-import { rowsBeside } from './rows-beside.ts';
+import { threadedRowSource } from './rows-beside.ts';
 
 const settings: ClipSettings = {
   ...{ height: 8, width: 12, resize: 'squash', frames: 4, framesPerSecond: 5 },
@@ -39,7 +39,7 @@ async function aSet(context: TestContext) {
 test('a thread reads the same rows, names the same bad samples, and notices that a file has changed', async (context) => {
   const { root, reading, bad } = await aSet(context);
   const besides = { task: 'videoClassification', settings, augment: [], cacheDirectory: root } as const;
-  const beside = rowsBeside({ ...reading, ...besides });
+  const beside = threadedRowSource({ ...reading, ...besides });
   const block = await beside.loadBlock(refs);
   const found = bad.splice(0);
   const reader = await modalityOf('videoClassification').open({ settings, augment: [] });
@@ -55,7 +55,7 @@ test('a thread that fails ends the block that waits for it, and every later one,
   const root = await temporaryFolder(context);
   const manifest: DataManifest = { classes: ['a'], sets: { train: none, validation: none, test: none }, digest: 'd' };
   const reading = { manifest, root, cacheDirectory: root, seed: 1, blockSize: 4, settings, augment: [], onBad() {} };
-  const { loadBlock } = rowsBeside({ ...reading, task: 'no task' as never });
+  const { loadBlock } = threadedRowSource({ ...reading, task: 'no task' as never });
   const reason = await loadBlock([]).catch((thrown: Error) => thrown);
   assert.ok(reason instanceof Error);
   await assert.rejects(loadBlock([]), reason);

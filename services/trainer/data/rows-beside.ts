@@ -6,14 +6,14 @@ import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { SettledSamples } from '@thaw/common/modalities/modality.ts';
+import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { InputBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { RowSource, RowSourceOptions, UnreadableSample } from './row-source.ts';
 
-interface Settled extends Omit<SettledSamples, 'warnings'> {
+interface Settled extends Omit<ResolvedSamples, 'warnings'> {
   readonly task: ResolvedJob['task'];
   readonly cacheDirectory: string;
 }
@@ -39,13 +39,13 @@ interface Waiting {
   reject(reason: Error): void;
 }
 
-type BesideOptions = Omit<LoaderOptions, 'manifest'> & {
+type ThreadedRowSourceOptions = Omit<LoaderOptions, 'manifest'> & {
   readonly manifest: DataManifest;
   readonly onBad: RowSourceOptions['onBad'];
 };
 
 /** The thread starts with the first block, so a job whose features are all cached never starts it. */
-export function rowsBeside(options: BesideOptions): RowSource {
+export function threadedRowSource(options: ThreadedRowSourceOptions): RowSource {
   let started: RowSource | undefined;
   return {
     loadBlock(refs, following) {
@@ -55,7 +55,7 @@ export function rowsBeside(options: BesideOptions): RowSource {
   };
 }
 
-function startLoader({ manifest, onBad, ...options }: BesideOptions): RowSource {
+function startLoader({ manifest, onBad, ...options }: ThreadedRowSourceOptions): RowSource {
   const data: LoaderOptions = { ...options, manifest: writeManifest(manifest) };
   const thread = startThread(programFile('loading'), { workerData: data });
   const waiting = new Map<number, Waiting>();

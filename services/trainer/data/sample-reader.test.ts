@@ -3,15 +3,15 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { firstReads } from './first-reads.ts';
+import { detectChanges } from './first-reads.ts';
 import { localSamples } from './sample-reader.ts';
 
 const place = { set: 'train', index: 0 } as const;
 const none = { ids: [], paths: [], labels: [], byteLengths: [] };
 
-/** `told` identifies the file by its content, or by its file stamp if it was not hashed. */
-function aSet(told: { contents: string[] } | { looks: string[] }) {
-  const train = { ids: ['a'], paths: ['a.mp4'], labels: [0], byteLengths: [5], ...told };
+/** `identity` identifies the file by its content, or by its file stamp if it was not hashed. */
+function aSet(identity: { contents: string[] } | { looks: string[] }) {
+  const train = { ids: ['a'], paths: ['a.mp4'], labels: [0], byteLengths: [5], ...identity };
   return { sets: { train, validation: none, test: none } };
 }
 
@@ -47,7 +47,7 @@ test('notices that a file which nobody has read before the run changes during it
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.mp4': 'hello' });
   const set = { manifest: aSet({ looks: ['0'] }), root };
-  const samples = firstReads(localSamples(set), set);
+  const samples = detectChanges(localSamples(set), set);
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));
   await writeFiles(root, { 'a.mp4': 'other' });
   await assert.rejects(samples.fileOf(place), /DataInvalid.*changed during the run/);

@@ -2,26 +2,26 @@
 
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import {
-  lookOfSample,
-  openedPlace,
+  fileLocation,
   readSampleFile,
   requireContent,
   requireFileContent,
-  type SamplePlace,
+  type SamplePosition,
   sampleFile,
+  sampleStamp,
 } from '@thaw/common/data/sample-file.ts';
-import type { FilePiece } from '@thaw/common/modalities/modality.ts';
+import type { FileRange } from '@thaw/common/modalities/modality.ts';
 
 export interface SampleReader {
   /** Announces upcoming reads in order, so they can be prefetched. */
-  expect(places: readonly SamplePlace[]): void;
+  expect(locations: readonly SamplePosition[]): void;
   /** Reads a sample's raw bytes. Throws SourceNotFound, or DataInvalid if they have changed. */
-  read(place: SamplePlace): Promise<Uint8Array>;
+  read(location: SamplePosition): Promise<Uint8Array>;
   /**
    * Returns the sample's local file, or its byte range within a file, for decoders that need only part of it. Null if
    * the sample is available only as bytes. Throws like `read`.
    */
-  fileOf(place: SamplePlace): Promise<string | FilePiece | null>;
+  fileOf(location: SamplePosition): Promise<string | FileRange | null>;
 }
 
 export interface SampleRoot {
@@ -37,18 +37,18 @@ export function localSamples({ manifest, root }: SampleRoot): SampleReader {
   const checked = new Map<string, { readonly stamp: string; readonly done: Promise<void> }>();
   return {
     expect: () => undefined,
-    async fileOf(place) {
-      const sample = sampleFile(manifest, root, place);
-      const stamp = await lookOfSample(sample);
+    async fileOf(location) {
+      const sample = sampleFile(manifest, root, location);
+      const stamp = await sampleStamp(sample);
       const key = sample.offset === undefined ? sample.file : `${sample.file}:${sample.offset}`;
       const before = checked.get(key);
       const check = before?.stamp === stamp ? before : { stamp, done: requireFileContent(sample) };
       if (sample.content !== undefined) checked.set(key, check);
       await check.done;
-      return openedPlace(sample);
+      return fileLocation(sample);
     },
-    async read(place) {
-      const sample = sampleFile(manifest, root, place);
+    async read(location) {
+      const sample = sampleFile(manifest, root, location);
       const bytes = await readSampleFile(sample);
       requireContent(sample, bytes);
       return bytes;

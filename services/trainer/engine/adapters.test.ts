@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { initialAdapterWeights, withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
@@ -12,7 +12,7 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 
@@ -26,13 +26,13 @@ before(async () => {
   engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
 });
 
-function answersOf(graph: Graph, weights: Weights, toInput = pictureInput(smallPreprocessing)): Float32Array {
+function answersOf(graph: Graph, weights: Weights, toInput = imageInput(smallPreprocessing)): Float32Array {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.stageProgram({
     ...{ trainable: ['head/output/bias'], seed: 1, blockSize, microBatch: blockSize },
     ...{ task: 'imageClassification', loss: plainCrossEntropy },
   });
-  const answers = program.answers(program.features(Buffer.concat(samplesOf(graph).map(drawnPixels)))).slice();
+  const answers = program.answers(program.features(Buffer.concat(samplesOf(graph).map(randomPixels)))).slice();
   program.dispose();
   model.dispose();
   return answers;
@@ -50,28 +50,28 @@ function distance(a: Float32Array, b: Float32Array): number {
 
 test('convolutions with and without an activation, before normalizations', () => {
   assert.equal(adapted.adapters?.length, 2);
-  const drawn = drawnWeights(adapted);
+  const drawn = randomWeights(adapted);
   const before = answersOf(plain, drawn);
   assert.ok(distance(answersOf(adapted, new Map([...drawn, ...initialAdapterWeights(adapted, 1)])), before) < 1e-6);
   const learned = answersOf(adapted, drawn);
   assert.ok(distance(learned, before) > 1e-3);
   const merged = mergeAdapters(adapted, drawn);
-  assert.deepEqual([...merged.keys()].sort(), [...drawnWeights(plain).keys()].sort());
+  assert.deepEqual([...merged.keys()].sort(), [...randomWeights(plain).keys()].sort());
   assert.ok(distance(answersOf(withoutAdapters(adapted), merged), learned) < 1e-6);
 });
 
 test('convolutions of clips', () => {
   const frames = 3;
   const trunk = replaceHead(plain, { cut: 'block3_bn', head: [], inputShape: inputShapeOf(plain) });
-  const inflated = inflate(trunk, drawnWeights(trunk), frames);
+  const inflated = inflate(trunk, randomWeights(trunk), frames);
   assert.ok(inflated);
   const output = { kind: 'dense', units: 3, activation: 'softmax', useBias: true } as const;
   const head = [{ kind: 'globalAveragePooling' } as const, output];
   const inputShape = [frames, ...inputShapeOf(plain)];
   const network = replaceHead(inflated.graph, { cut: 'block3_bn', head, inputShape });
   const withThem = withAdapters(network, adaptersFor(network, { rank: 2, alpha: 3, layers: ['backbone/**'] }));
-  const drawn = drawnWeights(withThem);
-  const toInput = clips.toInput({ ...smallPreprocessing, frames, framesPerSecond: 10 });
+  const drawn = randomWeights(withThem);
+  const toInput = clipModality.toInput({ ...smallPreprocessing, frames, framesPerSecond: 10 });
   const learned = answersOf(withThem, drawn, toInput);
   assert.ok(distance(learned, answersOf(network, drawn, toInput)) > 1e-3);
   assert.ok(distance(learned, answersOf(network, mergeAdapters(withThem, drawn), toInput)) < 1e-6);

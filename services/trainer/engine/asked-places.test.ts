@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
@@ -11,7 +11,7 @@ import { withTargets } from '@thaw/common/tasks.ts';
 import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
 import { llama } from '@thaw/models/transformers/families/llama.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { drawnWeights } from '../testing/small-network.ts';
+import { randomWeights } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 
 const [places, tokens] = [8, 40];
@@ -38,11 +38,11 @@ const labels: Mask[] = [[3, 4], [6]].map((learned) => {
 
 test('an adapter on the LM head learns, and each text gets one metric value', async () => {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const plain = withTargets(textGraph(facts, { places, isPooled: false }), 'chat');
+  const plain = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'chat');
   const layers = ['backbone/vocabulary'];
   const graph = withAdapters(plain, adaptersFor(plain, { rank: 2, alpha: 2, layers }));
   const trainable = selectTrainable(graph, [allAdapters]).tensors.map(({ name }) => name);
-  const model = engine.loadModel(graph, drawnWeights(graph), texts.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
   const program = model.stageProgram({
     ...{ trainable, seed: 1, blockSize: 2, microBatch: 2, askedMax: 2 },
     ...{ task: 'chat', loss: { kind: 'nextToken' } },

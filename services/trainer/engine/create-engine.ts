@@ -14,10 +14,10 @@ import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
 import { createMomentsProgram } from './moments-program.ts';
 import { createPrefixProgram, haveSameOperations } from './prefix-program.ts';
-import { programShelf } from './program-shelf.ts';
+import { programCache } from './program-shelf.ts';
 import { runtimeVersions } from './runtime-versions.ts';
 import { createStageProgram } from './stage-program.ts';
-import { type Compile, operationByOperation, type Upload } from './tensor-function.ts';
+import { type Compile, runEagerly, type Upload } from './tensor-function.ts';
 import { compileGraphs } from './tensorflow/compile-graph.ts';
 import { loadTensorflow, tensorflowBackend } from './tensorflow/load-tensorflow.ts';
 
@@ -35,7 +35,7 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
   await tf.ready();
   invariant(tf.getBackend() === options.kind, `the backend is ${tf.getBackend()}, not ${options.kind}`);
   const isTensorflow = options.kind === 'tensorflow';
-  const compile = isTensorflow ? compileGraphs(tensorflowBackend(), options) : operationByOperation;
+  const compile = isTensorflow ? compileGraphs(tensorflowBackend(), options) : runEagerly;
   const upload = isTensorflow ? uploadToTensorflow : uploadCopy;
   const load = isTensorflow ? loadIntoTensorflow : uploadCopy;
   return {
@@ -93,7 +93,7 @@ function loadIntoTensorflow(tensor: Tensor): tf.Tensor {
 
 function loadModel(graph: Graph, weights: Weights, options: ModelOptions): EngineModel {
   const held = new Map<string, tf.Tensor>();
-  const programs = programShelf();
+  const programs = programCache();
   /** Graphs that programs were made for; a graph's index is part of a program's key. */
   const graphs: Graph[] = [];
   const keyOf = (graph: Graph, options: object): string => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { withDropout } from '@thaw/common/model/dropout.ts';
@@ -16,7 +16,7 @@ import { gpt2 } from '@thaw/models/transformers/families/gpt2.ts';
 import type { TextFamily } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { compile, execute } from '../model/execute.ts';
-import { drawnWeights } from '../testing/small-network.ts';
+import { randomWeights } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 
@@ -24,7 +24,7 @@ const [places, width, heads, tokens] = [6, 8, 2, 20];
 const sizes = { blocks: 2, heads, width, inner: 12, tokens, places, epsilon: 1e-5, labels: [] };
 const rates = { embedded: 0.1, attention: 0.2, attended: 0.3, mixed: 0.4 };
 const graphOf = (family: TextFamily): Graph =>
-  textGraph({ family, ...sizes, dropout: rates }, { places, isPooled: false });
+  textGraph({ family, ...sizes, dropout: rates }, { sequenceLength: places, isPooled: false });
 
 let engine: Engine;
 // The engine that is opened last computes for the whole process, which other test files may share.
@@ -34,7 +34,7 @@ before(async () => {
 
 /** Runs all layers of a text with a factor in place of each mask. Returns what was asked for, and the outputs. */
 function run(graph: Graph, factor: (path: string) => number) {
-  const weights = drawnWeights(graph);
+  const weights = randomWeights(graph);
   const asked: string[] = [];
   const outputs = execute(
     compile(
@@ -91,7 +91,7 @@ test("a text's dropout depends only on that text, and the frozen prefix has none
   const rows = (...firsts: number[]): Uint8Array =>
     new Uint8Array(Int32Array.from({ length: microBatch * places }, (_, i) => (firsts[Math.floor(i / places)] as number) + (i % places)).buffer); // biome-ignore format: one row after the other
   const gradientOf = (graph: Graph, { own, epoch = 0, seed = 1 }: { own: 0 | 1; epoch?: number; seed?: number }) => {
-    const model = engine.loadModel(graph, drawnWeights(graph), texts.toInput({ tokens: places }));
+    const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
     const program = model.stageProgram({
       trainable: ['backbone/block_1_mlp1/kernel', 'backbone/block_1_mlp2/kernel'],
       ...{ seed, blockSize: microBatch, microBatch, task: 'languageModeling', loss: plainCrossEntropy },

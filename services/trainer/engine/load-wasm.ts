@@ -8,7 +8,7 @@ import { runtimeVersions } from './runtime-versions.ts';
 import { composeConvolutionGradients } from './wasm/convolution-gradients.ts';
 import { composeDepthwiseGradients } from './wasm/depthwise-gradients.ts';
 import { replaceLeadingSum } from './wasm/leading-sum.ts';
-import { replaceMatrixProduct } from './wasm/matrix-product.ts';
+import { replaceMatmul } from './wasm/matrix-product.ts';
 import { composeMaxPoolGradient } from './wasm/max-pool-gradient.ts';
 import { composeSegmentSum } from './wasm/segment-sum.ts';
 
@@ -38,7 +38,7 @@ export async function loadWasm({ threads, gpus }: EngineOptions): Promise<Engine
 
 /** Replaces kernels. This must run before the backend starts, because all kernels are set up at that point. */
 function composeKernels(): void {
-  replaceMatrixProduct();
+  replaceMatmul();
   replaceLeadingSum();
   composeConvolutionGradients();
   composeDepthwiseGradients();

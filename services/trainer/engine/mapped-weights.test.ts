@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
@@ -15,7 +15,7 @@ import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
+import { syntheticWeights } from '../../../test/support/fixtures/made-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { weightDigests } from '../cache/prefix-key.ts';
@@ -28,7 +28,7 @@ const config = {
   ...{ vocab_size: 4112, max_position_embeddings: places, tie_word_embeddings: true },
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
-const graph = withTargets(textGraph(facts, { places, isPooled: false }), 'languageModeling');
+const graph = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'languageModeling');
 // The backward pass goes through the frozen second block and the LM head.
 const select = ['backbone/block_0_mlp2'];
 const job = { stages: [{ select }] } as unknown as ResolvedJob;
@@ -36,7 +36,7 @@ const skip = await skipWithoutTensorflow();
 
 async function computedWith(weights: Weights): Promise<readonly Float32Array[]> {
   const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, weights, texts.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, weights, textModality.toInput({ tokens: places }));
   const trainable = selectTrainable(graph, select).tensors.map(({ name }) => name);
   const sizes = { seed: 1, blockSize: 2, microBatch: 2 };
   const program = model.stageProgram({ trainable, ...sizes, task: 'languageModeling', loss: { kind: 'nextToken' } });
@@ -53,7 +53,7 @@ let expected: Promise<readonly Float32Array[]> | undefined;
 for (const type of ['F32', 'F16', 'BF16'] as const) {
   test(`mapped weights of ${type} give the same features, gradients and logits`, { skip }, async (context) => {
     const file = path.join(await temporaryFolder(context), 'blob');
-    const made = madeWeights(graph, type);
+    const made = syntheticWeights(graph, type);
     await writeFile(file, piecesAsStored(made));
     const source = sourceWeightsIn(file, { graph, job, log: { warn: () => assert.fail('the file is mapped') } });
     const mapped = [...source].filter(([, tensor]) => storedFormOf(tensor)?.type === type).map(([name]) => name);
@@ -69,7 +69,7 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
 
 test('weights that cannot be mapped are read whole, and the reason is logged', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
-  const made = madeWeights(graph, 'BF16');
+  const made = syntheticWeights(graph, 'BF16');
   await writeFile(file, piecesAsStored(made));
   const said: unknown[] = [];
   const log = { warn: (_: unknown, text?: unknown) => void said.push(text) };

@@ -5,7 +5,7 @@ import { statisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts'
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { drawnWeights } from '../testing/small-network.ts';
+import { randomWeights } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 
@@ -18,7 +18,7 @@ const graph = layerChain(
   ['after', 'BatchNormalization', normalization],
   ['output', 'Dense', { units: 2, activation: 'softmax' }],
 );
-const weights = drawnWeights(graph);
+const weights = randomWeights(graph);
 const statistics = statisticsLayout(graph.layers.filter(({ path }) => /first|after/.test(path)));
 const toInput: ToInput = (ops, rows) => ops.tensor(Float32Array.from(rows), [4, 2]);
 

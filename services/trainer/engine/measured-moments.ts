@@ -25,18 +25,18 @@ export function measureMoments(layout: StatisticsLayout, feed: Feed<Weighted>): 
   const presence = feed(({ weights }) => tf.tensor2d(presenceOf(weights), [1, weights.length])) as tf.Tensor2D;
   const present = feed(({ weights }) => tf.scalar(presentIn(weights)));
   const wanted = new Set(layout.entries.map(({ path }) => path));
-  const kept = new Map<string, Moments>();
+  const measured = new Map<string, Moments>();
   return {
     of({ path }, x) {
       if (!wanted.has(path)) return null;
       const moments = batchMoments(x, presence, present);
       const copy = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
-      kept.set(path, { mean: copy(moments.mean), variance: copy(moments.variance) });
+      measured.set(path, { mean: copy(moments.mean), variance: copy(moments.variance) });
       return moments;
     },
     take: () =>
       layout.entries.flatMap(({ path }) => {
-        const moments = kept.get(path);
+        const moments = measured.get(path);
         invariant(moments !== undefined, `${path} was not run`);
         return [moments.mean, moments.variance];
       }),

@@ -20,8 +20,8 @@ export interface MomentsOptions extends MomentsProgramOptions {
 
 export function createMomentsProgram(options: MomentsOptions): MomentsProgram {
   const { graph, statistics, blockSize, toInput, value } = options;
-  const apart = new Set(statistics.entries.map(({ path }) => path));
-  const operations = compile(graph, before(graph, apart), [], apart);
+  const unfolded = new Set(statistics.entries.map(({ path }) => path));
+  const operations = compile(graph, withAncestors(graph, unfolded), [], unfolded);
   const measuring = options.compile<Block>((feed) => {
     const measured = measureMoments(statistics, feed);
     const input = feed(({ rows }) => toInput(tf, rows));
@@ -45,7 +45,7 @@ interface Block {
 }
 
 /** Paths of the layers to measure and of all layers that they read from. */
-function before({ layers }: Graph, measured: ReadonlySet<string>): string[] {
+function withAncestors({ layers }: Graph, measured: ReadonlySet<string>): string[] {
   const wanted = new Set(measured);
   for (const { path, inputs } of [...layers].reverse()) {
     if (wanted.has(path)) for (const input of inputs) wanted.add(input);

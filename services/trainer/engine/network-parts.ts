@@ -5,7 +5,7 @@
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
 
-export interface NetworkPart {
+export interface ModelPart {
   /** Path of the layer whose output is the part's input. */
   readonly input: string;
   readonly layers: readonly Layer[];
@@ -14,7 +14,7 @@ export interface NetworkPart {
 }
 
 /** Returns the parts in order. `formOf` returns the dtype and layout of a memory-mapped weight. */
-export function networkParts(graph: Graph, formOf: (weight: string) => string | undefined): NetworkPart[] {
+export function modelParts(graph: Graph, formOf: (weight: string) => string | undefined): ModelPart[] {
   const cuts = new Set(cutPointsOf(graph));
   const segments: Layer[][] = [[]];
   for (const layer of graph.layers.filter(({ path }) => path !== graph.input)) {
@@ -23,8 +23,8 @@ export function networkParts(graph: Graph, formOf: (weight: string) => string | 
   }
   const attending = [...segments.keys()].filter((i) => segments[i]?.some(({ kind }) => kind === 'Attention'));
   // A block is an attention sublayer plus the feed-forward sublayer after it.
-  const behind = Math.min((attending.at(-1) as number) + 2, segments.length - 1);
-  const starts = [...new Set([0, ...attending, behind])];
+  const afterBlocks = Math.min((attending.at(-1) as number) + 2, segments.length - 1);
+  const starts = [...new Set([0, ...attending, afterBlocks])];
   return starts.map((start, i) => {
     const layers = segments.slice(start, starts[i + 1]).flat();
     const input = segments[start - 1]?.at(-1)?.path ?? graph.input;

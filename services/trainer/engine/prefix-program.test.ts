@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 
 const blockSize = 4;
 const graph = smallGraph();
-const pixels = Uint8Array.from(Array.from({ length: blockSize }, (_, i) => [...drawnPixels(`sample ${i}`)]).flat());
+const pixels = Uint8Array.from(Array.from({ length: blockSize }, (_, i) => [...randomPixels(`sample ${i}`)]).flat());
 /** Deepest boundary first. */
 const selections = [['head/output'], ['head/**'], ['head/**', 'last(1)'], ['head/**', 'backbone/block2_*']];
 
 async function theModel() {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  return { engine, model: engine.loadModel(graph, drawnWeights(graph), pictureInput(smallPreprocessing)) };
+  return { engine, model: engine.loadModel(graph, randomWeights(graph), imageInput(smallPreprocessing)) };
 }
 
 function partitionOf(select: readonly string[]) {
@@ -50,7 +50,7 @@ test("every boundary is bitwise identical to its own program's, from pixels or a
   const ownOf = new Map(own);
   // Programs that keep weights are of no use after this.
   const tensors = (): number => {
-    model.writeWeights(drawnWeights(graph));
+    model.writeWeights(randomWeights(graph));
     return engine.memory().tensors;
   };
   const before = tensors();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { programShelf } from './program-shelf.ts';
+import { programCache } from './program-shelf.ts';
 
 /** A program cache, and the numbers of the programs created and freed. */
 function aShelf() {
-  const shelf = programShelf();
+  const shelf = programCache();
   const freed: number[] = [];
   let made = 0;
   const open = (key: string, folded: readonly string[]) =>

@@ -6,7 +6,7 @@ interface Program {
   dispose(): void;
 }
 
-export interface ProgramShelf {
+export interface ProgramCache {
   /**
    * Opens a program, from the cache if possible; `program.dispose` returns it to the cache. Programs with equal keys
    * may differ only in the values of their `folded` weights.
@@ -25,45 +25,45 @@ export interface ProgramRequest<P extends Program> {
   readonly make: () => P;
 }
 
-interface Shelved {
+interface CacheEntry {
   readonly program: Program;
   readonly folded: ReadonlySet<string>;
   isOpen: boolean;
   isStale: boolean;
 }
 
-export function programShelf(): ProgramShelf {
-  const shelf = new Map<string, Shelved>();
-  const free = (key: string, { program }: Shelved): void => {
-    shelf.delete(key);
+export function programCache(): ProgramCache {
+  const cache = new Map<string, CacheEntry>();
+  const free = (key: string, { program }: CacheEntry): void => {
+    cache.delete(key);
     program.dispose();
   };
   return {
     open<P extends Program>({ key, folded, make }: ProgramRequest<P>): P {
-      const found = shelf.get(key);
+      const found = cache.get(key);
       // If the cached program is in use, the caller gets a separate, uncached one.
       if (found?.isOpen) return make();
-      const shelved = found ?? { program: make(), folded, isOpen: true, isStale: false };
-      shelved.isOpen = true;
-      shelf.set(key, shelved);
+      const entry = found ?? { program: make(), folded, isOpen: true, isStale: false };
+      entry.isOpen = true;
+      cache.set(key, entry);
       const dispose = (): void => {
-        shelved.isOpen = false;
-        if (shelved.isStale) free(key, shelved);
+        entry.isOpen = false;
+        if (entry.isStale) free(key, entry);
       };
-      return { ...(shelved.program as P), dispose };
+      return { ...(entry.program as P), dispose };
     },
     changed(names) {
       const changed = [...names];
-      for (const [key, shelved] of shelf) {
-        if (shelved.isStale || !changed.some((name) => shelved.folded.has(name))) continue;
-        shelved.isStale = true;
-        if (!shelved.isOpen) free(key, shelved);
+      for (const [key, entry] of cache) {
+        if (entry.isStale || !changed.some((name) => entry.folded.has(name))) continue;
+        entry.isStale = true;
+        if (!entry.isOpen) free(key, entry);
       }
     },
     dispose() {
-      for (const [key, shelved] of shelf) {
-        shelved.isStale = true;
-        if (!shelved.isOpen) free(key, shelved);
+      for (const [key, entry] of cache) {
+        entry.isStale = true;
+        if (!entry.isOpen) free(key, entry);
       }
     },
   };

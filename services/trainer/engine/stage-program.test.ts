@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, type TestContext, test } from 'node:test';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
@@ -9,7 +9,7 @@ import type { Mask } from '@thaw/common/objectives/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { drawnPixels, drawnWeights, smallPreprocessing, smallSide } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallPreprocessing, smallSide } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine, LossSums, MicroBatch } from './engine.ts';
 
@@ -41,7 +41,7 @@ function aGraph(dense: Record<string, unknown>, ...after: readonly Row[]): Graph
 
 /** The head is trained. */
 function openProgram(graph: Graph, loss: Loss = plainCrossEntropy) {
-  const model = engine.loadModel(graph, drawnWeights(graph), pictureInput(smallPreprocessing));
+  const model = engine.loadModel(graph, randomWeights(graph), imageInput(smallPreprocessing));
   const trainable = ['head/dense/bias', 'head/dense/kernel'];
   const program = model.stageProgram({
     trainable,
@@ -68,7 +68,7 @@ function gradientOf(
   const { program, dispose } = openProgram(graph, loss);
   try {
     const sampleIds = ['a', 'b', 'c', 'd'];
-    const features = program.features(Buffer.concat(sampleIds.map(drawnPixels)));
+    const features = program.features(Buffer.concat(sampleIds.map(randomPixels)));
     const batch = {
       features,
       labels: Float32Array.of(0, 1, 2, 0),
@@ -87,7 +87,7 @@ function gradientOf(
 test('a gradient is written to the requested buffer and is not overwritten later', () => {
   const { program, dispose } = openProgram(aGraph({ activation: 'softmax' }));
   const sampleIds = ['a', 'b', 'c', 'd'];
-  const features = program.features(Buffer.concat(sampleIds.map(drawnPixels)));
+  const features = program.features(Buffer.concat(sampleIds.map(randomPixels)));
   const weights = new Float32Array(microBatch).fill(1);
   const gradientFor = (label: number, target?: Float32Array): Float32Array => {
     const labels = new Float32Array(microBatch).fill(label);
@@ -174,7 +174,7 @@ test('a model that joins two windows takes two rows per sample, and learns a cla
     ['backbone/output/bias', { shape: [2], data: Float32Array.of(0, Math.log(3)) }],
     ['backbone/output/kernel', { shape: [1, 1, 3, 2], data: new Float32Array(6) }],
   ]);
-  const model = engine.loadModel(graph, weights, pictureInput(smallPreprocessing));
+  const model = engine.loadModel(graph, weights, imageInput(smallPreprocessing));
   const program = model.stageProgram({
     ...{ trainable: ['backbone/output/bias'], seed: 1, blockSize: 1, microBatch: 1 },
     ...{ task: 'semanticSegmentation', loss: plainCrossEntropy },
@@ -196,7 +196,7 @@ function passingOn(context: TestContext, graph: Graph, task: TaskName, samples: 
     ['backbone/output/bias', { shape: [2], data: new Float32Array(2) }],
     ['backbone/output/kernel', { shape: kernel, data: Float32Array.of(1, 0, 0, 1) }],
   ]);
-  const model = engine.loadModel(graph, weights, pictureInput(smallPreprocessing));
+  const model = engine.loadModel(graph, weights, imageInput(smallPreprocessing));
   const sizes = { seed: 1, blockSize: samples, microBatch: samples };
   const program = model.stageProgram({ trainable: ['backbone/output/bias'], ...sizes, task, loss: plainCrossEntropy });
   context.after(() => {

@@ -43,7 +43,7 @@ export type Upload = (tensor: Tensor) => tf.Tensor;
 export type Compile = <Argument>(build: Build<Argument>) => TensorFunction<Argument>;
 
 /** Runs a computation eagerly, operation by operation. */
-export const operationByOperation: Compile = (build) => ({
+export const runEagerly: Compile = (build) => ({
   run(argument, into = []) {
     const outputs = tf.tidy(() => [...build((make) => make(argument), allRowsAtOnce)]);
     const values = outputs.map((output, index) => {

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { type Choice, chooseToken } from './choose-token.ts';
+import { type SamplingParams, sampleToken } from './choose-token.ts';
 
 const probabilities = [0.05, 0.5, 0.15, 0.3];
 const logits = Float32Array.from(probabilities, Math.log);
 
 /** How often each token is chosen in 4000 draws, as a share. */
-function shares(choice: Choice): number[] {
+function shares(choice: SamplingParams): number[] {
   const stream = keyedStream(1, 'generate', 'test');
-  const drawn = Array.from({ length: 4000 }, () => chooseToken(logits, choice, stream));
+  const drawn = Array.from({ length: 4000 }, () => sampleToken(logits, choice, stream));
   return probabilities.map((_, token) => drawn.filter((one) => one === token).length / drawn.length);
 }
 
@@ -31,6 +31,6 @@ for (const [what, choice, expected] of [
 it('picks the first of equally probable tokens, and uses no randomness at temperature 0', () => {
   const even = Float32Array.of(0, 2, 2, 2, 1);
   const stream = keyedStream(1, 'generate', 'test');
-  assert.equal(chooseToken(even, { temperature: 1, topP: 0.01 }, stream), 1);
-  assert.equal(chooseToken(even, { temperature: 0, topP: 1 }, { ...stream, uniform: () => assert.fail('drawn') }), 1);
+  assert.equal(sampleToken(even, { temperature: 1, topP: 0.01 }, stream), 1);
+  assert.equal(sampleToken(even, { temperature: 0, topP: 1 }, { ...stream, uniform: () => assert.fail('drawn') }), 1);
 });

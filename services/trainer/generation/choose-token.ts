@@ -2,7 +2,7 @@
 
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 
-export interface Choice {
+export interface SamplingParams {
   /** Divides the logits; 0 means greedy decoding. */
   readonly temperature: number;
   /** Samples only from the most probable tokens whose cumulative probability reaches this value; 1 keeps all. */
@@ -10,7 +10,7 @@ export interface Choice {
 }
 
 /** The default sampling parameters. */
-export const usualChoice: Choice = { temperature: 0.8, topP: 0.95 };
+export const defaultSampling: SamplingParams = { temperature: 0.8, topP: 0.95 };
 
 interface Candidate {
   readonly token: number;
@@ -18,7 +18,7 @@ interface Candidate {
 }
 
 /** Samples a token. Ties are ordered by token ID. */
-export function chooseToken(logits: Float32Array, { temperature, topP }: Choice, stream: RandomStream): number {
+export function sampleToken(logits: Float32Array, { temperature, topP }: SamplingParams, stream: RandomStream): number {
   let best = 0;
   for (let token = 1; token < logits.length; token++) {
     if ((logits[token] as number) > (logits[best] as number)) best = token;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { chooseToken } from './choose-token.ts';
+import { sampleToken } from './choose-token.ts';
 import { completePrompts } from './complete-prompts.ts';
 
 const end = 9;
@@ -21,7 +21,7 @@ const next = (token: number): number => (token === 4 ? 0 : token + 1);
 it('generates an answer to its end or the sequence length, and reports progress for each token', async () => {
   const ticks: (number | undefined)[] = [];
   const board = { tick: (samples?: number) => void ticks.push(samples) };
-  const asked = { seed: 1, self: 0, members: 1, board, checkpoint: async () => undefined };
+  const asked = { seed: 1, self: 0, members: 1, board, checkCanceled: async () => undefined };
   const prompts = [{ tokens: [5] }, { tokens: [1] }];
   const [ended, endless] = await completePrompts(counting, {
     ...asked,
@@ -36,7 +36,7 @@ it('generates an answer to its end or the sequence length, and reports progress 
 });
 
 const threePrompts = {
-  ...{ seed: 1, self: 0, members: 1, board: { tick: () => undefined }, checkpoint: async () => undefined },
+  ...{ seed: 1, self: 0, members: 1, board: { tick: () => undefined }, checkCanceled: async () => undefined },
   prompts: [{ tokens: [6] }, { tokens: [7] }, { tokens: [8] }],
   settings: { tokens: 60, chat: { end } },
 };
@@ -51,8 +51,8 @@ it('assigns prompts to members round-robin', async () => {
 });
 
 it('ends as soon as the work is no longer wanted', async () => {
-  const checkpoint = () => Promise.reject(new Error('superseded'));
-  await assert.rejects(completePrompts(counting, { ...threePrompts, checkpoint }), /superseded/);
+  const checkCanceled = () => Promise.reject(new Error('superseded'));
+  await assert.rejects(completePrompts(counting, { ...threePrompts, checkCanceled }), /superseded/);
 });
 
 it("samples with the job's seed and the prompt's index, at temperature 0.8 and top-p 0.95", async () => {
@@ -60,6 +60,6 @@ it("samples with the job's seed and the prompt's index, at temperature 0.8 and t
   const model = { ...counting, generator: () => ({ read: () => logits, restart() {}, dispose() {} }) };
   const asked = { ...threePrompts, seed: 7, self: 1, members: 2, settings: { tokens: 60 } };
   const stream = keyedStream(7, 'generate', 1);
-  const tokens = Array.from({ length: 48 }, () => chooseToken(logits, { temperature: 0.8, topP: 0.95 }, stream));
+  const tokens = Array.from({ length: 48 }, () => sampleToken(logits, { temperature: 0.8, topP: 0.95 }, stream));
   assert.deepEqual(await completePrompts(model, asked), [{ prompt: 1, tokens }]);
 });

@@ -1,13 +1,13 @@
 // Generates example completions with the current weights, to show next to a language model's metrics. The prompts are
 // prefixes of held-out texts, or held-out questions.
 
-import { answerEnds, quotedTokens, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { quotedTokens, stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Completion } from '@thaw/proto/gen/thaw/v1/Completion.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { usualChoice } from './choose-token.ts';
-import { writeTokens } from './write-tokens.ts';
+import { defaultSampling } from './choose-token.ts';
+import { generateTokens } from './write-tokens.ts';
 
 /** Number of tokens to generate for a plain-text prompt, which has no natural end. */
 const completionTokens = 48;
@@ -24,22 +24,22 @@ export interface Prompts {
   /** Ticked for each token, because a long answer would otherwise exceed the trainer's progress timeout. */
   readonly board: Pick<ProgressBoard, 'tick'>;
   /** Cancellation point, called after each token; throws if the work was superseded. */
-  readonly checkpoint: () => Promise<void>;
+  readonly checkCanceled: () => Promise<void>;
 }
 
 export async function completePrompts(model: EngineModel, asked: Prompts): Promise<Completion[]> {
-  const { prompts, seed, settings, self, members, board, checkpoint } = asked;
+  const { prompts, seed, settings, self, members, board, checkCanceled } = asked;
   const most = settings.chat ? quotedTokens(settings) : completionTokens;
-  const ends = settings.chat ? answerEnds(settings.chat) : [];
+  const ends = settings.chat ? stopTokensOf(settings.chat) : [];
   const completions: Completion[] = [];
   for (const [prompt, { tokens: given }] of prompts.entries()) {
     if (prompt % members !== self) continue;
     const stream = keyedStream(seed, 'generate', prompt);
     const tokens: number[] = [];
-    for (const token of writeTokens(model, given, { ...usualChoice, tokens: most, stream })) {
+    for (const token of generateTokens(model, given, { ...defaultSampling, tokens: most, stream })) {
       tokens.push(token);
       board.tick(0);
-      await checkpoint();
+      await checkCanceled();
       if (ends.includes(token)) break;
     }
     completions.push({ prompt, tokens });

@@ -1,27 +1,27 @@
 // Reuses a language model's generator between requests, because compiling it takes as long as generating several words.
 // In chat, the KV cache is reused too (prefix caching), so a turn processes only its own tokens.
 
-import { textPlaces } from '@thaw/common/model/text-places.ts';
+import { contextLengthOf } from '@thaw/common/model/text-places.ts';
 import type { EngineModel, Generator } from '../engine/engine.ts';
 
 /** Cache capacities are powers of two, so that requests of similar length can share a generator. */
-const placesMin = 128;
+const capacityMin = 128;
 /**
  * Initial capacity for chat. The cost per token grows with the capacity, and most answers end well before their limit.
  * When the cache is full, its capacity doubles and the conversation is processed again.
  */
-const talkPlacesMin = 512;
+const chatCapacityMin = 512;
 /** A conversation reuses an existing generator with up to this many times the capacity that it needs. */
 const spareFactorMax = 4;
 
-export interface KeepingModel extends EngineModel {
+export interface KvCachedModel extends EngineModel {
   /** Number of leading tokens of the last prompt that were served from the KV cache. */
-  spared(): number;
+  cachedTokens(): number;
 }
 
-interface Kept {
-  readonly places: number;
-  readonly reader: Generator;
+interface CachedGenerator {
+  readonly sequenceLength: number;
+  readonly generator: Generator;
   /** The tokens in its KV cache. */
   known: readonly number[];
 }
@@ -30,33 +30,38 @@ interface Kept {
  * Wraps the model; only one generator may be open at a time. With `isChat`, the last digits of the logits depend on
  * earlier requests, because single-token decoding and chunked prefill round differently.
  */
-export function withKeptReader(model: EngineModel, { isChat }: { readonly isChat: boolean }): KeepingModel {
-  let kept: Kept | null = null;
-  let spared = 0;
-  const keptFor = (tokens: number): Kept => {
-    let places = isChat ? talkPlacesMin : placesMin;
-    while (places < tokens) places *= 2;
-    places = Math.min(places, textPlaces(model.graph));
-    if (kept && kept.places >= places && kept.places <= places * (isChat ? spareFactorMax : 1)) return kept;
-    kept?.reader.dispose();
-    kept = { places, reader: model.generator({ places }), known: [] };
-    return kept;
+export function withKvCache(model: EngineModel, { isChat }: { readonly isChat: boolean }): KvCachedModel {
+  let cached: CachedGenerator | null = null;
+  let cachedTokens = 0;
+  const generatorFor = (tokens: number): CachedGenerator => {
+    let sequenceLength = isChat ? chatCapacityMin : capacityMin;
+    while (sequenceLength < tokens) sequenceLength *= 2;
+    sequenceLength = Math.min(sequenceLength, contextLengthOf(model.graph));
+    if (
+      cached &&
+      cached.sequenceLength >= sequenceLength &&
+      cached.sequenceLength <= sequenceLength * (isChat ? spareFactorMax : 1)
+    )
+      return cached;
+    cached?.generator.dispose();
+    cached = { sequenceLength, generator: model.generator({ places: sequenceLength }), known: [] };
+    return cached;
   };
   return {
     ...model,
-    spared: () => spared,
-    generator({ places }) {
+    cachedTokens: () => cachedTokens,
+    generator({ places: sequenceLength }) {
       let before: readonly number[] = [];
       return {
         read(tokens) {
           const text = [...before, ...tokens];
-          const now = keptFor(isChat ? text.length : places);
+          const now = generatorFor(isChat ? text.length : sequenceLength);
           // The last token is always read, for its logits.
           const common = isChat ? commonLength(now.known, text.slice(0, -1)) : before.length;
-          if (before.length === 0) spared = common;
-          now.reader.restart(common);
+          if (before.length === 0) cachedTokens = common;
+          now.generator.restart(common);
           now.known = text.slice(0, common);
-          const logits = now.reader.read(text.slice(common));
+          const logits = now.generator.read(text.slice(common));
           now.known = text;
           before = text;
           return logits;
@@ -71,6 +76,6 @@ export function withKeptReader(model: EngineModel, { isChat }: { readonly isChat
 }
 
 function commonLength(one: readonly number[], other: readonly number[]): number {
-  const first = one.findIndex((token, place) => token !== other[place]);
+  const first = one.findIndex((token, position) => token !== other[position]);
   return first < 0 ? one.length : first;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EngineModel } from '../engine/engine.ts';
-import { likeliestTokens } from './likeliest-tokens.ts';
+import { topLogprobs } from './likeliest-tokens.ts';
 
 /** The top log probabilities from a model that returns these probabilities in turn, and the calls it received. */
 function listsOf(rows: readonly (readonly number[])[], listed: number, constant = 800) {
@@ -20,7 +20,7 @@ function listsOf(rows: readonly (readonly number[])[], listed: number, constant 
   };
   const graph = { layers: [{ kind: 'Positions', config: { input_dim: 100 } }] };
   const answer = rows.map((_, place) => 20 + place);
-  const lists = likeliestTokens({ graph, generator } as unknown as EngineModel, { question: [7, 8], answer, listed });
+  const lists = topLogprobs({ graph, generator } as unknown as EngineModel, { question: [7, 8], answer, listed });
   return { did, lists: lists.map((list) => list.map(([token, log]) => `${token}: ${Math.exp(log).toFixed(2)}`)) };
 }
 

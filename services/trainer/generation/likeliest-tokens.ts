@@ -1,12 +1,12 @@
 // Computes a language model's top-k log probabilities at each position of an answer that another program generated.
 
-import { textPlaces } from '@thaw/common/model/text-places.ts';
+import { contextLengthOf } from '@thaw/common/model/text-places.ts';
 import type { EngineModel } from '../engine/engine.ts';
 
 /** Tokens with the natural logarithms of their probabilities, the likeliest first. */
-export type Likeliest = readonly (readonly [token: number, logProbability: number])[];
+export type TopLogprobs = readonly (readonly [token: number, logProbability: number])[];
 
-export interface WrittenAnswer {
+export interface GeneratedAnswer {
   readonly question: readonly number[];
   /** The answer's tokens. The question and the answer together must fit in the context length. */
   readonly answer: readonly number[];
@@ -15,17 +15,19 @@ export interface WrittenAnswer {
 }
 
 /** Returns one list per answer token, conditioned on all preceding tokens. */
-export function likeliestTokens(model: EngineModel, { question, answer, listed }: WrittenAnswer): Likeliest[] {
-  const reader = model.generator({ places: Math.min(textPlaces(model.graph), question.length + answer.length) });
+export function topLogprobs(model: EngineModel, { question, answer, listed }: GeneratedAnswer): TopLogprobs[] {
+  const generator = model.generator({
+    places: Math.min(contextLengthOf(model.graph), question.length + answer.length),
+  });
   try {
-    return answer.map((_, place) => likeliestOf(reader.read(place === 0 ? question : answer.slice(place - 1, place)), listed)); // biome-ignore format: one line of thought
+    return answer.map((_, i) => topLogprobsOf(generator.read(i === 0 ? question : answer.slice(i - 1, i)), listed)); // biome-ignore format: one line of thought
   } finally {
-    reader.dispose();
+    generator.dispose();
   }
 }
 
-/** Ties are ordered by token ID, as in chooseToken(). */
-function likeliestOf(logits: Float32Array, listed: number): Likeliest {
+/** Ties are ordered by token ID, as in sampleToken(). */
+function topLogprobsOf(logits: Float32Array, listed: number): TopLogprobs {
   const sorted = logits.toSorted();
   const [least = 0, most = 0] = [sorted.at(-Math.min(listed, sorted.length)), sorted.at(-1)];
   const total = most + Math.log(logits.reduce((sum, logit) => sum + Math.exp(logit - most), 0));

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { withKeptReader } from './kept-reader.ts';
-import { writeTokens } from './write-tokens.ts';
+import { withKvCache } from './kept-reader.ts';
+import { generateTokens } from './write-tokens.ts';
 
 /** A model with the given context length that always predicts the last token plus one. */
 function counting(places: number) {
@@ -27,19 +27,19 @@ const greedy = (tokens: number) => ({ tokens, temperature: 0, topP: 1, stream: k
 
 test('each token is read once, and the last one not at all', () => {
   const { did, model } = counting(100);
-  assert.deepEqual([...writeTokens(model, [3, 4], greedy(3))], [5, 6, 7]);
+  assert.deepEqual([...generateTokens(model, [3, 4], greedy(3))], [5, 6, 7]);
   assert.deepEqual(did, ['open 5', '3 4', '5', '6', 'close']);
 });
 
 test('a full context continues with its last half', () => {
   const { did, model } = counting(4);
-  assert.deepEqual([...writeTokens(model, [1, 2, 3], greedy(4))], [4, 5, 6, 7]);
+  assert.deepEqual([...generateTokens(model, [1, 2, 3], greedy(4))], [4, 5, 6, 7]);
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
 test('a cached generator is reused for a text of similar length, from an empty KV cache', () => {
   const { did, model } = counting(300);
-  const keeping = withKeptReader(model, { isChat: false });
+  const keeping = withKvCache(model, { isChat: false });
   for (const places of [5, 128, 129, 299]) keeping.generator({ places }).read([1, 2]);
   const read = ['restart', '1 2'];
   assert.deepEqual(did, ['open 128', ...read, ...read, 'close', 'open 256', ...read, 'close', 'open 300', ...read]);
@@ -47,11 +47,11 @@ test('a cached generator is reused for a text of similar length, from an empty K
 
 test('in chat, only the tokens after the common prefix are processed', () => {
   const { did, model } = counting(8192);
-  const keeping = withKeptReader(model, { isChat: true });
+  const keeping = withKvCache(model, { isChat: true });
   const readFor = (given: readonly number[]) => {
     did.length = 0;
-    Array.from(writeTokens(keeping, given, greedy(2)));
-    return [keeping.spared(), ...did];
+    Array.from(generateTokens(keeping, given, greedy(2)));
+    return [keeping.cachedTokens(), ...did];
   };
   assert.deepEqual(readFor([1, 2]), [0, 'open 512', 'restart', '1 2', 'keep 2', '3']);
   assert.deepEqual(readFor([1, 2, 3, 4, 9]), [3, 'keep 3', '4 9', 'keep 5', '10']);
@@ -71,7 +71,7 @@ test('a much larger generator is replaced in chat, and any larger one otherwise'
   ] as const;
   for (const [isChat, lengths, opened] of cases) {
     const { did, model } = counting(8192);
-    const keeping = withKeptReader(model, { isChat });
+    const keeping = withKvCache(model, { isChat });
     for (const places of lengths) keeping.generator({ places }).read(Array<number>(places).fill(1));
     assert.deepEqual(
       did.filter((one) => one.startsWith('open')),
@@ -82,7 +82,7 @@ test('a much larger generator is replaced in chat, and any larger one otherwise'
 
 test('restarting a cached generator keeps only the common tokens', () => {
   const { did, model } = counting(100);
-  const reader = withKeptReader(model, { isChat: false }).generator({ places: 4 });
+  const reader = withKvCache(model, { isChat: false }).generator({ places: 4 });
   reader.read([1, 2, 3]);
   reader.restart(1);
   reader.read([7]);
@@ -97,10 +97,10 @@ test('after a failed call, only the common prefix counts as cached', () => {
     const reader = model.generator(options);
     return { ...reader, read: (tokens) => (tokens.includes(9) ? assert.fail('no memory') : reader.read(tokens)) };
   };
-  const keeping = withKeptReader({ ...model, generator }, { isChat: true });
+  const keeping = withKvCache({ ...model, generator }, { isChat: true });
   const read = (...tokens: number[]) => keeping.generator({ places: 10 }).read(tokens);
   read(1, 2, 3);
   assert.throws(() => read(1, 2, 4, 9), /no memory/);
   read(1, 2, 3, 5);
-  assert.equal(keeping.spared(), 2);
+  assert.equal(keeping.cachedTokens(), 2);
 });

@@ -5,24 +5,24 @@ import { EventEmitter, once } from 'node:events';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { Weights } from '@thaw/common/model/graph.ts';
-import { upToVector } from '@thaw/common/model/vector-place.ts';
+import { upToEmbedding } from '@thaw/common/model/vector-place.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
+import { syntheticWeights } from '../../../test/support/fixtures/made-network.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
-import { drawnWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
-import { answerParent } from './answer-parent.ts';
+import { randomWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
+import { requestHandler } from './answer-parent.ts';
 import { heldWeights } from './held-weights.ts';
 import type { Notice, Request } from './messages.ts';
 import { asSent } from './sent-weights.ts';
 
 const channel = new EventEmitter();
 const notices: (readonly [number, Notice])[] = [];
-const receive = answerParent({
+const receive = requestHandler({
   send: (message) =>
     message.kind === 'notice'
       ? notices.push([message.number, message.notice])
@@ -48,7 +48,7 @@ test('a request that fails is answered under its number, with code and message',
 test('a model whose file was modified is reported lost before any reply', (context) => {
   const lost = context.mock.fn((reason: string): never => assert.fail(reason));
   const requireUnchanged = (): never => assert.fail('the model was written to');
-  answerParent(
+  requestHandler(
     { send() {}, lost },
     { ...heldWeights(), requireUnchanged },
   )({
@@ -64,10 +64,10 @@ test('a model whose file was modified is reported lost before any reply', (conte
 
 test('an embedding model is opened with the weights sent before the request', async () => {
   const place = { layer: 'backbone/block1_relu', pooling: 'mean', isNormalised: false } as const;
-  const graph = upToVector(smallGraph(), place.layer);
+  const graph = upToEmbedding(smallGraph(), place.layer);
   const settings = { task: 'imageClassification', preprocessing: smallPreprocessing, loss: plainCrossEntropy } as const;
   const model = { ...settings, graph, place, engine: 'cpu', cacheDirectory: null } as const;
-  const { kind, engineClass } = await ask(1, { kind: 'openVectors', model }, drawnWeights(graph));
+  const { kind, engineClass } = await ask(1, { kind: 'openVectors', model }, randomWeights(graph));
   assert.deepEqual([kind, engineClass.engine], ['opened', 'cpu']);
   const embedded = [{ kind: 'unreadable', reason: 'does not exist' }];
   assert.deepEqual(await ask(2, { kind: 'embed', samples: ['/no/such.png'] }), { kind: 'embedded', embedded });
@@ -82,10 +82,10 @@ test('a stop cancels the current generation, but not the next one', async (conte
     ...{ vocab_size: 128, max_position_embeddings: 8, tie_word_embeddings: true },
   };
   const facts = transformerFacts(config, 'config.json') as TextFacts;
-  const graph = withTargets(textGraph(facts, { places: 8, isPooled: false }), 'languageModeling');
+  const graph = withTargets(textGraph(facts, { sequenceLength: 8, isPooled: false }), 'languageModeling');
   const settings = { task: 'languageModeling', loss: { kind: 'nextToken' }, temperature: 1, engine: 'cpu' } as const;
   const model = { ...settings, graph, preprocessing: { tokens: 8, tokenizer } };
-  await ask(1, { kind: 'open', model }, madeWeights(graph, 'F32'));
+  await ask(1, { kind: 'open', model }, syntheticWeights(graph, 'F32'));
   const request = { text: 'a', tokens: 3, seed: 1, temperature: 0, topP: 1 };
   const stopped = ask(2, { kind: 'generate', request });
   receive({ kind: 'stop' });

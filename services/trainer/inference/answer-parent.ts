@@ -9,7 +9,7 @@ import type { FromInference, Notice, Reply, Request, ToInference } from './messa
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
 import { asReceived } from './sent-weights.ts';
-import { openVectors, type VectorRunner } from './vector-runner.ts';
+import { type EmbeddingRunner, openEmbedder } from './vector-runner.ts';
 
 export interface Parent {
   send(message: FromInference): void;
@@ -18,10 +18,10 @@ export interface Parent {
 }
 
 /** Returns the handler for the parent's messages. */
-export function answerParent({ send, lost }: Parent, held = heldWeights()): (message: ToInference) => void {
+export function requestHandler({ send, lost }: Parent, held = heldWeights()): (message: ToInference) => void {
   const { withWeights, withMapped } = held;
   let runner: ModelRunner | null = null;
-  let vectors: VectorRunner | null = null;
+  let embedder: EmbeddingRunner | null = null;
   /** Whether the current generation request was canceled. */
   let isStopped = false;
 
@@ -38,7 +38,7 @@ export function answerParent({ send, lost }: Parent, held = heldWeights()): (mes
     return runner;
   }
 
-  async function answer(request: Request, tell: (notice: Notice) => void): Promise<Reply> {
+  async function handle(request: Request, notify: (notice: Notice) => void): Promise<Reply> {
     endIfChanged();
     switch (request.kind) {
       case 'describe':
@@ -47,28 +47,28 @@ export function answerParent({ send, lost }: Parent, held = heldWeights()): (mes
         runner = await openModel(withMapped(request.model));
         return { kind: 'opened', engineClass: runner.engineClass };
       case 'predict':
-        return { kind: 'predicted', predictions: await opened().predict(request.samples, request.isSoon, tell) };
+        return { kind: 'predicted', predictions: await opened().predict(request.samples, request.isSoon, notify) };
       case 'openVectors':
-        vectors = await openVectors(withMapped(request.model));
-        return { kind: 'opened', engineClass: vectors.engineClass };
+        embedder = await openEmbedder(withMapped(request.model));
+        return { kind: 'opened', engineClass: embedder.engineClass };
       case 'embed':
-        invariant(vectors !== null, 'a model must be opened first');
-        return { kind: 'embedded', embedded: await vectors.embed(request.samples) };
+        invariant(embedder !== null, 'a model must be opened first');
+        return { kind: 'embedded', embedded: await embedder.embed(request.samples) };
       case 'prepare':
         return { kind: 'prepared', samplesAtOnce: await opened().prepare() };
       case 'evaluate':
-        return { kind: 'evaluated', evaluated: await opened().evaluate(request.samples, tell) };
+        return { kind: 'evaluated', evaluated: await opened().evaluate(request.samples, notify) };
       case 'generate':
         isStopped = false;
-        return { kind: 'generated', written: await opened().generate(request.request, tell, () => isStopped) };
+        return { kind: 'generated', written: await opened().generate(request.request, notify, () => isStopped) };
       case 'likeliest':
         return { kind: 'listed', likeliest: opened().likeliest(request.written) };
       case 'measure':
         return { kind: 'measured', times: await measureTimes(withWeights(request.job)) };
       case 'computeFeatures':
-        return { kind: 'featuresComputed', features: await frozenFeatures(withWeights(request.subject), tell) };
+        return { kind: 'featuresComputed', features: await frozenFeatures(withWeights(request.subject), notify) };
       case 'testRange':
-        return { kind: 'rangeTested', result: await runRangeTest(withWeights(request.subject), tell) };
+        return { kind: 'rangeTested', result: await runRangeTest(withWeights(request.subject), notify) };
     }
   }
 
@@ -82,7 +82,7 @@ export function answerParent({ send, lost }: Parent, held = heldWeights()): (mes
       return;
     }
     const { number, request } = message;
-    answer(request, (notice) => send({ number, kind: 'notice', notice })).then(
+    handle(request, (notice) => send({ number, kind: 'notice', notice })).then(
       (reply) => send({ number, kind: 'reply', reply }),
       (thrown: unknown) => {
         const { code, message } = toThawError(thrown);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { packRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
 import type { Sample } from '@thaw/common/modalities/modality.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';
-import type { SizedNetworks } from './sized-networks.ts';
+import type { SizedModels } from './sized-networks.ts';
 
 test('each sample is read from its byte and time range, and scored against its own annotations', async (context) => {
   const folder = await temporaryFolder(context);
@@ -25,7 +25,7 @@ test('each sample is read from its byte and time range, and scored against its o
     evaluate: (features: Float32Array) => ({ answers: features, losses: features }),
     counting: () => ({ add: (_: unknown, { label }: { label: unknown }) => judged.push(label), counts: () => ({}) }),
   };
-  const networks = { usual: { reader, blockSize: 2, program: () => program } } as unknown as SizedNetworks;
+  const networks = { usual: { reader, blockSize: 2, program: () => program } } as unknown as SizedModels;
   const answers = [1, 2].map((first) => ({
     kind: 'answer' as const,
     width: 8,
@@ -38,7 +38,7 @@ test('each sample is read from its byte and time range, and scored against its o
     ...{ ids: ['a', 'b'], files: Array(2).fill(path.join(folder, 'both')), labels: [0, 0] },
     pieces: [{ offset: 1, bytes: 2 }, { offset: 3, bytes: 3 }], // biome-ignore format: a table
     stretches: [0, 1500, 2000, 4000],
-    regions: answers.map(packRegions),
+    regions: answers.map(packAnnotations),
   };
   const job = {
     task: 'imageClassification',
@@ -46,7 +46,7 @@ test('each sample is read from its byte and time range, and scored against its o
     data: { augment: [] },
     train: { seed: 0 },
   } as const;
-  await evaluateSamples(networks, samples, { job, tell: (notice) => notices.push(notice) });
+  await evaluateSamples(networks, samples, { job, notify: (notice) => notices.push(notice) });
   assert.deepEqual(read.sort(), [
     ['ab', { start: 0, end: 1.5 }],
     ['cde', { start: 2, end: 4 }],

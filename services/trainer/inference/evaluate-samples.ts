@@ -11,47 +11,47 @@ import { programSource } from '../cache/program-source.ts';
 import { windowsIn } from '../cache/sample-windows.ts';
 import { featuresOfWindows } from '../cache/window-features.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
-import { type LabelledData, labelsOf } from '../data/labels.ts';
+import { type LabeledData, labelsOf } from '../data/labels.ts';
 import { createRowSource } from '../data/row-source.ts';
 import { evaluateParts } from '../train/step/evaluation.ts';
-import type { LabelledSamples, Notice } from './messages.ts';
-import { readPlaced } from './read-placed.ts';
-import type { SizedNetwork, SizedNetworks } from './sized-networks.ts';
+import type { LabeledSamples, Notice } from './messages.ts';
+import { readSampleInput } from './read-placed.ts';
+import type { SizedModel, SizedModels } from './sized-networks.ts';
 
 /** Memory budget for features that await evaluation; features that do not fit are recomputed. */
 const featureBytesMax = 256 * 1024 * 1024;
 
-interface EvaluateOptions extends Pick<LabelledData, 'job'> {
+interface EvaluateOptions extends Pick<LabeledData, 'job'> {
   readonly views?: TestViews | undefined;
-  readonly tell: (notice: Notice) => void;
+  readonly notify: (notice: Notice) => void;
 }
 
 /** Evaluates samples grouped by input size. The sums do not depend on the order. */
 export async function evaluateSamples(
-  networks: SizedNetworks,
-  samples: LabelledSamples,
+  models: SizedModels,
+  samples: LabeledSamples,
   options: EvaluateOptions,
 ): Promise<Evaluated__Output> {
   const manifest = manifestOf(samples);
   const all = samples.ids.map((_, index) => index);
-  if (!networks.areMany) return evaluate(networks.usual, { manifest, indices: all }, options);
-  const sizes = new Map<SizedNetwork, number[]>();
-  let [cutOff, most] = [0, 0];
+  if (!models.hasVariableSize) return evaluate(models.usual, { manifest, indices: all }, options);
+  const sizes = new Map<SizedModel, number[]>();
+  let [truncated, most] = [0, 0];
   for (const index of all) {
     const [file, piece] = [samples.files[index] as string, samples.pieces?.[index]];
-    const row = await readPlaced(networks, piece ? { file, ...piece } : file);
+    const row = await readSampleInput(models, piece ? { file, ...piece } : file);
     // Unreadable samples are reported later, during evaluation.
-    const network = typeof row === 'string' ? networks.usual : networks.sized(row.bytes.length);
-    const alike = sizes.get(network) ?? [];
-    sizes.set(network, alike);
+    const model = typeof row === 'string' ? models.usual : models.sized(row.bytes.length);
+    const alike = sizes.get(model) ?? [];
+    sizes.set(model, alike);
     alike.push(index);
     if (typeof row === 'string' || !row.cut) continue;
-    cutOff += 1;
+    truncated += 1;
     most = Math.max(most, row.cut.read);
   }
-  if (cutOff > 0) options.tell({ kind: 'textsCut', texts: cutOff, of: all.length, read: most });
+  if (truncated > 0) options.notify({ kind: 'textsCut', texts: truncated, of: all.length, read: most });
   const evaluated: Evaluated__Output[] = [];
-  for (const [network, indices] of sizes) evaluated.push(await evaluate(network, { manifest, indices }, options));
+  for (const [model, indices] of sizes) evaluated.push(await evaluate(model, { manifest, indices }, options));
   const counts = addTotals(evaluated.map(({ counts }) => ({ sums: {}, counts, kept: {} })));
   return { parts: evaluated.flatMap(({ parts }) => parts), counts: counts.counts };
 }
@@ -63,9 +63,9 @@ interface Chosen {
 }
 
 async function evaluate(
-  { program: programOf, reader, blockSize }: SizedNetwork,
+  { program: programOf, reader, blockSize }: SizedModel,
   { manifest, indices }: Chosen,
-  { tell, job, views }: EvaluateOptions,
+  { notify, job, views }: EvaluateOptions,
 ): Promise<Evaluated__Output> {
   const program = programOf();
   const rows = createRowSource({
@@ -75,15 +75,15 @@ async function evaluate(
     seed: 0,
     blockSize,
     onBad(samples) {
-      for (const { id, reason } of samples) tell({ kind: 'badSample', id, reason });
+      for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
     },
   });
   const board = progressBoard(newBoardBuffer());
-  const checkpoint = async (): Promise<void> => {
+  const checkCanceled = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
     const phase = board.phase() === 'features' ? 'features' : 'evaluate';
     const total = board.get('total');
-    tell({ kind: 'progress', phase, done: Math.min(board.get('done'), total), total });
+    notify({ kind: 'progress', phase, done: Math.min(board.get('done'), total), total });
   };
   const windowing = modalityOf(job.task).windows?.(job.model.preprocessing);
   const source = programSource({
@@ -92,7 +92,7 @@ async function evaluate(
     blockSize,
     loadBlock: (refs) => rows.loadBlock(refs),
     board,
-    checkpoint,
+    checkCanceled,
   });
   const features = windowing ? featuresOfWindows(source, windowsIn(manifest, windowing)) : source;
   const ofIndices = evaluationParts(indices.length, blockSize).map((rows) => rows.map((row) => indices[row] as number));
@@ -108,7 +108,7 @@ async function evaluate(
     program,
     features,
     board,
-    checkpoint,
+    checkCanceled,
   });
 }
 
@@ -118,7 +118,7 @@ function columnOfPieces(pieces: readonly Uint8Array[]): PieceColumn {
   return list.packed();
 }
 
-function manifestOf({ ids, files, labels, stretches, pieces, regions }: LabelledSamples): DataManifest {
+function manifestOf({ ids, files, labels, stretches, pieces, regions }: LabeledSamples): DataManifest {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const test = {
     ...{ ids, paths: files, labels, byteLengths: pieces?.map(({ bytes }) => bytes) ?? [] },

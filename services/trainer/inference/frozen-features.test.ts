@@ -3,11 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { decodePicture } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
-import { pooled, upToVector, wholePrefix } from '@thaw/common/model/vector-place.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
+import { pooled, upToEmbedding, wholePrefix } from '@thaw/common/model/vector-place.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { pictureSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import type { SampleRef } from '../cache/level.ts';
@@ -21,12 +21,12 @@ const refsOf = (...indices: number[]): SampleRef[] => indices.map((index) => ({ 
 
 /** The mean of each of a layer's 16 channels over its 6 x 6 grid, for a training sample. */
 async function meansOf({ graph, weights, job, manifest, dataRoot }: PreparedJob, layer: string, index: number) {
-  const [network, settings] = [upToVector(graph, layer), pictureSettingsOf(job)];
+  const [network, settings] = [upToEmbedding(graph, layer), imageSettingsOf(job)];
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const model = engine.loadModel(network, weights, pictureInput(settings));
+  const model = engine.loadModel(network, weights, imageInput(settings));
   const file = await readFile(path.join(dataRoot, manifest.sets.train.paths.at(index) as string));
   const program = model.prefixProgram({ from: null, targets: [wholePrefix(network)], blockSize: 1 });
-  const [places] = program.run(await decodePicture(file, settings));
+  const [places] = program.run(await decodeImage(file, settings));
   model.dispose();
   return pooled(places as Float32Array, 16, 'mean');
 }

@@ -3,7 +3,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
-import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Layer, Partition } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
@@ -13,7 +13,7 @@ import { openFeatureStore } from '../cache/open-store.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import type { StageProgram } from '../engine/engine.ts';
 import { programOptions } from '../train/stage/job-context.ts';
-import { openNetwork } from '../train/stage/open-network.ts';
+import { loadJobModel } from '../train/stage/open-network.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { contextOfJob } from './measure-times.ts';
 import type { FeatureSubject, FrozenFeatures, Notice } from './messages.ts';
@@ -24,36 +24,39 @@ const featureBytesDefault = 2 ** 28;
 const timedBlocksMin = 2;
 
 /** Computes or reads the features, once in a process. Throws what a trainer throws. */
-export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Notice) => void): Promise<FrozenFeatures> {
+export async function frozenFeatures(
+  subject: FeatureSubject,
+  notify: (notice: Notice) => void,
+): Promise<FrozenFeatures> {
   const { refs, cacheDirectory } = subject;
   const context = contextOfJob(subject);
   const { graph, job } = context;
   const [stage] = job.stages;
   invariant(stage !== undefined, 'a job has a stage');
-  const network = await openNetwork(context, {
-    lengths: new KeptLengths(cacheDirectory),
+  const loaded = await loadJobModel(context, {
+    lengths: new DurationCache(cacheDirectory),
     onBad(samples) {
-      for (const { id, reason } of samples) tell({ kind: 'badSample', id, reason });
+      for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
     },
   });
   const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
   const blockSeconds: number[] = [];
   const options = programOptions(context, { trainable, microBatch: stage.microBatch });
-  const program = timed(network.model.stageProgram(options), blockSeconds, job.trainers.gpus > 0);
+  const program = timed(loaded.model.stageProgram(options), blockSeconds, job.trainers.gpus > 0);
   const counts = noFeatureCounts();
   const board = progressBoard(newBoardBuffer());
   const log = { info: () => undefined, warn: () => undefined };
   const store = openFeatureStore({ context, memoryBytes: featureBytesDefault, cacheDirectory, counts, log });
-  const { engineClass } = network.engine;
-  const checkpoint = async (): Promise<void> => {
+  const { engineClass } = loaded.engine;
+  const checkCanceled = async (): Promise<void> => {
     const done = refs.length - Math.max(0, board.get('total') - board.get('done'));
-    tell({ kind: 'progress', phase: 'features', done, total: refs.length });
+    notify({ kind: 'progress', phase: 'features', done, total: refs.length });
     await turn();
   };
-  const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
+  const { source } = stageFeatures({ ...loaded, context, engineClass, store, counts, board, log }).open(
     { index: 0, stages: [stage] },
     { program, oldTask: null },
-    { checkpoint, onFull: () => undefined },
+    { checkCanceled, onFull: () => undefined },
   );
   await source.fill(refs);
   const blockSize = blockSizeOf(graph);
@@ -63,11 +66,11 @@ export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Not
     await source.prepare(block);
     for (const ref of block) {
       const { features, present } = source.rows([ref], 1);
-      rows.push(present[0] ? averaged(features, graph, program.partition) : null);
+      rows.push(present[0] ? averagePooled(features, graph, program.partition) : null);
     }
   }
   if (blockSeconds.length < timedBlocksMin) {
-    const { input } = await network.loadBlock(refs.slice(0, blockSize));
+    const { input } = await loaded.loadBlock(refs.slice(0, blockSize));
     while (blockSeconds.length < timedBlocksMin) program.features(input);
   }
   // The minimum is least affected by other load on the machine.
@@ -79,7 +82,7 @@ export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Not
  * Wraps a program to append each block's duration in the frozen prefix to `seconds`. On a CPU the duration is capped at
  * this process's CPU time, so a busy machine does not make a model look slower.
  */
-function timed(program: StageProgram, seconds: number[], isOnCard: boolean): StageProgram {
+function timed(program: StageProgram, seconds: number[], isOnGpu: boolean): StageProgram {
   return {
     ...program,
     features(rows) {
@@ -87,14 +90,14 @@ function timed(program: StageProgram, seconds: number[], isOnCard: boolean): Sta
       const features = program.features(rows);
       const passed = (performance.now() - began) / 1000;
       const { user, system } = process.cpuUsage(usedBefore);
-      seconds.push(isOnCard ? passed : Math.min(passed, (user + system) / 1e6));
+      seconds.push(isOnGpu ? passed : Math.min(passed, (user + system) / 1e6));
       return features;
     },
   };
 }
 
 /** Applies global average pooling to one sample's row: each channel of each layer is averaged over space and time. */
-function averaged(row: Float32Array, { layers }: Graph, { boundary }: Partition): Float32Array {
+function averagePooled(row: Float32Array, { layers }: Graph, { boundary }: Partition): Float32Array {
   let start = 0;
   const means = boundary.flatMap((path) => {
     const layer = layers.find((one) => one.path === path) as Layer;

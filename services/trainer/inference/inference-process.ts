@@ -9,33 +9,33 @@ import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
-import { watchMemoryKills } from '@thaw/common/system/memory-kills.ts';
+import { watchOomKills } from '@thaw/common/system/memory-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { Likeliest, WrittenAnswer } from '../generation/likeliest-tokens.ts';
+import type { GeneratedAnswer, TopLogprobs } from '../generation/likeliest-tokens.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,
   Embedded,
+  EmbeddingModel,
   FeatureSubject,
   FromInference,
   FrozenFeatures,
+  GeneratedText,
   InferenceModel,
-  LabelledSamples,
+  LabeledSamples,
   Notice,
-  PlacedSample,
   Prediction,
   RangeResult,
   RangeSubject,
   Reply,
   Request,
+  SampleInput,
   TextRequest,
   ToInference,
-  VectorModel,
-  WrittenText,
 } from './messages.ts';
-import { type ProcessWarning, sayWarning } from './process-warnings.ts';
+import { type ProcessWarning, printWarning } from './process-warnings.ts';
 import { asSent, descriptorsOf } from './sent-weights.ts';
 
 const stderrCharactersMax = 4000;
@@ -47,21 +47,21 @@ export interface Inference {
   /** Rejects with the reason if the process exits unexpectedly. */
   readonly ended: Promise<never>;
   /**
-   * `isSoon` lowers the latency for few samples, but changes the last digits. `tell` receives the progress of long
+   * `isLowLatency` lowers the latency for few samples, but changes the last digits. `notify` receives the progress of long
    * samples.
    */
   predict(
-    samples: readonly PlacedSample[],
-    isSoon?: boolean,
-    tell?: (notice: Notice) => void,
+    samples: readonly SampleInput[],
+    isLowLatency?: boolean,
+    notify?: (notice: Notice) => void,
   ): Promise<readonly Prediction[]>;
   /** Warms up the low-latency mode. Returns the preferred batch size. */
   prepare(): Promise<number>;
   /** Returns the top log probabilities at each position of a given answer. */
-  likeliest(written: WrittenAnswer): Promise<readonly Likeliest[]>;
-  evaluate(samples: LabelledSamples, tell: (notice: Notice) => void): Promise<Evaluated__Output>;
-  /** Generates text with a language model. `tell` receives the streamed text, and `signal` stops generation early. */
-  generate(request: TextRequest, tell: (notice: Notice) => void, signal?: AbortSignal): Promise<WrittenText>;
+  likeliest(written: GeneratedAnswer): Promise<readonly TopLogprobs[]>;
+  evaluate(samples: LabeledSamples, notify: (notice: Notice) => void): Promise<Evaluated__Output>;
+  /** Generates text with a language model. `notify` receives the streamed text, and `signal` stops generation early. */
+  generate(request: TextRequest, notify: (notice: Notice) => void, signal?: AbortSignal): Promise<GeneratedText>;
 }
 
 export interface EngineDescription extends DescribedEngine {
@@ -70,47 +70,47 @@ export interface EngineDescription extends DescribedEngine {
 }
 
 /**
- * Opens a model for `work`, and always terminates the process afterward. Rethrows the process's errors. `ending`
+ * Opens a model for `work`, and always terminates the process afterward. Rethrows the process's errors. `abortSignal`
  * terminates it immediately, even while the model is loading.
  */
 export function withInference<T>(
   { weights, ...model }: InferenceModel,
   env: NodeJS.ProcessEnv,
   work: (inference: Inference) => Promise<T>,
-  ending?: AbortSignal,
+  abortSignal?: AbortSignal,
 ): Promise<T> {
-  const use = async ({ ask, stop, ended }: Asker): Promise<T> => {
+  const use = async ({ ask, stop, ended }: ProcessClient): Promise<T> => {
     const { engineClass } = await ask({ kind: 'open', model }, 'opened');
     return work({
       ...{ engineClass, ended },
-      predict: async (samples, isSoon = false, tell = () => undefined) =>
-        (await ask({ kind: 'predict', samples, isSoon }, 'predicted', tell)).predictions,
+      predict: async (samples, isLowLatency = false, notify = () => undefined) =>
+        (await ask({ kind: 'predict', samples, isSoon: isLowLatency }, 'predicted', notify)).predictions,
       prepare: async () => (await ask({ kind: 'prepare' }, 'prepared')).samplesAtOnce,
       likeliest: async (written) => (await ask({ kind: 'likeliest', written }, 'listed')).likeliest,
-      evaluate: async (samples, tell) => (await ask({ kind: 'evaluate', samples }, 'evaluated', tell)).evaluated,
-      async generate(request, tell, signal) {
+      evaluate: async (samples, notify) => (await ask({ kind: 'evaluate', samples }, 'evaluated', notify)).evaluated,
+      async generate(request, notify, signal) {
         signal?.addEventListener('abort', stop);
-        const { written } = await ask({ kind: 'generate', request }, 'generated', tell).finally(() =>
+        const { written } = await ask({ kind: 'generate', request }, 'generated', notify).finally(() =>
           signal?.removeEventListener('abort', stop),
         );
         return written;
       },
     });
   };
-  return withProcess({ env, weights, ending }, use);
+  return withProcess({ env, weights, abortSignal }, use);
 }
 
 /** Returns the samples' embeddings in order. Calls may overlap. */
-export type Embed = (samples: readonly PlacedSample[]) => Promise<readonly Embedded[]>;
+export type Embed = (samples: readonly SampleInput[]) => Promise<readonly Embedded[]>;
 
 /** Opens a model for embeddings, as withInference() does for predictions. */
-export function withVectors<T>(
-  { weights, ...model }: VectorModel,
+export function withEmbedder<T>(
+  { weights, ...model }: EmbeddingModel,
   env: NodeJS.ProcessEnv,
   work: (embed: Embed) => Promise<T>,
-  ending?: AbortSignal,
+  abortSignal?: AbortSignal,
 ): Promise<T> {
-  return withProcess({ env, weights, ending }, async ({ ask }) => {
+  return withProcess({ env, weights, abortSignal }, async ({ ask }) => {
     await ask({ kind: 'openVectors', model }, 'opened');
     return work(async (samples) => (await ask({ kind: 'embed', samples }, 'embedded')).embedded);
   });
@@ -128,25 +128,25 @@ export function describeEngine(engine: EngineKind, env: NodeJS.ProcessEnv): Prom
 export function testRange(
   { weights, ...subject }: RangeSubject,
   env: NodeJS.ProcessEnv,
-  tell: (notice: Notice) => void,
+  notify: (notice: Notice) => void,
 ): Promise<RangeResult> {
   return withProcess({ env, weights }, async ({ ask }) => {
-    const { result } = await ask({ kind: 'testRange', subject }, 'rangeTested', tell);
+    const { result } = await ask({ kind: 'testRange', subject }, 'rangeTested', notify);
     return result;
   });
 }
 
-/** Computes frozen features in a separate process, which `ending` aborts. Throws the same errors as a trainer. */
+/** Computes frozen features in a separate process, which `abortSignal` aborts. Throws the same errors as a trainer. */
 export function computeFeatures(
   { weights, ...subject }: FeatureSubject,
   env: NodeJS.ProcessEnv,
-  tell: (notice: Notice) => void,
-  ending: AbortSignal,
+  notify: (notice: Notice) => void,
+  abortSignal: AbortSignal,
 ): Promise<FrozenFeatures> {
-  const use = async ({ ask }: Asker): Promise<FrozenFeatures> => {
-    return (await ask({ kind: 'computeFeatures', subject }, 'featuresComputed', tell)).features;
+  const use = async ({ ask }: ProcessClient): Promise<FrozenFeatures> => {
+    return (await ask({ kind: 'computeFeatures', subject }, 'featuresComputed', notify)).features;
   };
-  return withProcess({ env, weights, ending }, use);
+  return withProcess({ env, weights, abortSignal }, use);
 }
 
 /** Measures how long a trainer on this machine takes for a job's samples and steps. */
@@ -156,11 +156,11 @@ export function measureJob({ weights, ...job }: TimedJob, env: NodeJS.ProcessEnv
   });
 }
 
-interface Asker {
+interface ProcessClient {
   ask<Kind extends Reply['kind']>(
     request: Request,
     expected: Kind,
-    tell?: (notice: Notice) => void,
+    notify?: (notice: Notice) => void,
   ): Promise<Extract<Reply, { readonly kind: Kind }>>;
   readonly ended: Promise<never>;
   /** Stops the current text generation. */
@@ -172,12 +172,12 @@ interface ProcessOptions {
   readonly env: NodeJS.ProcessEnv;
   /** The weights that belong to the first request. */
   readonly weights: Weights;
-  readonly ending?: AbortSignal | undefined;
+  readonly abortSignal?: AbortSignal | undefined;
 }
 
 async function withProcess<T>(
-  { env, weights, ending }: ProcessOptions,
-  work: (asker: Asker) => Promise<T>,
+  { env, weights, abortSignal }: ProcessOptions,
+  work: (processClient: ProcessClient) => Promise<T>,
 ): Promise<T> {
   const descriptors = descriptorsOf(weights);
   const child = fork(programFile('inference'), {
@@ -187,38 +187,38 @@ async function withProcess<T>(
   });
   const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const kill = (): void => void child.kill('SIGKILL'); // it holds nothing that would be lost
-  ending?.addEventListener('abort', kill);
+  abortSignal?.addEventListener('abort', kill);
   try {
-    const asking = asker(child);
+    const client = processClient(child);
     for (const [name, tensor] of weights) {
       const message: ToInference = { kind: 'weight', name, tensor: asSent(tensor, descriptors) };
-      await Promise.race([new Promise((resolve) => child.send(message, resolve)), asking.ended]);
+      await Promise.race([new Promise((resolve) => child.send(message, resolve)), client.ended]);
     }
-    return await work(asking);
+    return await work(client);
   } finally {
-    ending?.removeEventListener('abort', kill);
+    abortSignal?.removeEventListener('abort', kill);
     kill();
     await closed;
   }
 }
 
-function asker(child: ChildProcess): Asker {
-  const memoryWasShort = watchMemoryKills();
-  const asked = new Map<number, Asked>();
+function processClient(child: ChildProcess): ProcessClient {
+  const memoryWasShort = watchOomKills();
+  const pending = new Map<number, PendingRequest>();
   let number = 0;
   let stderr = '';
   child.on('message', (message: FromInference | ProcessWarning) => {
-    if (message.kind === 'warning') return sayWarning(message);
-    const one = asked.get(message.number);
-    if (message.kind === 'notice') return one?.tell?.(message.notice);
-    asked.delete(message.number);
+    if (message.kind === 'warning') return printWarning(message);
+    const one = pending.get(message.number);
+    if (message.kind === 'notice') return one?.notify?.(message.notice);
+    pending.delete(message.number);
     if (message.kind === 'reply') return one?.resolve(message.reply);
     return one?.reject(new ThawError(errorCodeOf(message.code), message.message));
   });
-  const replyTo = (request: Request, tell: Asked['tell']): Promise<Reply> =>
+  const replyTo = (request: Request, notify: PendingRequest['notify']): Promise<Reply> =>
     new Promise((resolve, reject) => {
       number += 1;
-      asked.set(number, { resolve, reject, tell });
+      pending.set(number, { resolve, reject, notify });
       // Sending fails only if the process has exited, which `ended` reports.
       child.send({ kind: 'request', number, request } satisfies ToInference, () => undefined);
     });
@@ -229,15 +229,15 @@ function asker(child: ChildProcess): Asker {
     child.once('error', (cause) =>
       reject(new ThawError('EngineUnavailable', `cannot start the inference process: ${cause.message}`, { cause })),
     );
-    child.once('close', (code, signal) => reject(endOf({ code, signal, stderr, memoryWasShort })));
+    child.once('close', (code, signal) => reject(exitError({ code, signal, stderr, memoryWasShort })));
   });
   ended.catch(() => undefined);
   return {
     ended,
     stderr: () => stderr,
     stop: () => void child.send({ kind: 'stop' } satisfies ToInference, () => undefined),
-    async ask(request, expected, tell) {
-      const reply = await Promise.race([replyTo(request, tell), ended]);
+    async ask(request, expected, notify) {
+      const reply = await Promise.race([replyTo(request, notify), ended]);
       invariant(reply.kind === expected, `unexpected reply ${reply.kind} to request ${request.kind}`);
       return reply as Extract<Reply, { readonly kind: typeof expected }>;
     },
@@ -245,20 +245,20 @@ function asker(child: ChildProcess): Asker {
 }
 
 /** A request that is waiting for its reply. */
-interface Asked {
+interface PendingRequest {
   resolve(reply: Reply): void;
   reject(error: ThawError): void;
-  readonly tell: ((notice: Notice) => void) | undefined;
+  readonly notify: ((notice: Notice) => void) | undefined;
 }
 
-interface End {
+interface ProcessExit {
   readonly code: number | null;
   readonly signal: string | null;
   readonly stderr: string;
   readonly memoryWasShort: () => string | null;
 }
 
-function endOf({ code, signal, stderr, memoryWasShort }: End): ThawError {
+function exitError({ code, signal, stderr, memoryWasShort }: ProcessExit): ThawError {
   const lines = stderr.trim().split('\n').slice(-linesShown).join(' / ');
   if (signal === 'SIGKILL') {
     const why = memoryWasShort() ?? 'it probably ran out of memory';

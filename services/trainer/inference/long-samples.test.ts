@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import type { StageProgram } from '../engine/engine.ts';
-import { answerLong, answerWindows } from './long-samples.ts';
+import { predictLongSample, predictWindows } from './long-samples.ts';
 import type { Notice } from './messages.ts';
 import { predictLong } from './model-runner.ts';
-import type { SizedNetwork, SizedNetworks } from './sized-networks.ts';
+import type { SizedModel, SizedModels } from './sized-networks.ts';
 
 const windowing = { seconds: 2, count: 8, settings: {} };
 const blockSize = 3;
@@ -33,7 +33,7 @@ function networkOf(seconds: number | 'unreadable', isBad: (window: number) => bo
         return own + (place > 0 ? (features[i - 1] as number) : 0) + (place < 7 ? (features[i + 1] as number) : 0);
       }),
   };
-  return { read, network: { reader, blockSize, program: () => program } as unknown as SizedNetwork };
+  return { read, network: { reader, blockSize, program: () => program } as unknown as SizedModel };
 }
 
 const ask = { content: 'match.mp4', tell: () => undefined };
@@ -41,7 +41,7 @@ const ask = { content: 'match.mp4', tell: () => undefined };
 test('a long video gives the same outputs as a single pass, and each window is read once', async () => {
   for (const windows of [1, 7, 8, 9, 30]) {
     const { network, read } = networkOf(2 * windows);
-    const found = await answerLong(network, windowing, ask);
+    const found = await predictLongSample(network, windowing, ask);
     const numberAt = (i: number): number => (i < 0 || i >= windows ? 0 : i + 1);
     const whole = Array.from({ length: windows }, (_, i) => numberAt(i - 1) + numberAt(i) + numberAt(i + 1));
     assert.deepEqual([...found], whole);
@@ -50,10 +50,10 @@ test('a long video gives the same outputs as a single pass, and each window is r
 });
 
 test('a corrupt window is skipped, and a video with only corrupt windows is rejected', async () => {
-  const found = await answerLong(networkOf(8, (window) => window === 1).network, windowing, ask);
+  const found = await predictLongSample(networkOf(8, (window) => window === 1).network, windowing, ask);
   assert.deepEqual([...found], [1, 4, 7, 7]);
-  await assert.rejects(answerLong(networkOf(8, () => true).network, windowing, ask), /damaged/);
-  await assert.rejects(answerLong(networkOf('unreadable').network, windowing, ask), /no duration/);
+  await assert.rejects(predictLongSample(networkOf(8, () => true).network, windowing, ask), /damaged/);
+  await assert.rejects(predictLongSample(networkOf('unreadable').network, windowing, ask), /no duration/);
 });
 
 test('a last window counts where half of it is there, and the shortest video has one', async () => {
@@ -62,20 +62,20 @@ test('a last window counts where half of it is there, and the shortest video has
     [4.9, 2],
     [5, 3],
   ] as const) {
-    assert.equal((await answerLong(networkOf(seconds).network, windowing, ask)).length, windows, `${seconds} s`);
+    assert.equal((await predictLongSample(networkOf(seconds).network, windowing, ask)).length, windows, `${seconds} s`);
   }
 });
 
 test('a bug while reading a window is not treated as corruption', async () => {
   const { network } = networkOf(8, (window) => window === 1 && assert.fail('a defect'));
-  await assert.rejects(answerLong(network, windowing, ask), /a defect/);
+  await assert.rejects(predictLongSample(network, windowing, ask), /a defect/);
 });
 
 test('parts overlap by half, and supply the outputs for their middle windows', () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const answers = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
-  const found = answerWindows({ answers } as StageProgram, { features, blockSize: 2, count: 5 });
+  const found = predictWindows({ answers } as StageProgram, { features, blockSize: 2, count: 5 });
   const places = [0, 1, 2, 3, 1, 2, 3, 1, 2];
   assert.deepEqual(
     [...found],
@@ -84,10 +84,10 @@ test('parts overlap by half, and supply the outputs for their middle windows', (
 });
 
 test('long samples report progress, and unreadable ones are marked', async () => {
-  const networks = { usual: networkOf(8).network } as SizedNetworks;
+  const networks = { usual: networkOf(8).network } as SizedModels;
   const notices: Notice[] = [];
   const samples = ['/no/such/match.mp4', new Uint8Array()];
-  assert.deepEqual(await predictLong(networks, windowing, { samples, tell: (notice) => notices.push(notice) }), [
+  assert.deepEqual(await predictLong(networks, windowing, { samples, notify: (notice) => notices.push(notice) }), [
     { kind: 'unreadable', reason: 'does not exist' },
     { kind: 'predicted', outputs: Float32Array.of(3, 6, 9, 7) },
   ]);
@@ -100,7 +100,7 @@ test('long samples report progress, and unreadable ones are marked', async () =>
 test('each window is read at its own time range, and the reader gets the file duration', async ({ mock }) => {
   const { network } = networkOf(3.5);
   const { mock: reads } = mock.method(network.reader, 'read');
-  await answerLong(network, windowing, ask);
+  await predictLongSample(network, windowing, ask);
   assert.deepEqual(
     reads.calls.map((call) => call.arguments),
     [0, 2].map((start) => [{ bytes: 'match.mp4', stretch: { start, end: start + 2 }, fileSeconds: 3.5 }, null]),

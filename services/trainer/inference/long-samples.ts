@@ -5,7 +5,7 @@
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { Content, Windowing } from '@thaw/common/modalities/modality.ts';
 import type { StageProgram } from '../engine/engine.ts';
-import type { SizedNetwork } from './sized-networks.ts';
+import type { SizedModel } from './sized-networks.ts';
 
 export interface LongSample {
   readonly content: Content;
@@ -14,19 +14,19 @@ export interface LongSample {
 }
 
 /** Returns the model's concatenated outputs for all time steps of the sample. Throws BadSample. */
-export async function answerLong(
-  network: SizedNetwork,
+export async function predictLongSample(
+  model: SizedModel,
   windowing: Windowing,
   sample: LongSample,
 ): Promise<Float32Array> {
-  const program = network.program();
-  const features = await featuresOf(network, windowing, sample);
-  return answerWindows(program, { features, blockSize: network.blockSize, count: windowing.count });
+  const program = model.program();
+  const features = await featuresOf(model, windowing, sample);
+  return predictWindows(program, { features, blockSize: model.blockSize, count: windowing.count });
 }
 
 /** Features of each window: [windows][boundary floats]. An undecodable window has zero features. */
 async function featuresOf(
-  { reader, blockSize, program }: SizedNetwork,
+  { reader, blockSize, program }: SizedModel,
   { seconds }: Windowing,
   { content, tell }: LongSample,
 ): Promise<Float32Array[]> {
@@ -36,8 +36,8 @@ async function featuresOf(
   const features: Float32Array[] = [];
   let fault: BadSample | null = null;
   const read = async (number: number): Promise<Uint8Array | null> => {
-    const stretch = { start: number * seconds, end: (number + 1) * seconds };
-    return reader.read({ bytes: content, stretch, fileSeconds }, null).catch((thrown) => {
+    const timeRange = { start: number * seconds, end: (number + 1) * seconds };
+    return reader.read({ bytes: content, stretch: timeRange, fileSeconds }, null).catch((thrown) => {
       if (!(thrown instanceof BadSample)) throw thrown;
       fault ??= thrown;
       return null;
@@ -69,7 +69,7 @@ async function featuresOf(
   return features;
 }
 
-interface Seen {
+interface WindowFeatures {
   readonly features: readonly Float32Array[];
   readonly blockSize: number;
   /** Number of windows per part. */
@@ -77,7 +77,7 @@ interface Seen {
 }
 
 /** Computes the outputs for each time step from the features of all windows. */
-export function answerWindows(program: StageProgram, { features, blockSize, count }: Seen): Float32Array {
+export function predictWindows(program: StageProgram, { features, blockSize, count }: WindowFeatures): Float32Array {
   const floats = features[0]?.length ?? 0;
   const step = Math.ceil(count / 2);
   const parts = Math.max(1, Math.ceil((features.length - count) / step) + 1);
@@ -89,15 +89,15 @@ export function answerWindows(program: StageProgram, { features, blockSize, coun
       const windows = features.slice((first + part) * step, (first + part) * step + count);
       for (const [i, window] of windows.entries()) rows.set(window, (part * count + i) * floats);
     }
-    const answers = program.answers(rows);
-    const ofWindow = answers.length / blockSize / count;
+    const outputs = program.answers(rows);
+    const ofWindow = outputs.length / blockSize / count;
     if (joined.length === 0) joined = new Float32Array(features.length * ofWindow);
     for (let part = 0; part < held; part++) {
       const at = (first + part) * step;
       // The first part is used from its start; later parts take over where their center is nearer than the last.
       const from = first + part === 0 ? 0 : Math.floor((count - step) / 2);
       const until = Math.min(count, features.length - at);
-      const own = answers.subarray((part * count + from) * ofWindow, (part * count + until) * ofWindow);
+      const own = outputs.subarray((part * count + from) * ofWindow, (part * count + until) * ofWindow);
       joined.set(own, (at + from) * ofWindow);
     }
   }

@@ -3,9 +3,9 @@
 // TensorFlow library writes to stderr freely, and a crash in the library kills the host process.
 
 import { writeSync } from 'node:fs';
-import { answerParent } from './answer-parent.ts';
+import { requestHandler } from './answer-parent.ts';
 
-const answer = answerParent({
+const handleMessage = requestHandler({
   send: (message) => void process.send?.(message),
   lost(reason) {
     writeSync(process.stderr.fd, `\n${reason}\n`);
@@ -16,4 +16,4 @@ const answer = answerParent({
 // Ctrl-C reaches every process in the terminal; this one exits when its parent does.
 process.on('SIGINT', () => undefined);
 process.on('disconnect', () => process.exit(0));
-process.on('message', answer);
+process.on('message', handleMessage);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
 import { floatPieces, largeTensor, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
@@ -12,7 +12,7 @@ import { openSafetensors, writeSafetensorsFile } from '@thaw/common/tensors/safe
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
+import { syntheticWeights } from '../../../test/support/fixtures/made-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { createEngine } from '../engine/create-engine.ts';
@@ -25,8 +25,8 @@ const config = {
   ...{ vocab_size: 4112, max_position_embeddings: places, tie_word_embeddings: true },
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
-const graph = withTargets(textGraph(facts, { places, isPooled: false }), 'languageModeling');
-const made = madeWeights(graph, 'F32');
+const graph = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'languageModeling');
+const made = syntheticWeights(graph, 'F32');
 
 /** Transposes kernels to or from PyTorch's layout. */
 function turned(weights: Weights): Weights {
@@ -45,7 +45,7 @@ function mappedIn(weights: Weights): string[] {
 
 async function computedWith(weights: Weights) {
   const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, weights, texts.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, weights, textModality.toInput({ tokens: places }));
   const trainable = ['backbone/block_0_mlp2/kernel'];
   const sizes = { seed: 1, blockSize: 8, microBatch: 1 };
   const program = model.stageProgram({ trainable, ...sizes, task: 'languageModeling', loss: { kind: 'nextToken' } });

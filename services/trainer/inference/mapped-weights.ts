@@ -4,16 +4,16 @@
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import {
-  type FilePlace,
   type FloatType,
   largeTensor,
   type OpenFile,
   storedFormOf,
+  type TensorLocation,
 } from '@thaw/common/tensors/large-tensor.ts';
 import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
 import { mappedBytes } from '../engine/mapped-bytes.ts';
 import { cpuFeatures } from '../engine/tensorflow/cpu-features.ts';
-import { keepsBitsTransposed } from '../engine/tensorflow/transposed-matrices.ts';
+import { isFusedTransposeExact } from '../engine/tensorflow/transposed-matrices.ts';
 import { warnParent } from './process-warnings.ts';
 
 export interface MappedWeights {
@@ -36,18 +36,18 @@ export function mappedWeights(
   { graph, weights: given, isExact = false }: MappedModel,
   { map = mappedBytes, warn = warnParent, processor = cpuFeatures() } = {},
 ): MappedWeights {
-  const mayBeTransposed = !isExact || keepsBitsTransposed(processor);
+  const mayBeTransposed = !isExact || isFusedTransposeExact(processor);
   const weights = new Map(given);
   const mapped = new Map<number, { readonly file: OpenFile; readonly whole: Uint8Array }>();
   const refused = new Set<number>();
   for (const name of fedWeights(graph)) {
     const tensor = given.get(name) as Tensor;
-    const { type, place, origin } = storedFormOf(tensor) ?? {};
-    if (!type || !place || !isUsable(place, type) || refused.has(place.file.descriptor)) continue;
-    const { file, range, layouts } = place;
+    const { type, place: location, origin } = storedFormOf(tensor) ?? {};
+    if (!type || !location || !isUsable(location, type) || refused.has(location.file.descriptor)) continue;
+    const { file, range, layouts } = location;
     const isTransposed = layouts.length > 0;
     if (isTransposed && !mayBeTransposed) continue;
-    const whole = mapped.get(file.descriptor)?.whole ?? unlessRefused(file, map, warn);
+    const whole = mapped.get(file.descriptor)?.whole ?? tryMap(file, map, warn);
     if (!whole) {
       refused.add(file.descriptor);
       continue;
@@ -63,16 +63,12 @@ export function mappedWeights(
 }
 
 /** Whether the engine can use the tensor with its stored alignment, layout and dtype. */
-function isUsable({ range: [begin], layouts }: FilePlace, type: FloatType): boolean {
+function isUsable({ range: [begin], layouts }: TensorLocation, type: FloatType): boolean {
   return begin % engineAlignment === 0 && (layouts.length === 0 || (layouts.join() === 'transposed' && type === 'F32'));
 }
 
 /** Maps a file. Warns and returns null if the file system does not support mmap. */
-function unlessRefused(
-  { descriptor, what }: OpenFile,
-  map: typeof mappedBytes,
-  warn: typeof warnParent,
-): Uint8Array | null {
+function tryMap({ descriptor, what }: OpenFile, map: typeof mappedBytes, warn: typeof warnParent): Uint8Array | null {
   try {
     return map(descriptor);
   } catch (thrown) {

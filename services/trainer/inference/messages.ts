@@ -7,16 +7,16 @@ import type { CutText } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import type { VectorPlace } from '@thaw/common/model/vector-place.ts';
+import type { EmbeddingSpec } from '@thaw/common/model/vector-place.ts';
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import type { FilePlace, FloatType } from '@thaw/common/tensors/large-tensor.ts';
+import type { FloatType, TensorLocation } from '@thaw/common/tensors/large-tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { Choice } from '../generation/choose-token.ts';
-import type { Likeliest, WrittenAnswer } from '../generation/likeliest-tokens.ts';
+import type { SamplingParams } from '../generation/choose-token.ts';
+import type { GeneratedAnswer, TopLogprobs } from '../generation/likeliest-tokens.ts';
 import type { TimedJob } from './measure-times.ts';
 
 export interface DescribedEngine {
@@ -50,7 +50,7 @@ export interface InferenceModel {
 }
 
 /** A sample given as an absolute path, a byte range of a file, or its raw bytes. */
-export type PlacedSample = string | (Piece & { readonly file: string }) | Uint8Array;
+export type SampleInput = string | (Piece & { readonly file: string }) | Uint8Array;
 
 /** The prediction for one sample, or why it could not be read. */
 export type Prediction =
@@ -59,9 +59,9 @@ export type Prediction =
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 /** A model that computes embeddings. */
-export interface VectorModel
+export interface EmbeddingModel
   extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine'> {
-  readonly place: VectorPlace;
+  readonly place: EmbeddingSpec;
   /**
    * The cache folder for embeddings. With null, each sample is computed individually, which is faster for a few samples
    * but changes the last digits.
@@ -82,7 +82,7 @@ export interface Piece {
 }
 
 /** Samples with labels, in parallel columns with one entry for each sample. */
-export interface LabelledSamples {
+export interface LabeledSamples {
   readonly ids: readonly string[];
   /** The samples' files, as absolute paths. */
   readonly files: readonly string[];
@@ -96,7 +96,7 @@ export interface LabelledSamples {
   readonly regions?: readonly Uint8Array[];
 }
 
-export interface TextRequest extends Choice {
+export interface TextRequest extends SamplingParams {
   /** The prompt. For a chat model, this is a question or the conversation so far. */
   readonly text: string | readonly Turn[];
   /** Stop sequences; the generated text ends before the first match. */
@@ -108,7 +108,7 @@ export interface TextRequest extends Choice {
   readonly seed: number;
 }
 
-export interface WrittenText {
+export interface GeneratedText {
   /** The generated text, without the prompt. */
   readonly text: string;
   readonly tokens: number;
@@ -124,19 +124,19 @@ export type Request =
   | { readonly kind: 'describe'; readonly engine: EngineKind }
   | { readonly kind: 'open'; readonly model: Omit<InferenceModel, 'weights'> }
   /** `isSoon` prefers low latency over bitwise identical outputs. */
-  | { readonly kind: 'predict'; readonly samples: readonly PlacedSample[]; readonly isSoon?: boolean }
+  | { readonly kind: 'predict'; readonly samples: readonly SampleInput[]; readonly isSoon?: boolean }
   | { readonly kind: 'prepare' }
-  | { readonly kind: 'openVectors'; readonly model: Omit<VectorModel, 'weights'> }
-  | { readonly kind: 'embed'; readonly samples: readonly PlacedSample[] }
-  | { readonly kind: 'evaluate'; readonly samples: LabelledSamples }
+  | { readonly kind: 'openVectors'; readonly model: Omit<EmbeddingModel, 'weights'> }
+  | { readonly kind: 'embed'; readonly samples: readonly SampleInput[] }
+  | { readonly kind: 'evaluate'; readonly samples: LabeledSamples }
   | { readonly kind: 'generate'; readonly request: TextRequest }
-  | { readonly kind: 'likeliest'; readonly written: WrittenAnswer }
+  | { readonly kind: 'likeliest'; readonly written: GeneratedAnswer }
   | { readonly kind: 'testRange'; readonly subject: Omit<RangeSubject, 'weights'> }
   | { readonly kind: 'computeFeatures'; readonly subject: Omit<FeatureSubject, 'weights'> }
   | { readonly kind: 'measure'; readonly job: Omit<TimedJob, 'weights'> };
 
 /** A tensor's values, or their location in a file that the inference process inherited. */
-export type SentTensor = Tensor | { readonly type: FloatType; readonly place: FilePlace };
+export type SentTensor = Tensor | { readonly type: FloatType; readonly place: TensorLocation };
 
 export type ToInference =
   | { readonly kind: 'request'; readonly number: number; readonly request: Request }
@@ -152,8 +152,8 @@ export type Reply =
   | { readonly kind: 'embedded'; readonly embedded: readonly Embedded[] }
   | { readonly kind: 'prepared'; readonly samplesAtOnce: number }
   | { readonly kind: 'evaluated'; readonly evaluated: Evaluated__Output }
-  | { readonly kind: 'generated'; readonly written: WrittenText }
-  | { readonly kind: 'listed'; readonly likeliest: readonly Likeliest[] }
+  | { readonly kind: 'generated'; readonly written: GeneratedText }
+  | { readonly kind: 'listed'; readonly likeliest: readonly TopLogprobs[] }
   | { readonly kind: 'rangeTested'; readonly result: RangeResult }
   | { readonly kind: 'featuresComputed'; readonly features: FrozenFeatures }
   | { readonly kind: 'measured'; readonly times: MeasuredTimes };

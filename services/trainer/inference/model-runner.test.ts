@@ -5,25 +5,25 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { addSparse, sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import { decodePicture } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { atTemperature } from '@thaw/common/objectives/classification/temperature.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import sharp from 'sharp';
-import { pictureSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { createEngine } from '../engine/create-engine.ts';
-import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-network.ts';
-import type { LabelledSamples, Notice } from './messages.ts';
-import { type ModelRunner, openModel, usefulRows } from './model-runner.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-network.ts';
+import type { LabeledSamples, Notice } from './messages.ts';
+import { type ModelRunner, openModel, usefulBatchSizes } from './model-runner.ts';
 
 let folder = '';
 let result: TinyResult;
 let runner: ModelRunner;
-let samples: LabelledSamples;
+let samples: LabeledSamples;
 
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-runner-'));
@@ -51,15 +51,15 @@ after(() => rm(folder, { recursive: true, force: true }));
 
 it('predictions are bitwise identical to those of a training stage with any boundary', async () => {
   const { graph, job, stages } = result.prepared;
-  const preprocessing = pictureSettingsOf(job);
+  const preprocessing = imageSettingsOf(job);
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, result.weights, pictureInput(preprocessing));
+  const model = engine.loadModel(graph, result.weights, imageInput(preprocessing));
   const files = samples.files.slice(0, 5);
   const found = await runner.predict(files);
   const imageBytes = preprocessing.height * preprocessing.width * 3;
   const pixels = new Uint8Array(blockSize * imageBytes);
   for (const [row, file] of files.entries()) {
-    pixels.set(await decodePicture(await readFile(file), preprocessing), (row + 7) * imageBytes);
+    pixels.set(await decodeImage(await readFile(file), preprocessing), (row + 7) * imageBytes);
   }
   for (const { trainable } of stages) {
     const names = trainable.map(({ name }) => name);
@@ -149,19 +149,19 @@ it('fails on a file that is not there, because that is no property of the sample
 
 it("averages each image's predictions over its own crops", async () => {
   /** Square images, stacked vertically. */
-  const picture = (...ids: string[]): Promise<Uint8Array> => {
+  const image = (...ids: string[]): Promise<Uint8Array> => {
     const raw = { width: smallSide, height: ids.length * smallSide, channels: 3 } as const;
-    return sharp(Buffer.concat(ids.map(drawnPixels)), { raw })
+    return sharp(Buffer.concat(ids.map(randomPixels)), { raw })
       .png()
       .toBuffer();
   };
   const { predict, evaluate, engineClass } = await openModel({
-    ...{ graph: smallGraph(), weights: drawnWeights(smallGraph()), task: 'imageClassification', engine: 'cpu' },
+    ...{ graph: smallGraph(), weights: randomWeights(smallGraph()), task: 'imageClassification', engine: 'cpu' },
     ...{ preprocessing: { ...smallPreprocessing, resize: 'crop' }, loss: plainCrossEntropy, temperature: 1 },
     testViews: { clips: 1, crops: 2 },
     threads: 2,
   });
-  const found = await predict([await picture('a'), await picture('a', 'b'), await picture('b')], true);
+  const found = await predict([await image('a'), await image('a', 'b'), await image('b')], true);
   const [a = [], both = [], b = []] = found.map((one) => (one.kind === 'predicted' ? [...one.outputs] : []));
   assert.notDeepEqual(a, b);
   assert.deepEqual(
@@ -171,7 +171,7 @@ it("averages each image's predictions over its own crops", async () => {
   assert.equal(engineClass.threads, 2);
 
   const file = path.join(folder, 'both.png');
-  await writeFile(file, await picture('a', 'b'));
+  await writeFile(file, await image('a', 'b'));
   const [part] = (await evaluate({ ids: ['both'], files: [file], labels: [1] }, () => {})).parts;
   assert.ok(Math.abs((part?.sums.loss ?? 0) / fixedPointScale + Math.log(both[1] as number)) < 1e-5);
 });
@@ -187,7 +187,7 @@ for (const [what, milliseconds, expected] of costs) {
     const known = new Set<number>();
     let used = 0;
     context.mock.method(process, 'cpuUsage', () => ({ user: 500 * used, system: 500 * used }));
-    const found = usefulRows((rows) => {
+    const found = usefulBatchSizes((rows) => {
       used = known.has(rows) ? (milliseconds[rows] as number) : 5000;
       known.add(rows);
     });

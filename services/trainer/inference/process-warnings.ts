@@ -10,10 +10,10 @@ export function warnParent(text: string): void {
   process.send?.({ kind: 'warning', text } satisfies ProcessWarning);
 }
 
-const said = new Set<string>();
+const printed = new Set<string>();
 
 /** Prints a warning in the parent only once, because all of a server's processes report the same warnings. */
-export function sayWarning({ text }: ProcessWarning): void {
-  if (!said.has(text)) process.stderr.write(`warning: ${text}\n`);
-  said.add(text);
+export function printWarning({ text }: ProcessWarning): void {
+  if (!printed.has(text)) process.stderr.write(`warning: ${text}\n`);
+  printed.add(text);
 }

@@ -7,16 +7,16 @@ import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type RangeRecord, type RateRange, rangeRateAt, rangeRecord } from '@thaw/common/schedule/range-test.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
 import { openFeatureStore } from '../cache/open-store.ts';
-import { collectiveAlone, generationAlone } from '../collective/alone.ts';
+import { singleMemberCollective, singleMemberGeneration } from '../collective/alone.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from '../comms/progress-board.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
-import { openNetwork } from '../train/stage/open-network.ts';
+import { loadJobModel } from '../train/stage/open-network.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '../train/stage/stage-runtime.ts';
 import { adaptStatistics } from '../train/step/adapt-statistics.ts';
 import { trainEpoch } from '../train/step/epoch.ts';
 import type { EpochWork } from '../train/step/epoch-work.ts';
-import { noSnapshots } from '../train/step/snapshots.ts';
+import { noCheckpoints } from '../train/step/snapshots.ts';
 import { noStateTransfer } from '../train/step/state-transfer.ts';
 import { createStepGradients } from '../train/step/step-gradients.ts';
 import type { Notice, RangeResult, RangeSubject } from './messages.ts';
@@ -28,14 +28,14 @@ const revision = 1;
 class Diverged extends Error {}
 
 /** Runs the test, once per process. Throws the same errors as a trainer, except that divergence ends it normally. */
-export async function runRangeTest(subject: RangeSubject, tell: (notice: Notice) => void): Promise<RangeResult> {
+export async function runRangeTest(subject: RangeSubject, notify: (notice: Notice) => void): Promise<RangeResult> {
   const context = contextOf(subject);
   const record = rangeRecord();
   const board = progressBoard(newBoardBuffer());
-  const link = linkOf({ board, record, steps: subject.range.steps, tell });
-  const { stages, model, engineClass } = await openStages(context, link, tell);
-  const collective = collectiveAlone();
-  const generation = generationAlone(context.job.data.shards, 'lr-find');
+  const link = linkOf({ board, record, steps: subject.range.steps, notify });
+  const { stages, model, engineClass } = await openStages(context, link, notify);
+  const collective = singleMemberCollective();
+  const generation = singleMemberGeneration(context.job.data.shards, 'lr-find');
   let runtime = stages.enter(0, { resetOptimizer: false, revision });
   const { layout, tensorSet } = runtime;
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet, shards: generation.shardOwners.length });
@@ -48,7 +48,7 @@ export async function runRangeTest(subject: RangeSubject, tell: (notice: Notice)
     collective,
     gradients: createStepGradients(collective),
     link,
-    snapshots: noSnapshots,
+    checkpoints: noCheckpoints,
     handOver: noStateTransfer,
     applied: () => undefined,
   };
@@ -141,36 +141,36 @@ interface LinkOptions {
   readonly board: ProgressBoard;
   readonly record: RangeRecord;
   readonly steps: number;
-  readonly tell: (notice: Notice) => void;
+  readonly notify: (notice: Notice) => void;
 }
 
 /** A stub for the coordinator link. Between micro-batches it reports progress, and stops the test on divergence. */
-function linkOf({ board, record, steps, tell }: LinkOptions): EpochWork['link'] {
+function linkOf({ board, record, steps, notify }: LinkOptions): EpochWork['link'] {
   return {
     board,
     check() {
       if (record.diverged) throw new Diverged();
       const [done, total] = [board.get('done'), board.get('total')];
       if (board.phase() !== 'features')
-        tell({ kind: 'progress', phase: 'step', done: record.points.length, total: steps });
-      else if (total > 0) tell({ kind: 'progress', phase: 'features', done: Math.min(done, total), total });
+        notify({ kind: 'progress', phase: 'step', done: record.points.length, total: steps });
+      else if (total > 0) notify({ kind: 'progress', phase: 'features', done: Math.min(done, total), total });
     },
     interruptible: (work) => work,
     observe: () => undefined,
   };
 }
 
-async function openStages(context: JobContext, link: EpochWork['link'], tell: (notice: Notice) => void) {
-  const network = await openNetwork(context, {
+async function openStages(context: JobContext, link: EpochWork['link'], notify: (notice: Notice) => void) {
+  const loaded = await loadJobModel(context, {
     onBad(samples) {
-      for (const { id, reason } of samples) tell({ kind: 'badSample', id, reason });
+      for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
     },
   });
-  const { model } = network;
-  const { engineClass } = network.engine;
+  const { model } = loaded;
+  const { engineClass } = loaded.engine;
   const counts = noFeatureCounts();
   const log = { info: () => undefined, warn: () => undefined };
   const store = openFeatureStore({ context, memoryBytes: featureBytesDefault, cacheDirectory: '', counts, log });
-  const features = stageFeatures({ ...network, context, engineClass, store, counts, board: link.board, log });
+  const features = stageFeatures({ ...loaded, context, engineClass, store, counts, board: link.board, log });
   return { stages: createStages({ context, model, link, features, log }), model, engineClass };
 }

@@ -4,24 +4,24 @@ import { open, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
-import type { Content, RowReader, WholeRow } from '@thaw/common/modalities/modality.ts';
+import type { Content, FullLengthRow, RowReader } from '@thaw/common/modalities/modality.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
-import type { PlacedSample } from './messages.ts';
-import type { SizedNetworks } from './sized-networks.ts';
+import type { SampleInput } from './messages.ts';
+import type { SizedModels } from './sized-networks.ts';
 
 /** Returns the decoded sample, or the reason why it cannot be read. */
-export function readPlaced(
-  networks: SizedNetworks,
-  sample: PlacedSample,
+export function readSampleInput(
+  models: SizedModels,
+  sample: SampleInput,
   framing?: Framing,
-): Promise<WholeRow | string> {
-  return ofContent(networks, sample, (bytes) => networks.read({ bytes, framing }));
+): Promise<FullLengthRow | string> {
+  return withContent(models, sample, (bytes) => models.read({ bytes, framing }));
 }
 
 /** Applies `work` to the sample's content, or returns the reason why it cannot be read. */
-export async function ofContent<T>(
-  { usual }: Pick<SizedNetworks, 'usual'>,
-  sample: PlacedSample,
+export async function withContent<T>(
+  { usual }: Pick<SizedModels, 'usual'>,
+  sample: SampleInput,
   work: (content: Content) => Promise<T>,
 ): Promise<T | string> {
   try {
@@ -32,7 +32,7 @@ export async function ofContent<T>(
 }
 
 /** Returns the sample's bytes, or its location if the reader opens files itself. Throws on I/O errors. */
-async function contentOf(sample: PlacedSample, { opensFiles }: RowReader): Promise<Content> {
+async function contentOf(sample: SampleInput, { opensFiles }: RowReader): Promise<Content> {
   if (sample instanceof Uint8Array) return sample;
   if (typeof sample !== 'string') return opensFiles ? sample : readSampleFile({ ...sample, content: undefined });
   return opensFiles ? openable(sample) : readFile(sample);

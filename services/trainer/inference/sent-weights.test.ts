@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { type FilePlace, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
+import { largeTensor, smallFloatsMax, type TensorLocation } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
@@ -30,7 +30,7 @@ test('a large tensor is sent as a location in an open file, even a deleted one, 
 
 test('each file is inherited once, and a large tensor without a file is sent by value', () => {
   const lyingIn = (descriptor?: number): Tensor => {
-    const place = descriptor && ({ file: { descriptor } } as FilePlace);
+    const place = descriptor && ({ file: { descriptor } } as TensorLocation);
     return largeTensor([1], { type: 'F16', ...(place && { place }) }, () => Float32Array.of(7));
   };
   const weights = new Map([30, 20, 30, undefined].map((descriptor, i) => [`${i}`, lyingIn(descriptor)]));

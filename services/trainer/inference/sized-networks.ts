@@ -3,14 +3,14 @@
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { RowReader, Sample, WholeRow } from '@thaw/common/modalities/modality.ts';
+import type { FullLengthRow, RowReader, Sample } from '@thaw/common/modalities/modality.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { EngineModel, StageProgram } from '../engine/engine.ts';
 import type { InferenceModel } from './messages.ts';
 
-export interface SizedNetwork {
+export interface SizedModel {
   readonly reader: RowReader;
   readonly blockSize: number;
   /** The engine model for this input size. */
@@ -19,15 +19,15 @@ export interface SizedNetwork {
   program(rows?: number): StageProgram;
 }
 
-export interface SizedNetworks {
+export interface SizedModels {
   /** The model at the training input size. */
-  readonly usual: SizedNetwork;
+  readonly usual: SizedModel;
   /** Whether samples may have other sizes. */
-  readonly areMany: boolean;
+  readonly hasVariableSize: boolean;
   /** Reads a sample as a row. Throws BadSample. */
-  read(sample: Sample): Promise<WholeRow>;
+  read(sample: Sample): Promise<FullLengthRow>;
   /** Returns the model for samples of `rowBytes` bytes. */
-  sized(rowBytes: number): SizedNetwork;
+  sized(rowBytes: number): SizedModel;
 }
 
 /** Maximum tokens in a block of longer texts, because attention memory is quadratic in the sequence length. */
@@ -35,24 +35,24 @@ const largeTokensMax = 4096;
 
 type Described = Pick<InferenceModel, 'graph' | 'task' | 'loss' | 'preprocessing'>;
 
-export async function openSizes(loaded: EngineModel, model: Described): Promise<SizedNetworks> {
+export async function openSizedModels(loaded: EngineModel, model: Described): Promise<SizedModels> {
   const { graph, task, preprocessing: settings } = model;
   const modality = modalityOf(task);
-  const whole = (await modality.openWhole?.(settings, graph)) ?? null;
+  const whole = (await modality.openFullLength?.(settings, graph)) ?? null;
   const reader = await modality.open({ settings, augment: [] });
   const { rowBytes } = reader;
-  const usual = sizedNetwork(loaded, model, {
+  const usual = sizedModel(loaded, model, {
     reader: whole?.sized(rowBytes).reader ?? reader,
     blockSize: blockSizeOf(graph),
   });
-  const opened = new Map<number, SizedNetwork>([[rowBytes, usual]]);
+  const opened = new Map<number, SizedModel>([[rowBytes, usual]]);
   if (!whole) {
-    const read = async (sample: Sample): Promise<WholeRow> => ({ bytes: await usual.reader.read(sample, null) });
-    return { usual, areMany: false, read, sized: () => usual };
+    const read = async (sample: Sample): Promise<FullLengthRow> => ({ bytes: await usual.reader.read(sample, null) });
+    return { usual, hasVariableSize: false, read, sized: () => usual };
   }
   return {
     usual,
-    areMany: true,
+    hasVariableSize: true,
     read: whole.read,
     sized(rowBytes) {
       const found = opened.get(rowBytes);
@@ -60,18 +60,18 @@ export async function openSizes(loaded: EngineModel, model: Described): Promise<
       const { graph, toInput, reader } = whole.sized(rowBytes);
       const [tokens = 1] = inputShapeOf(graph);
       const blockSize = Math.max(1, Math.min(blockSizeOf(graph), Math.floor(largeTokensMax / tokens)));
-      const network = sizedNetwork(loaded.onGraph(graph, toInput), model, { reader, blockSize });
-      opened.set(rowBytes, network);
-      return network;
+      const resized = sizedModel(loaded.onGraph(graph, toInput), model, { reader, blockSize });
+      opened.set(rowBytes, resized);
+      return resized;
     },
   };
 }
 
-function sizedNetwork(
+function sizedModel(
   loaded: EngineModel,
   { task, loss }: Pick<Described, 'task' | 'loss'>,
-  { reader, blockSize }: Pick<SizedNetwork, 'reader' | 'blockSize'>,
-): SizedNetwork {
+  { reader, blockSize }: Pick<SizedModel, 'reader' | 'blockSize'>,
+): SizedModel {
   const trainable = outputWeights(loaded.graph);
   const opened = new Map<number, StageProgram>();
   return {

@@ -4,34 +4,40 @@
 
 import { stat } from 'node:fs/promises';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import type { Content, WholeRow } from '@thaw/common/modalities/modality.ts';
+import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
-import { normalised, pooled, type VectorPlace, vectorWidth, wholePrefix } from '@thaw/common/model/vector-place.ts';
+import {
+  type EmbeddingSpec,
+  embeddingDimension,
+  l2Normalize,
+  pooled,
+  wholePrefix,
+} from '@thaw/common/model/vector-place.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { tensorDigest, weightFindings } from '@thaw/common/tensors/weight-findings.ts';
-import { type KeptVectors, keptVectors } from '../cache/kept-vectors.ts';
+import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
+import { type EmbeddingCache, embeddingCache } from '../cache/kept-vectors.ts';
 import type { Level } from '../cache/level.ts';
 import { prefixKey } from '../cache/prefix-key.ts';
 import { plainSampleKey } from '../cache/sample-key.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import type { EngineClass, PrefixProgram } from '../engine/engine.ts';
-import type { Embedded, PlacedSample, VectorModel } from './messages.ts';
-import { ofContent } from './read-placed.ts';
-import { openSizes, type SizedNetworks } from './sized-networks.ts';
+import type { Embedded, EmbeddingModel, SampleInput } from './messages.ts';
+import { withContent } from './read-placed.ts';
+import { openSizedModels, type SizedModels } from './sized-networks.ts';
 
-export interface VectorRunner {
+export interface EmbeddingRunner {
   readonly engineClass: EngineClass;
   /** Returns embeddings in order. Invalid samples are marked as unreadable instead of throwing. */
-  embed(samples: readonly PlacedSample[]): Promise<Embedded[]>;
+  embed(samples: readonly SampleInput[]): Promise<Embedded[]>;
 }
 
 interface Runner {
-  readonly networks: SizedNetworks;
-  readonly place: VectorPlace;
+  readonly models: SizedModels;
+  readonly place: EmbeddingSpec;
   readonly width: number;
   readonly areTexts: boolean;
   /** The embedding cache; null if samples are computed individually. */
-  readonly kept: KeptVectors | null;
+  readonly cache: EmbeddingCache | null;
   /** The program for rows of each length in bytes. */
   readonly programs: Map<number, PrefixProgram>;
 }
@@ -40,23 +46,23 @@ interface Runner {
 interface Found {
   readonly key: string | null;
   readonly vector?: Float32Array | undefined;
-  readonly row?: WholeRow | undefined;
+  readonly row?: FullLengthRow | undefined;
 }
 
 /** Opens a model that ends at the embedding layer, once per process. Throws SetupMissing or EngineUnavailable. */
-export async function openVectors(model: VectorModel): Promise<VectorRunner> {
+export async function openEmbedder(model: EmbeddingModel): Promise<EmbeddingRunner> {
   const { graph, weights, place, cacheDirectory } = model;
   const modality = modalityOf(model.task);
   const engine = await createEngine({ kind: model.engine, threads: 1, gpus: 0 });
   const { engineClass } = engine;
-  const networks = await openSizes(engine.loadModel(graph, weights, modality.toInput(model.preprocessing)), model);
-  const { blockSize } = networks.usual;
+  const models = await openSizedModels(engine.loadModel(graph, weights, modality.toInput(model.preprocessing)), model);
+  const { blockSize } = models.usual;
   const runner: Runner = {
-    networks,
+    models,
     place,
-    width: vectorWidth(graph, place),
-    areTexts: modality.standsInLists === true,
-    kept: cacheDirectory === null ? null : keptVectors(cacheDirectory, levelOf(model, engineClass, blockSize)),
+    width: embeddingDimension(graph, place),
+    areTexts: modality.canBeInline === true,
+    cache: cacheDirectory === null ? null : embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
     programs: new Map(),
   };
   let first: Promise<Embedded[]> | undefined;
@@ -72,16 +78,16 @@ export async function openVectors(model: VectorModel): Promise<VectorRunner> {
 }
 
 /** The cache level of the pooled embeddings, before normalization. */
-export function levelOf(model: VectorModel, engineClass: EngineClass, blockSize: number): Level {
+export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSize: number): Level {
   const { graph, weights, place, cacheDirectory } = model;
-  const { rules, standsInLists } = modalityOf(model.task);
+  const { rules, canBeInline: standsInLists } = modalityOf(model.task);
   const partition = wholePrefix(graph);
-  const width = vectorWidth(graph, place);
+  const width = embeddingDimension(graph, place);
   const isPooled = partition.boundaryFloats > width;
   // Texts are keyed by their tokens, so the tokenizer is not part of the level key.
   const settings = standsInLists ? { known: 'by tokens' } : model.preprocessing;
   const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
-  const findings = weightFindings(cacheDirectory === null ? {} : { cacheDirectory });
+  const findings = weightDigestCache(cacheDirectory === null ? {} : { cacheDirectory });
   const key = prefixKey({ graph, preprocessing, engineClass, blockSize, rules }, partition, (name) => {
     const tensor = weights.get(name);
     return tensor ? tensorDigest(tensor, findings) : '';
@@ -90,36 +96,41 @@ export function levelOf(model: VectorModel, engineClass: EngineClass, blockSize:
   return { key, name, rowBytes: width * Float32Array.BYTES_PER_ELEMENT };
 }
 
-async function embed(runner: Runner, samples: readonly PlacedSample[]): Promise<Embedded[]> {
-  const { networks, place, kept } = runner;
-  const found = await Promise.all(samples.map((one) => ofContent(networks, one, (content) => find(runner, content))));
-  const lacking = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
+async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<Embedded[]> {
+  const { models, place, cache } = runner;
+  const found = await Promise.all(samples.map((one) => withContent(models, one, (content) => find(runner, content))));
+  const missing = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
   const computed = compute(
     runner,
-    lacking.flatMap(({ row }) => row ?? []),
+    missing.flatMap(({ row }) => row ?? []),
   );
-  const computedOf = ({ row }: Found): Float32Array => computed.get(row as WholeRow) as Float32Array;
-  const toKeep = lacking.flatMap((one) => (one.key === null ? [] : [[one.key, computedOf(one)] as const]));
-  if (toKeep.length > 0) await kept?.keep(new Map(toKeep));
+  const computedOf = ({ row }: Found): Float32Array => computed.get(row as FullLengthRow) as Float32Array;
+  const toCache = missing.flatMap((one) => (one.key === null ? [] : [[one.key, computedOf(one)] as const]));
+  if (toCache.length > 0) await cache?.keep(new Map(toCache));
   return found.map((one): Embedded => {
     if (typeof one === 'string') return { kind: 'unreadable', reason: one };
     const vector = one.vector ?? computedOf(one);
     if (!vector.every(Number.isFinite)) return { kind: 'unreadable', reason: 'has NaN or infinity in its embedding' };
     const { cut } = one.row ?? {};
-    const isKept = one.vector !== undefined;
-    return { kind: 'embedded', vector: place.isNormalised ? normalised(vector) : vector, isKept, ...(cut && { cut }) };
+    const isCached = one.vector !== undefined;
+    return {
+      kind: 'embedded',
+      vector: place.isNormalised ? l2Normalize(vector) : vector,
+      isKept: isCached,
+      ...(cut && { cut }),
+    };
   });
 }
 
 /** Looks a sample up in the cache, and reads it if it is not there. Throws BadSample. */
-async function find({ networks, place, areTexts, kept }: Runner, content: Content): Promise<Found> {
-  const tokens = areTexts ? await networks.read({ bytes: changedText(content as Uint8Array, place) }) : undefined;
-  const key = kept && (await keyOf(tokens?.bytes ?? content));
-  const vector = kept?.has(key) ? await kept.read(key) : undefined;
-  return { key, vector, row: tokens ?? (vector ? undefined : await networks.read({ bytes: content })) };
+async function find({ models, place, areTexts, cache }: Runner, content: Content): Promise<Found> {
+  const tokens = areTexts ? await models.read({ bytes: normalizedText(content as Uint8Array, place) }) : undefined;
+  const key = cache && (await keyOf(tokens?.bytes ?? content));
+  const vector = cache?.has(key) ? await cache.read(key) : undefined;
+  return { key, vector, row: tokens ?? (vector ? undefined : await models.read({ bytes: content })) };
 }
 
-function changedText(bytes: Uint8Array, { texts }: VectorPlace): Uint8Array {
+function normalizedText(bytes: Uint8Array, { texts }: EmbeddingSpec): Uint8Array {
   if (texts === undefined) return bytes;
   const text = readText(bytes).trim();
   return Buffer.from(texts === 'lowered' ? text.toLowerCase() : text);
@@ -133,12 +144,12 @@ export async function keyOf(content: Content): Promise<string | null> {
 }
 
 /** Computes each sample's pooled embedding, batching samples of equal length. */
-function compute(runner: Runner, rows: readonly WholeRow[]): Map<WholeRow, Float32Array> {
-  const { networks, programs, kept } = runner;
-  const vectors = new Map<WholeRow, Float32Array>();
+function compute(runner: Runner, rows: readonly FullLengthRow[]): Map<FullLengthRow, Float32Array> {
+  const { models, programs, cache } = runner;
+  const vectors = new Map<FullLengthRow, Float32Array>();
   for (const rowBytes of new Set(rows.map(({ bytes }) => bytes.length))) {
-    const { model, blockSize: usualSize } = networks.sized(rowBytes);
-    const blockSize = kept ? usualSize : 1;
+    const { model, blockSize: usualSize } = models.sized(rowBytes);
+    const blockSize = cache ? usualSize : 1;
     const program =
       programs.get(rowBytes) ?? model.prefixProgram({ from: null, targets: [wholePrefix(model.graph)], blockSize });
     programs.set(rowBytes, program);
@@ -150,7 +161,7 @@ function compute(runner: Runner, rows: readonly WholeRow[]): Map<WholeRow, Float
       const outputs = program.run(input)[0] as Float32Array;
       const floats = outputs.length / blockSize;
       for (const [i, row] of block.entries()) {
-        vectors.set(row, vectorOf(runner, row, outputs.subarray(i * floats, (i + 1) * floats)));
+        vectors.set(row, embeddingOf(runner, row, outputs.subarray(i * floats, (i + 1) * floats)));
       }
     }
   }
@@ -158,7 +169,7 @@ function compute(runner: Runner, rows: readonly WholeRow[]): Map<WholeRow, Float
 }
 
 /** Pools one sample's output. For a text, padding positions are excluded. */
-function vectorOf({ place, width, areTexts }: Runner, { bytes }: WholeRow, output: Float32Array): Float32Array {
+function embeddingOf({ place, width, areTexts }: Runner, { bytes }: FullLengthRow, output: Float32Array): Float32Array {
   const padding = areTexts ? new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4).indexOf(-1) : -1;
   return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, place.pooling);
 }

@@ -6,7 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { EngineModel } from '../engine/engine.ts';
 import type { Notice, TextRequest } from './messages.ts';
-import { writerOf } from './write-on.ts';
+import { textGenerator } from './write-on.ts';
 
 const [end, places] = [256, 24];
 const template = '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{% endfor %}a:';
@@ -27,7 +27,7 @@ async function saying(context: TestContext, words: string, chat?: ChatSettings, 
   };
   const graph = { layers: [{ kind: 'Positions', config: { input_dim: places } }] };
   const model = { graph, generator: () => ({ read, restart() {}, dispose() {} }) } as unknown as EngineModel;
-  const writeOn = writerOf(model, { tokenizer, chat });
+  const writeOn = textGenerator(model, { tokenizer, chat });
   return async (text: TextRequest['text'], changes: Partial<TextRequest> = {}, isStopped = () => false) => {
     reads = [];
     const notices: Notice[] = [];

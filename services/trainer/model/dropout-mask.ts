@@ -26,7 +26,7 @@ let loaded: { readonly kernels: Kernels; readonly values: Float32Array } | null 
  * This thread's kernel and output buffer. Plain JavaScript would be ten times slower, and take a tenth of a
  * transformer's step time.
  */
-function drawnBlock(): NonNullable<typeof loaded> {
+function loadKernels(): NonNullable<typeof loaded> {
   if (loaded) return loaded;
   const kernels = instantiateKernels<Kernels>(dropoutKernelsBase64);
   loaded = { kernels, values: new Float32Array(kernels.memory.buffer) };
@@ -35,7 +35,7 @@ function drawnBlock(): NonNullable<typeof loaded> {
 
 export function dropoutMask(options: MaskOptions): Float32Array {
   const { seed, layer, rate, epoch, sampleIds, shape } = options;
-  const { kernels, values } = drawnBlock();
+  const { kernels, values } = loadKernels();
   const [batch = 0, ...rest] = shape;
   const floats = rest.reduce((product, size) => product * size, 1);
   const mask = new Float32Array(batch * floats).fill(1);

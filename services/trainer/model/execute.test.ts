@@ -3,13 +3,13 @@ import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { createEngine } from '../engine/create-engine.ts';
-import { type Compile, operationByOperation } from '../engine/tensor-function.ts';
-import { drawnPixels, drawnWeights, smallGraph, smallSide } from '../testing/small-network.ts';
-import { compile, execute, finish, type Operation, type RunOptions } from './execute.ts';
+import { type Compile, runEagerly } from '../engine/tensor-function.ts';
+import { randomPixels, randomWeights, smallGraph, smallSide } from '../testing/small-network.ts';
+import { applyOutputActivation, compile, execute, type Operation, type RunOptions } from './execute.ts';
 import { disposeFolded, foldWeights } from './folded-weights.ts';
 
 const graph = smallGraph();
-const weights = drawnWeights(graph);
+const weights = randomWeights(graph);
 const paths = graph.layers.map(({ path }) => path);
 const [first, second] = ['backbone/block1_bn', 'backbone/block2_bn'];
 const whole = compile(graph, paths, [graph.output]);
@@ -21,7 +21,7 @@ const value = (name: string) => tf.tensor(weights.get(name)?.data ?? [], [...(we
 
 function answerOf(operations: readonly Operation[], options: Partial<RunOptions> = {}): number[] {
   return tf.tidy(() => {
-    const input = tf.div(tf.tensor(drawnPixels('a'), [1, smallSide, smallSide, 3], 'float32'), 255);
+    const input = tf.div(tf.tensor(randomPixels('a'), [1, smallSide, smallSide, 3], 'float32'), 255);
     const outputs = execute(operations, new Map([[graph.input, input]]), { value, mask: null, ...options });
     return [...(outputs.get(graph.output)?.dataSync() ?? [])];
   });
@@ -70,7 +70,7 @@ test('folding preserves outputs, skips trainable layers, and frees its tensors',
   const changing = new Set([`${first}/gamma`, 'head/dense_1/bias']);
   let constants: ReturnType<typeof foldWeights> = new Map();
   tf.tidy(() => {
-    constants = foldWeights(whole, { value, compile: operationByOperation, changing });
+    constants = foldWeights(whole, { value, compile: runEagerly, changing });
   });
   assert.deepEqual(
     Array.from(constants.keys(), ({ layer }) => layer.path),
@@ -83,7 +83,8 @@ test('folding preserves outputs, skips trainable layers, and frees its tensors',
 
 test('the output activation comes from the last layer, whether fused or separate', () => {
   const logits = answerOf(whole, { logitsOf: graph.output });
-  const finished = (layer: Layer): number[] => tf.tidy(() => [...finish(tf, layer, tf.tensor([logits])).dataSync()]);
+  const finished = (layer: Layer): number[] =>
+    tf.tidy(() => [...applyOutputActivation(tf, layer, tf.tensor([logits])).dataSync()]);
   const total = logits.reduce((sum, logit) => sum + Math.exp(logit), 0);
   const softmax = logits.map((logit) => Math.exp(logit) / total);
   assertNear(answerOf(whole), softmax);
@@ -93,7 +94,7 @@ test('the output activation comes from the last layer, whether fused or separate
 });
 
 test('folded weights are all that inference reads of their layers, and it keeps no output but the last', (context) => {
-  const constants = tf.tidy(() => foldWeights(whole, { value, compile: operationByOperation }) as never);
+  const constants = tf.tidy(() => foldWeights(whole, { value, compile: runEagerly }) as never);
   context.after(() => disposeFolded(constants));
   const unfolded = (name: string) => (name.startsWith('backbone/block3_bn') ? value(name) : assert.fail(name));
   assertNear(answerOf(whole, { constants, value: unfolded, inference: true }), answerOf(whole));
@@ -115,7 +116,7 @@ test('no more than four million numbers are folded at once', () => {
     let groups = 0;
     const counting: Compile = (build) => {
       groups += 1;
-      return operationByOperation(build);
+      return runEagerly(build);
     };
     tf.tidy(() => disposeFolded(foldWeights(operations, { value, compile: counting })));
     return groups;

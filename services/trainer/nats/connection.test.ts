@@ -64,17 +64,17 @@ test('a ping is answered, and a broker that leaves two of them unanswered is los
   await assert.rejects(connection.flush(), { code: 'BrokerLost', message: /is closed/ });
 });
 
-for (const [said, fatal] of [
+for (const [response, fatal] of [
   ['Authorization Violation', true],
   ['Permissions Violation for Publish to x', true],
   ['Authentication Timeout', false],
   ['Slow Consumer', false],
 ] as const) {
-  test(`"${said}" is the reason of the loss, and ${fatal ? 'not ' : ''}worth another try`, async (context) => {
+  test(`"${response}" is the reason of the loss, and ${fatal ? 'not ' : ''}worth another try`, async (context) => {
     const { connection, broker, lost } = await connected(context);
-    const message = new RegExp(`-ERR '${said}'$`);
+    const message = new RegExp(`-ERR '${response}'$`);
     const flushing = assert.rejects(connection.flush(), { message });
-    broker.end(`-ERR '${said}'\r\n`);
+    broker.end(`-ERR '${response}'\r\n`);
     assert.match((await lost).message, message);
     assert.deepEqual((await lost).data, { fatal });
     await flushing;
@@ -83,22 +83,22 @@ for (const [said, fatal] of [
 
 test('a fatal -ERR closes the connection immediately, and any other leaves it open', async (context) => {
   const { connection, broker } = await connected(context);
-  const flushedAfter = (said: string): Promise<void> => {
+  const flushedAfter = (response: string): Promise<void> => {
     const flushing = connection.flush();
-    broker.write(`-ERR '${said}'\r\nPONG\r\n`);
+    broker.write(`-ERR '${response}'\r\nPONG\r\n`);
     return flushing;
   };
   await flushedAfter('Invalid Subject');
   await assert.rejects(flushedAfter('Authorization Violation'), { data: { fatal: true } });
 });
 
-for (const [said, code, message] of [
+for (const [response, code, message] of [
   ['MSG to 1 1048577', 'BrokerLost', /limit is 1048576$/],
   ['INFO no JSON', 'Internal', /^SyntaxError: /],
 ] as const) {
-  test(`"${said}" cannot be read, and ends the connection`, async (context) => {
+  test(`"${response}" cannot be read, and ends the connection`, async (context) => {
     const { broker, lost } = await connected(context);
-    broker.end(`${said}\r\n`);
+    broker.end(`${response}\r\n`);
     assert.equal((await lost).code, code);
     assert.match((await lost).message, message);
   });

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
-import { playedTrainerProcess } from '../testing/played-trainer-process.ts';
-import { type Ending, endAfter } from './ending.ts';
+import { fakeTrainerProcess } from '../testing/played-trainer-process.ts';
+import { type ShutdownOptions, shutDownAfter } from './ending.ts';
 
 const log = createLogger({ name: 'test', level: 'silent' });
 
-function ended(context: TestContext, outcome: string | Error, given: Partial<Ending> = {}) {
-  const played = playedTrainerProcess(context);
+function ended(context: TestContext, outcome: string | Error, given: Partial<ShutdownOptions> = {}) {
+  const played = fakeTrainerProcess(context);
   const { own, link, note } = played;
   const training = typeof outcome === 'string' ? Promise.resolve(outcome) : Promise.reject(outcome);
   const ending = { link, log, isReplaced: false, wasAsked: () => false, yieldProcessor: () => note('yield'), ...given };
-  void endAfter(own, training, ending).then(own.exit);
+  void shutDownAfter(own, training, ending).then(own.exit);
   return played;
 }
 

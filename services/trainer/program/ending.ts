@@ -4,9 +4,9 @@ import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { exitStatus } from './exit-status.ts';
-import { toBeTakenAway } from './signals.ts';
+import { awaitPodDeletion } from './signals.ts';
 
-export interface Ending {
+export interface ShutdownOptions {
   readonly link: CommsLink;
   readonly log: Logger;
   /** Whether another process is started when this one ends. */
@@ -18,28 +18,32 @@ export interface Ending {
 }
 
 /** Waits for the outcome of the training, and closes the link. Returns the exit status. */
-export async function endAfter(own: NodeJS.Process, training: Promise<string>, ending: Ending): Promise<number> {
-  const { link, log, isReplaced, wasAsked, yieldProcessor } = ending;
+export async function shutDownAfter(
+  own: NodeJS.Process,
+  training: Promise<string>,
+  options: ShutdownOptions,
+): Promise<number> {
+  const { link, log, isReplaced, wasAsked, yieldProcessor } = options;
   try {
     const outcome = await training;
     log.info({ outcome }, 'finished');
     if (outcome === 'Released') yieldProcessor();
     await link.close();
     // A pod that already received SIGTERM is terminating, and gets no further signal before SIGKILL.
-    if (isReplaced && !wasAsked()) await toBeTakenAway(own, outcome === 'Released');
+    if (isReplaced && !wasAsked()) await awaitPodDeletion(own, outcome === 'Released');
     return exitStatus.finished;
   } catch (thrown) {
     const error = toThawError(thrown);
     log.error({ code: error.code, err: error }, error.message);
     own.stderr.write(`error [${error.code}] ${error.message}\n`);
-    link.send({ failure: { code: error.code, message: error.message, ...momentOfFailure(error) } });
+    link.send({ failure: { code: error.code, message: error.message, ...failureLocation(error) } });
     await link.close();
     return exitStatus.failed;
   }
 }
 
 /** Extracts the stage, step and tensor from an error's data, where present. */
-function momentOfFailure({ data }: ThawError): { stage?: number; step?: number; tensor?: string } {
+function failureLocation({ data }: ThawError): { stage?: number; step?: number; tensor?: string } {
   return {
     ...(typeof data.stage === 'number' && { stage: data.stage }),
     ...(typeof data.step === 'number' && { step: data.step }),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { test } from 'node:test';
-import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { readEnvironment } from './environment.ts';
 
 const least = { THAW_COORDINATOR: 'a:1', XDG_CACHE_HOME: '/xdg' };
@@ -34,7 +34,7 @@ test('by default a trainer is named after its process, listens on loopback alone
 
 test('every variable is read', () => {
   assert.deepEqual(readEnvironment(all), {
-    ...{ coordinator: 'a:1', listen: everyAddress('[::]:2'), metricsListen: 'c:3' },
+    ...{ coordinator: 'a:1', listen: withIpv4Fallback('[::]:2'), metricsListen: 'c:3' },
     ...{ network: { ...direct, httpsProxy: 'd:4' }, name: 'trainer-1', logFile: 'log.jsonl', logLevel: 'debug' },
     ...{ cacheDirectory: '/cache', certificates: 'certs', dataFolder: 'data', token: 'token' },
     ...{ graceSeconds: 999_999, featureBytes: 5, diskBytes: 6, flipBitAfter: 40, ...off },

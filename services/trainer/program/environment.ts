@@ -2,8 +2,8 @@
 
 import os from 'node:os';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { everyAddress } from '@thaw/common/environment/every-address.ts';
-import { bytesIn, requiredIn } from '@thaw/common/environment/variables.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
+import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type NetworkEnvironment, networkEnvironment } from '@thaw/common/network/network-environment.ts';
@@ -50,7 +50,7 @@ export interface Environment {
 
 /** Throws SettingInvalid. `env` is the process environment, which only main.ts reads. */
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
-  const coordinator = requiredIn(env, 'THAW_COORDINATOR', 'the host:port of a coordinator');
+  const coordinator = requiredVariable(env, 'THAW_COORDINATOR', 'the host:port of a coordinator');
   const memory = process.constrainedMemory();
   const available = memory && memory < os.totalmem() ? memory : os.totalmem();
   const name = env.THAW_TRAINER_NAME ?? `trainer-${process.pid}`;
@@ -65,9 +65,9 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     token: env.THAW_TOKEN?.trim() || null,
     flipBitAfter: flipBitAfter(env, name),
     graceSeconds: env.THAW_GRACE_SECONDS ? secondsIn(env.THAW_GRACE_SECONDS) : graceSecondsDefault,
-    featureBytes: bytesIn(env, 'THAW_FEATURE_BYTES') ?? available * featureMemoryShare,
-    diskBytes: bytesIn(env, 'THAW_DISK_BYTES'),
-    listen: everyAddress(env.THAW_TRAINER_LISTEN || '127.0.0.1:0'),
+    featureBytes: bytesVariable(env, 'THAW_FEATURE_BYTES') ?? available * featureMemoryShare,
+    diskBytes: bytesVariable(env, 'THAW_DISK_BYTES'),
+    listen: withIpv4Fallback(env.THAW_TRAINER_LISTEN || '127.0.0.1:0'),
     metricsListen: metricsListen(env),
     isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
     isGuest: env.THAW_GUEST === '1',

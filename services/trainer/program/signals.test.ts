@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { playedProcess } from '@thaw/common/testing/played-process.ts';
-import { playedTrainerProcess } from '../testing/played-trainer-process.ts';
-import { leaveEarly, leaveWhenAsked } from './signals.ts';
+import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeTrainerProcess } from '../testing/played-trainer-process.ts';
+import { exitOnEarlySigterm, leaveOnSignal } from './signals.ts';
 
 const alone = { launched: false, graceSeconds: 30 };
 const leaving = (reason: string) => [['send', { goodbye: { appliedStep: 7, reason } }], ['closed'], ['exit', 143]];
@@ -14,8 +14,8 @@ test('SIGTERM ends a trainer at once only while it starts on a cluster', async (
     [true, true, []],
     [false, false, []],
   ] as const) {
-    const { own, happened } = playedProcess();
-    const started = leaveEarly(own, { isReplaced });
+    const { own, happened } = fakeProcess();
+    const started = exitOnEarlySigterm(own, { isReplaced });
     if (hasStarted) started();
     own.emit('SIGTERM');
     assert.deepEqual(await happened(), expected);
@@ -28,8 +28,8 @@ test('the first signal asks the coordinator, and any second one ends the process
     ['SIGINT', 'SIGINT'],
     ['SIGINT', 'SIGTERM'],
   ] as const) {
-    const { own, link, happened } = playedTrainerProcess(context);
-    const wasAsked = leaveWhenAsked(own, link, alone);
+    const { own, link, happened } = fakeTrainerProcess(context);
+    const wasAsked = leaveOnSignal(own, link, alone);
     assert.equal(wasAsked(), false);
     own.emit(first);
     assert.deepEqual([await happened(), wasAsked()], [[['ask', first]], true]);
@@ -45,8 +45,8 @@ test('an unreleased trainer leaves 5 s before SIGKILL, or after half its grace p
     [9, 4.5],
     [1, 0.5],
   ] as const) {
-    const { own, link, happened, within } = playedTrainerProcess(context);
-    leaveWhenAsked(own, link, { ...alone, graceSeconds });
+    const { own, link, happened, within } = fakeTrainerProcess(context);
+    leaveOnSignal(own, link, { ...alone, graceSeconds });
     own.emit('SIGTERM');
     await happened();
     assert.deepEqual(await within(seconds * 1000 - 1), []);
@@ -56,8 +56,8 @@ test('an unreleased trainer leaves 5 s before SIGKILL, or after half its grace p
 
 test('a trainer without a coordinator leaves on its own', async (context) => {
   for (const isHeard of [async () => false, () => Promise.reject(new Error('the comms thread ended'))]) {
-    const { own, link, happened } = playedTrainerProcess(context, isHeard);
-    leaveWhenAsked(own, link, alone);
+    const { own, link, happened } = fakeTrainerProcess(context, isHeard);
+    leaveOnSignal(own, link, alone);
     own.emit('SIGINT');
     assert.deepEqual(await happened(), [['ask', 'SIGINT'], ...leaving('SIGINT')]);
   }
@@ -68,8 +68,8 @@ test('the end of stdin means that the launcher is gone, where there is one', asy
     [true, leaving('the launcher is gone')],
     [false, []],
   ] as const) {
-    const { own, stdin, link, happened } = playedTrainerProcess(context);
-    leaveWhenAsked(own, link, { ...alone, launched });
+    const { own, stdin, link, happened } = fakeTrainerProcess(context);
+    leaveOnSignal(own, link, { ...alone, launched });
     assert.deepEqual([await happened(), stdin.readableFlowing], [[], launched || null]);
     await once(stdin.destroy(), 'close');
     assert.deepEqual(await happened(), expected);
@@ -77,10 +77,10 @@ test('the end of stdin means that the launcher is gone, where there is one', asy
 });
 
 test('a launcher that exited during startup is noticed, and goodbye is sent once', async (context) => {
-  const { own, stdin, link, happened } = playedTrainerProcess(context, async () => false);
+  const { own, stdin, link, happened } = fakeTrainerProcess(context, async () => false);
   await once(stdin.destroy(), 'close');
   const close = () => new Promise<void>(() => undefined);
-  leaveWhenAsked(own, { ...link, close }, { ...alone, launched: true });
+  leaveOnSignal(own, { ...link, close }, { ...alone, launched: true });
   own.emit('SIGTERM');
   assert.deepEqual(await happened(), [leaving('the launcher is gone')[0], ['ask', 'SIGTERM']]);
 });

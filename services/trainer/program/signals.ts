@@ -11,17 +11,17 @@ import { exitStatus } from './exit-status.ts';
 const goodbyeSeconds = 5;
 
 /** How long a released trainer waits for its pod to be deleted. */
-const letGoMilliseconds = 60_000;
+const releasedMilliseconds = 60_000;
 /** How long a trainer waits for pod deletion after the job has ended; far longer than deletion takes. */
 const doneMilliseconds = 86_400_000;
 
-type Signalled = Pick<NodeJS.Process, 'on' | 'once' | 'off' | 'exit' | 'stdin'>;
+type SignalTarget = Pick<NodeJS.Process, 'on' | 'once' | 'off' | 'exit' | 'stdin'>;
 
 /**
  * On a cluster, exits immediately on SIGTERM until the returned function is called. PID 1 in a container ignores
  * signals without a handler, so Kubernetes would otherwise wait out the grace period.
  */
-export function leaveEarly(own: Signalled, { isReplaced }: Pick<Environment, 'isReplaced'>): () => void {
+export function exitOnEarlySigterm(own: SignalTarget, { isReplaced }: Pick<Environment, 'isReplaced'>): () => void {
   const leave = (): never => own.exit(exitStatus.asked);
   if (isReplaced) own.once('SIGTERM', leave);
   return () => void own.off('SIGTERM', leave);
@@ -33,8 +33,8 @@ export function leaveEarly(own: Signalled, { isReplaced }: Pick<Environment, 'is
  * coordinator, or is not released in time. It exits immediately if its launcher is gone or a second signal arrives.
  * Returns a function that reports whether a signal was received.
  */
-export function leaveWhenAsked(
-  own: Signalled,
+export function leaveOnSignal(
+  own: SignalTarget,
   link: CommsLink,
   { launched, graceSeconds }: Pick<Environment, 'launched' | 'graceSeconds'>,
 ): () => boolean {
@@ -73,7 +73,7 @@ export function leaveWhenAsked(
  * Waits for the pod to be deleted. A released trainer may be needed again before that, so it exits after a timeout and
  * is restarted.
  */
-export async function toBeTakenAway(own: Signalled, isLetGo: boolean): Promise<void> {
+export async function awaitPodDeletion(own: SignalTarget, isReleased: boolean): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) own.on(signal, () => own.exit(exitStatus.finished));
-  await new Promise((resolve) => setTimeout(resolve, isLetGo ? letGoMilliseconds : doneMilliseconds));
+  await new Promise((resolve) => setTimeout(resolve, isReleased ? releasedMilliseconds : doneMilliseconds));
 }

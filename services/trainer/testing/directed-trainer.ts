@@ -18,7 +18,7 @@ import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { serveAlone } from '../collective/alone.ts';
+import { serveSingleMember } from '../collective/alone.ts';
 import { startCollectiveHost } from '../collective/host.ts';
 import type { ToHost } from '../collective/messages.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
@@ -134,7 +134,7 @@ async function collectivePorts(context: TestContext, welcome: Welcome__Output, s
   const channels = [new MessageChannel(), new MessageChannel()];
   const served = channels.map(({ port2 }) => port2);
   if (welcome.natsUrl === '') {
-    for (const port of served) serveAlone(port);
+    for (const port of served) serveSingleMember(port);
     // Ports left open by a failed trainer would keep the process alive.
     context.after(() => {
       for (const { port1 } of channels) {

@@ -1,7 +1,7 @@
 // A synthetic model for training tests: convolutions with batch normalization and a residual connection, and a
 // multilayer head with dropout. All weights and statistics are random, so that no value is trivially 0 or 1.
 
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { type Graph, graphVersion, type Layer, type Tensor, type Weights } from '@thaw/common/model/graph.ts';
 import { addLayer, type NewLayer } from '@thaw/common/model/infer.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
@@ -9,7 +9,7 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 export const smallClasses = 4;
 export const smallSide = 10;
 
-export const smallPreprocessing: PictureSettings = {
+export const smallPreprocessing: ImageSettings = {
   height: smallSide,
   width: smallSide,
   resize: 'squash',
@@ -50,7 +50,7 @@ export function smallGraph(side = smallSide): Graph {
   return { version: graphVersion, layers: [...layers.values()], input: 'backbone/input', output: 'head/output' };
 }
 
-export function drawnWeights(graph: Graph, seed = 5): Weights {
+export function randomWeights(graph: Graph, seed = 5): Weights {
   const specs = graph.layers.flatMap(({ weights }) => weights);
   return new Map(
     specs.map(({ name, shape, role }): [string, Tensor] => {
@@ -65,7 +65,7 @@ export function drawnWeights(graph: Graph, seed = 5): Weights {
 }
 
 /** Random pixels for a sample's id, [smallSide, smallSide, 3]. */
-export function drawnPixels(id: string): Uint8Array {
+export function randomPixels(id: string): Uint8Array {
   const stream = keyedStream(5, 'probe', id);
   return Uint8Array.from({ length: smallSide * smallSide * 3 }, () => stream.below(256));
 }

@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { chanceOf } from '../../sim/chance.ts';
+import { seededRandom } from '../../sim/chance.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { writeChaosJob } from './chaos-job.ts';
 import type { Fault } from './fault.ts';
@@ -39,7 +39,7 @@ describe('a run with one fault after the other', { skip: await skipWithoutEngine
   after(() => rm(folder, { recursive: true, force: true }));
 
   it('has the bits of one that nobody disturbed, and loses only whom something was done to', async (context) => {
-    const planned = faults.map(([when, fault], i) => ({ fault, when, chance: chanceOf(seed + i, 'pace') }));
+    const planned = faults.map(([when, fault], i) => ({ fault, when, chance: seededRandom(seed + i, 'pace') }));
     const schedule: Schedule = { seed, trainers: 2, planned };
     const place = { folder, ownNetwork: false, ownDisks: false };
     const [calm, struck] = await Promise.all([

@@ -1,6 +1,6 @@
 // What a fault is: something that is done to a run under way, that ends by itself, and that the run has to outlive.
 
-import type { Chance } from '../../sim/chance.ts';
+import type { SeededRandom } from '../../sim/chance.ts';
 import type { RunUnderTest } from './run-under-test.ts';
 
 export interface Struck {
@@ -17,7 +17,7 @@ export interface Fault {
   /** False on a machine, or for a user, that cannot do it. */
   isPossible(): Promise<boolean>;
   /** Null where there is nothing to do it to. */
-  strike(run: RunUnderTest, chance: Chance): Promise<Struck | null>;
+  strike(run: RunUnderTest, chance: SeededRandom): Promise<Struck | null>;
 }
 
 export const always = async (): Promise<boolean> => true;

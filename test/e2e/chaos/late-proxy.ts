@@ -6,11 +6,11 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { chanceOf } from '../../sim/chance.ts';
+import { seededRandom } from '../../sim/chance.ts';
 import { loopback, ownAddress } from './network.ts';
 
 const [seed = 0, least = 0, most = 0, ...ports] = process.argv.slice(2).map(Number);
-const chance = chanceOf(seed, 'network');
+const chance = seededRandom(seed, 'network');
 
 const listening = await Promise.all(ports.map(standFor));
 process.stdout.write(`${listening.join(' ')}\n`);

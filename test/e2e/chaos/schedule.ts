@@ -1,14 +1,14 @@
 // What is done to a run, and when: drawn from a seed. A moment is a step, or something that the run says (it evaluates,
 // stores, forms a generation), and some milliseconds after it.
 
-import { type Chance, chanceOf } from '../../sim/chance.ts';
+import { type SeededRandom, seededRandom } from '../../sim/chance.ts';
 import type { Fault } from './fault.ts';
 
 export interface Planned {
   readonly fault: Fault;
   readonly when: Moment;
   /** The random numbers that the fault itself draws. */
-  readonly chance: Chance;
+  readonly chance: SeededRandom;
 }
 
 export type Moment = { readonly delayMilliseconds: number } & (
@@ -36,18 +36,18 @@ const eventKindsRare = ['snapshotStored', 'stageStarted', 'trainerLost'] as cons
 
 /** The same for the same seed, faults and job; `steps` of the whole job. */
 export function drawSchedule(seed: number, faults: readonly Fault[], steps: number): Schedule {
-  const chance = chanceOf(seed, 'faults');
+  const chance = seededRandom(seed, 'faults');
   const count = chance.between(1, faultsMax);
   const trainers = chance.between(1, trainersMax);
   const planned = Array.from({ length: count }, (_, i) => ({
     fault: chance.pick(faults),
     when: drawMoment(chance, steps),
-    chance: chanceOf(seed * faultsMax + i, 'pace'),
+    chance: seededRandom(seed * faultsMax + i, 'pace'),
   }));
   return { seed, trainers, planned };
 }
 
-function drawMoment(chance: Chance, steps: number): Moment {
+function drawMoment(chance: SeededRandom, steps: number): Moment {
   const delayMilliseconds = chance.between(0, delayMillisecondsMax);
   if (chance.happens(shareAtSteps)) {
     return { delayMilliseconds, step: chance.between(1, Math.floor(stepShareMax * steps)) };

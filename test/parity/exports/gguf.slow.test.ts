@@ -8,18 +8,18 @@ import { checkExports } from '@thaw/cli/export-check/check-exports.ts';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { madeDecoders, writeMadeResult } from '../../support/fixtures/made-decoders.ts';
+import { syntheticDecoders, writeSyntheticOutput } from '../../support/fixtures/made-decoders.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import type { TinyResult } from '../../support/fixtures/tiny-result.ts';
 import { pythonWith } from '../../support/python.ts';
 import { withReplaced } from '../../support/replaced-bytes.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 
-type Name = keyof typeof madeDecoders;
+type Name = keyof typeof syntheticDecoders;
 
 const python = await pythonWith(['gguf==0.19.0', 'numpy==2.3.5']);
 const skip = skipWithoutLlamaCpp() || (await skipWithoutTensorflow());
-const names = Object.keys(madeDecoders) as Name[];
+const names = Object.keys(syntheticDecoders) as Name[];
 const endings: (() => Promise<void>)[] = [];
 const results = new Map<Name, TinyResult>();
 const resultOf = (name: Name): TinyResult => results.get(name) ?? assert.fail(name);
@@ -29,7 +29,7 @@ let folder = '';
 before(async () => {
   folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   for (const name of names)
-    results.set(name, await writeMadeResult(path.join(folder, name), madeDecoders[name], ['gguf']));
+    results.set(name, await writeSyntheticOutput(path.join(folder, name), syntheticDecoders[name], ['gguf']));
 });
 after(async () => {
   for (const ending of endings) await ending();
@@ -42,7 +42,7 @@ it('the package gguf reads every file', { skip: typeof python === 'string' && py
   for (const [i, name] of names.entries()) {
     const { settings, tensors, unknown } = files[i];
     const { weights } = resultOf(name);
-    const { tokenizer } = madeDecoders[name];
+    const { tokenizer } = syntheticDecoders[name];
     assert.deepEqual(unknown, [], name);
     assert.equal(settings['tokenizer.ggml.pre'], tokenizer.endsWith('pieces') ? 'default' : tokenizer);
     const table = weights.get('backbone/tokens/embeddings') ?? assert.fail('no table');
@@ -51,7 +51,7 @@ it('the package gguf reads every file', { skip: typeof python === 'string' && py
     assert.equal('output.weight' in tensors, weights.has('backbone/vocabulary/kernel'), name);
     assert.deepEqual(tensors['blk.1.ffn_down.weight'].shape, weights.get('backbone/block_1_mlp2/kernel')?.shape.toReversed()); // biome-ignore format: one line of thought
     const ends = settings['tokenizer.ggml.eos_token_ids'].map((id: number) => settings['tokenizer.ggml.tokens'][id]);
-    assert.deepEqual(ends, 'template' in madeDecoders[name] ? ['</s>', '<over>'] : ['</s>'], name);
+    assert.deepEqual(ends, 'template' in syntheticDecoders[name] ? ['</s>', '<over>'] : ['</s>'], name);
   }
 });
 

@@ -14,7 +14,7 @@ import { writePieces } from '@thaw/models/large-fields.ts';
 import { onnxFile } from '@thaw/models/onnx/write-onnx.ts';
 import { samples } from '@thaw/models/program/open-sizes.ts';
 import type { Program } from '@thaw/models/program/program.ts';
-import { recordNetwork } from '@thaw/models/program/record-network.ts';
+import { recordModel } from '@thaw/models/program/record-network.ts';
 import { startRecording } from '@thaw/models/program/recording.ts';
 import { opsForLayers, recordingOps } from '@thaw/models/program/recording-ops.ts';
 import { inputValue } from '@thaw/models/program/values.ts';
@@ -40,11 +40,11 @@ function programOf(all: readonly (typeof cases)[number][]): Program {
     const input = inputValue({ name: `input${i}`, shape: [samples, ...inputShapeOf(graph)] });
     const recording = startRecording({ input });
     const ops = opsForLayers(recordingOps(recording));
-    const { output } = recordNetwork({ ...recording, graph, weights: caseValues(one).weights, input, ops });
+    const { output } = recordModel({ ...recording, graph, weights: caseValues(one).weights, input, ops });
     return { input, output };
   });
   return {
-    open: new Map([[samples, 'batch']]),
+    dynamicAxes: new Map([[samples, 'batch']]),
     inputs: parts.map(({ input }) => input),
     outputs: Object.fromEntries(parts.map(({ output }, i) => [`output${i}`, output])),
   };

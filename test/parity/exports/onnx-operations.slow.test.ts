@@ -22,13 +22,13 @@ test('ONNX operators', { skip: typeof python === 'string' && python }, async (co
   if (typeof python === 'string') return;
   const baseDirectory = await temporaryFolder(context);
   const script = path.join(import.meta.dirname, 'onnx_operations.py');
-  const { pictures, cases } = JSON.parse(await python.run(script, [baseDirectory])) as Written;
+  const { pictures: images, cases } = JSON.parse(await python.run(script, [baseDirectory])) as Written;
   const isTried = (operation: string): boolean => cases.some(({ name }) => new RegExp(`= ${operation}[<(]`).test(name));
   assert.deepEqual(Object.keys(operations).filter((operation) => !isTried(operation)), []); // biome-ignore format: a line
   for (const { name, file, expected } of cases) {
     await context.test(name, async () => {
       const network = await openModelSource(`file:${file}`, { baseDirectory });
-      const found = await outputOf(network, { shape: [2, 7, 6, 3], data: Float32Array.from(pictures) });
+      const found = await outputOf(network, { shape: [2, 7, 6, 3], data: Float32Array.from(images) });
       const distance = relativeDistance(found, expected);
       assert.ok(found.length === expected.length && distance <= tolerance, `${distance} of its norm apart`);
     });

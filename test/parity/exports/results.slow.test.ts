@@ -7,7 +7,12 @@ import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { predictCommand } from '../../../services/cli/commands/predict.ts';
 import { capturedWorld } from '../../../services/cli/testing/captured-world.ts';
-import { answerDistance, exportedAnswers, exportPythons, type Program } from '../../support/exported-answers.ts';
+import {
+  exportedPredictions,
+  exportPythons,
+  type Program,
+  predictionDistance,
+} from '../../support/exported-answers.ts';
 import { type TinyResultOptions, writeTinyResult } from '../../support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../support/fixtures/tiny-shapes.ts';
 import { textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
@@ -42,7 +47,7 @@ after(() => rm(folder, { recursive: true, force: true }));
 async function predicted(own: string, files: readonly string[]): Promise<object[]> {
   const world = capturedWorld({ cwd: own, cacheDirectory: path.join(folder, 'cache') });
   await predictCommand(world).parseAsync(['out', ...files, '--json', '--engine', 'cpu'], { from: 'user' });
-  const lines = world.written().trim().split('\n').map((line) => JSON.parse(line) as { file: string }); // biome-ignore format: one chain
+  const lines = world.stdoutText().trim().split('\n').map((line) => JSON.parse(line) as { file: string }); // biome-ignore format: one chain
   return lines.map(({ file: _, ...fields }) => fields);
 }
 
@@ -57,9 +62,9 @@ describe('exported models', { skip }, async () => {
   );
   for (const [program, python] of Object.entries(pythons)) {
     it(`match thaw predict in ${program}`, async () => {
-      const found = await exportedAnswers(program as Program, python, results.map(({ asked }) => asked)); // biome-ignore format: one line
+      const found = await exportedPredictions(program as Program, python, results.map(({ asked }) => asked)); // biome-ignore format: one line
       for (const [i, { name, expected }] of results.entries()) {
-        const distance = answerDistance(found[i], expected);
+        const distance = predictionDistance(found[i], expected);
         assert.ok(distance <= distanceMax, `${name}: ${distance}: ${JSON.stringify([found[i], expected])}`);
       }
     });

@@ -48,7 +48,8 @@ const skip = typeof pythons === 'string' ? pythons : false;
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-exported-texts-'));
 after(() => rm(folder, { recursive: true, force: true }));
 
-const graphOf = (facts: TextFacts, places: number) => textGraph(facts, { places, isPooled: true, hasTokenHead: true });
+const graphOf = (facts: TextFacts, places: number) =>
+  textGraph(facts, { sequenceLength: places, isPooled: true, hasTokenHead: true });
 
 function drawnWeights(facts: TextFacts): Weights {
   const specs = graphOf(facts, trained).layers.flatMap(({ weights }) => weights);

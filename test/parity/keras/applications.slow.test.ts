@@ -101,7 +101,7 @@ for (const one of cases) {
       let worst = 0;
       for (const path of cuts) {
         const output = keras.get(layerName(path)) as Tensor;
-        const variation = variationOverPictures(output);
+        const variation = variationOverImages(output);
         assert.ok(variation > variationMin, `${path}: varies by ${variation} over the pictures`);
         const distance = distanceOf(outputOf(source, before, path), output);
         assert.ok(distance <= tolerance, `${path}: ${distance.toExponential(1)} standard deviations apart`);
@@ -216,13 +216,13 @@ function deviation(values: ArrayLike<number>): number {
   return Math.sqrt(square);
 }
 
-function variationOverPictures({ shape, data }: Tensor): number {
-  const [pictures = 1] = shape;
-  const floats = data.length / pictures;
-  const values = new Float32Array(pictures);
+function variationOverImages({ shape, data }: Tensor): number {
+  const [images = 1] = shape;
+  const floats = data.length / images;
+  const values = new Float32Array(images);
   let sum = 0;
   for (let i = 0; i < floats; i++) {
-    for (let picture = 0; picture < pictures; picture++) values[picture] = data[picture * floats + i] as number;
+    for (let image = 0; image < images; image++) values[image] = data[image * floats + i] as number;
     sum += deviation(values);
   }
   return sum / floats;

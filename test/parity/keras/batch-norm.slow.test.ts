@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
@@ -17,12 +17,12 @@ import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
-import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
 import {
-  moveStatistics,
   pooledMoments,
   type StatisticsRule,
   shardStatistics,
+  updateRunningStatistics,
 } from '@thaw/trainer/train/state/batch-statistics.ts';
 import { holdStatistics, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
 import { kerasPython } from '../../support/keras.ts';
@@ -93,9 +93,9 @@ interface KerasAnswer {
 const python = await kerasPython();
 const skip = typeof python === 'string' && python;
 const graph = smallNormalisedGraph();
-const source = drawnWeights(graph);
+const source = randomWeights(graph);
 const ids = Array.from({ length: microBatch }, (_, i) => `sample ${i}`);
-const pixels = Buffer.concat(ids.map(drawnPicture));
+const pixels = Buffer.concat(ids.map(drawnImage));
 const labels = ids.map((_, i) => i % classes);
 let answers: Readonly<Record<string, KerasAnswer>> = {};
 
@@ -125,7 +125,7 @@ for (const kind of ['cpu', 'tensorflow'] as const) {
     for (const one of table) {
       it(one.name, async () => {
         const engine = await createEngine({ kind, threads: 1, gpus: 0 });
-        const model = engine.loadModel(graph, source, pictureInput(preprocessing));
+        const model = engine.loadModel(graph, source, imageInput(preprocessing));
         try {
           compare(one, model, answers[one.name] as KerasAnswer);
         } finally {
@@ -196,11 +196,11 @@ function moving(layout: StatisticsRule['layout'], moments: Float32Array, set: bo
   holdStatistics(state, statisticsNames(layout), source);
   const rule = { layout, reference: source, samplesMax: microBatch, contributionsMax: 1 };
   const pooled = pooledMoments(rule, shardStatistics(rule, moments, samples), samples);
-  moveStatistics(state, layout, { pooled, set });
+  updateRunningStatistics(state, layout, { pooled, set });
   return state;
 }
 
-const preprocessing: PictureSettings = {
+const preprocessing: ImageSettings = {
   height: side,
   width: side,
   resize: 'squash',
@@ -232,7 +232,7 @@ function smallNormalisedGraph(): Graph {
   return { version: graphVersion, layers: [...layers.values()], input: 'backbone/input', output: 'head/output' };
 }
 
-function drawnPicture(id: string): Uint8Array {
+function drawnImage(id: string): Uint8Array {
   const stream = keyedStream(5, 'probe', id);
   return Uint8Array.from({ length: side * side * 3 }, () => stream.below(256));
 }

@@ -12,7 +12,7 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { anySample, modalityOf } from '@thaw/common/tasks.ts';
-import { indexDataSet } from '@thaw/datasets/index-data-set.ts';
+import { indexDataset } from '@thaw/datasets/index-data-set.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -78,7 +78,7 @@ it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolera
 async function fewClips(): Promise<string> {
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
   const places = { baseDirectory: folder, cacheDirectory: cacheDirectory(process.env) };
-  const { manifest, root } = await indexDataSet({ source: 'example:camera-moves', split, of: anySample }, places);
+  const { manifest, root } = await indexDataset({ source: 'example:camera-moves', split, of: anySample }, places);
   const { paths, labels } = manifest.sets.train;
   const perClass = trainSamples / manifest.classes.length;
   const rows = manifest.classes.flatMap((name, label) => {

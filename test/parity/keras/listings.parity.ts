@@ -13,13 +13,13 @@ import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { indexDataSet } from '@thaw/datasets/index-data-set.ts';
+import { indexDataset } from '@thaw/datasets/index-data-set.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { parse, stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { pixelsOf } from '../../support/digits-job.ts';
-import { pictureSettingsOf } from '../../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../support/fixtures/picture-settings.ts';
 import { pythonWith } from '../../support/python.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { runThaw } from '../../support/thaw-process.ts';
@@ -28,7 +28,7 @@ const steps = 100;
 const lossTolerance = 1e-3;
 /** Tolerance for the weights, relative to the norm of Keras' total update. */
 const weightTolerance = 0.01;
-const pictureSize = 64;
+const imageSize = 64;
 const shards = 4;
 const microBatch = 16;
 /** Full batch: every step uses all samples of every shard. */
@@ -96,8 +96,8 @@ async function fullBatchJob(example: string, folder: string): Promise<unknown> {
     };
   };
   const { model, data, train } = job.spec;
-  await writeFile(path.join(folder, 'pictures.csv'), await fewPictures(data.source));
-  model.input.size = pictureSize;
+  await writeFile(path.join(folder, 'pictures.csv'), await fewImages(data.source));
+  model.input.size = imageSize;
   Object.assign(data, { source: 'file:pictures.csv', split: {}, shards });
   train.microBatch = microBatch;
   for (const stage of train.schedule.stages) stage.epochs = steps;
@@ -105,10 +105,10 @@ async function fullBatchJob(example: string, folder: string): Promise<unknown> {
 }
 
 /** Writes a class-balanced CSV with a split column. */
-async function fewPictures(source: string): Promise<string> {
+async function fewImages(source: string): Promise<string> {
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
   const places = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
-  const { manifest, root } = await indexDataSet({ source, split, of: anySample }, places);
+  const { manifest, root } = await indexDataset({ source, split, of: anySample }, places);
   const { paths, labels } = manifest.sets.train;
   const rows = ['path,label,split'];
   for (const [label, name] of manifest.classes.entries()) {
@@ -129,7 +129,7 @@ async function writeForKeras(
   const { job, manifest, weights } = prepared;
   const { labels } = manifest.sets.train;
   assert.equal(labels.length, trainSamples);
-  const { height, width } = pictureSettingsOf(job);
+  const { height, width } = imageSettingsOf(job);
   const pixels = new Float32Array(trainSamples * height * width * 3);
   const loader = pixelsOf(prepared);
   const block = 32;

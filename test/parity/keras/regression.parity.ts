@@ -7,7 +7,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
@@ -93,7 +93,7 @@ async function writeForKeras(): Promise<void> {
     ['labels', { shape: [trainSamples], data: Float32Array.from(manifest.sets.train.labels) }],
   ]);
   await writeFile(path.join(folder, 'batch.safetensors'), writeSafetensors(batch));
-  const unit = networkOutput(graph).scale.scale;
+  const unit = modelOutput(graph).scale.scale;
   await writeFile(path.join(folder, 'request.json'), JSON.stringify({ steps, learningRate, unit, scale, mean, std }));
   await writeKerasArchive(path.join(folder, 'start.keras'), { graph, weights, metadata: {} as never }, new Date(0));
 }

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { judgeAnswer } from '@thaw/common/objectives/question-answering/squad-figures.ts';
+import { scoreAnswer } from '@thaw/common/objectives/question-answering/squad-figures.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { recorded } from './recorded.ts';
 
@@ -30,7 +30,7 @@ it('exact match and F1 agree with the SQuAD script', () => {
   assert.equal(golden.length, drawn.length);
   for (const [place, [exact, f1]] of golden.entries()) {
     const { answer, right } = drawn[place] as Drawn;
-    const found = judgeAnswer(answer, right);
+    const found = scoreAnswer(answer, right);
     assert.equal(found.exact, exact, JSON.stringify(drawn[place]));
     assert.ok(Math.abs(found.f1 - f1) < 1e-12, `${JSON.stringify(drawn[place])}: ${found.f1}; expected ${f1}`);
   }

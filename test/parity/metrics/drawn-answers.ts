@@ -30,7 +30,7 @@ export function drawnBoxes(set: number, scores: number): DrawnBoxes {
     height * between(stream, 0.75, 1.3),
   ];
   const score = (): number => Math.fround((1 + stream.below(scores)) / (scores + 1));
-  const pictures = times(1 + stream.below(12), () => {
+  const images = times(1 + stream.below(12), () => {
     const truths = times(stream.below(9), () => {
       return { label: stream.below(classes), box: anywhere(), isCrowd: stream.uniform() < 0.1 };
     });
@@ -42,7 +42,7 @@ export function drawnBoxes(set: number, scores: number): DrawnBoxes {
     const wrong = times(wrongs, () => ({ label: stream.below(classes), box: anywhere(), score: score() }));
     return { truths, found: [...found, ...wrong] };
   });
-  return { classes, pictures };
+  return { classes, pictures: images };
 }
 
 export interface DrawnMasks {
@@ -59,12 +59,12 @@ export function drawnMasks(set: number): DrawnMasks {
   const [classes, width, height] = [2 + stream.below(6), 3 + stream.below(6), 3 + stream.below(6)];
   const [known, given] = [1 + stream.below(classes), 1 + stream.below(classes)];
   const right = stream.uniform();
-  const pictures = times(1 + stream.below(4), () => {
+  const images = times(1 + stream.below(4), () => {
     const truth = times(width * height, () => (stream.uniform() < 0.1 ? 255 : stream.below(known)));
     const found = truth.map((label) => (label !== 255 && stream.uniform() < right ? label : stream.below(given)));
     return { truth, found };
   });
-  return { classes, width, height, pictures };
+  return { classes, width, height, pictures: images };
 }
 
 export function times<T>(count: number, make: () => T): T[] {

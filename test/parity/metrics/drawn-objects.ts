@@ -16,13 +16,13 @@ export interface DrawnObject {
   readonly score: number;
 }
 
-export interface DrawnPicture {
+export interface DrawnImage {
   readonly truths: readonly DrawnObject[];
   readonly found: readonly DrawnObject[];
 }
 
 /** Includes crowds, objects without labeled keypoints, and images that exceed the detection limit. */
-export function drawnObjects(set: number): DrawnPicture[] {
+export function drawnObjects(set: number): DrawnImage[] {
   const stream = keyedStream(7, 'probe', 'objects', set);
   const score = (): number => Math.fround(between(stream, 0.01, 0.99));
   const near = (truth: DrawnObject): DrawnObject => {

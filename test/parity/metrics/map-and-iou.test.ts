@@ -6,20 +6,20 @@ import { describe, it } from 'node:test';
 import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
 import {
   averagePrecisions,
-  type BoxFigures,
-  boxFigures,
+  type BoxMetrics,
+  boxMetrics,
   countBoxes,
 } from '@thaw/common/objectives/object-detection/average-precision.ts';
-import { judged } from '@thaw/common/objectives/object-detection/match-boxes.ts';
-import { type Asked, unscaled } from '@thaw/common/objectives/objective.ts';
-import { maskCounting, maskMetrics } from '@thaw/common/objectives/semantic-segmentation/overlap.ts';
+import { matchBoxes } from '@thaw/common/objectives/object-detection/match-boxes.ts';
+import { type EvaluationRequest, unscaled } from '@thaw/common/objectives/objective.ts';
+import { maskAccumulator, maskMetrics } from '@thaw/common/objectives/semantic-segmentation/overlap.ts';
 import { type DrawnBoxes, type DrawnMasks, drawnBoxes, drawnMasks } from './drawn-answers.ts';
 import { recorded } from './recorded.ts';
 
 interface Golden {
   /** Null where no class has an object, or nothing was found. */
-  readonly boxes: readonly (BoxFigures | null)[];
-  readonly tied: readonly (BoxFigures | null)[];
+  readonly boxes: readonly (BoxMetrics | null)[];
+  readonly tied: readonly (BoxMetrics | null)[];
   readonly masks: readonly { readonly meanIou: number; readonly pixelAccuracy: number }[];
 }
 
@@ -38,33 +38,33 @@ const golden = await recorded<Golden>('map-and-iou', drawn, [
 ]);
 
 /** Each image is a separate partial result, merged in reverse order. */
-function figuresOfBoxes({ classes, pictures }: DrawnBoxes): BoxFigures {
-  const parts = pictures.map(({ truths, found }) => {
+function figuresOfBoxes({ classes, pictures: images }: DrawnBoxes): BoxMetrics {
+  const parts = images.map(({ truths, found }) => {
     const part = newTally();
     for (let label = 0; label < classes; label++) {
       const own = truths.filter((truth) => truth.label === label);
       const wanted = own.map(({ box, isCrowd }) => ({ box, isIgnored: isCrowd }));
       const objects = own.filter(({ isCrowd }) => !isCrowd).length;
       const ofClass = found.filter((one) => one.label === label);
-      countBoxes(part, label, { found: judged(ofClass, wanted), objects });
+      countBoxes(part, label, { found: matchBoxes(ofClass, wanted), objects });
     }
     return part.totals();
   });
-  return boxFigures(averagePrecisions(addTotals(parts.reverse()).counts, classes));
+  return boxMetrics(averagePrecisions(addTotals(parts.reverse()).counts, classes));
 }
 
-function figuresOfMasks({ classes, width, height, pictures }: DrawnMasks) {
-  const asked = { outputs: classes, grid: { width, height }, scale: unscaled } as Asked;
-  const parts = pictures.map(({ truth, found }, sample) => {
+function figuresOfMasks({ classes, width, height, pictures: images }: DrawnMasks) {
+  const asked = { outputs: classes, grid: { width, height }, scale: unscaled } as EvaluationRequest;
+  const parts = images.map(({ truth, found }, sample) => {
     const outputs = Float32Array.from({ length: found.length * classes }, (_, i) => {
       return found[Math.floor(i / classes)] === i % classes ? 1 : 0;
     });
     const part = newTally();
     const label = { kind: 'mask', width, height, classes: Uint8Array.from(truth) } as const;
-    maskCounting(asked).add(part, { sample, label, loss: 0, outputs });
+    maskAccumulator(asked).add(part, { sample, label, loss: 0, outputs });
     return part.totals();
   });
-  return maskMetrics({ ...addTotals(parts.reverse()), count: pictures.length, badSamples: 0 }, asked);
+  return maskMetrics({ ...addTotals(parts.reverse()), count: images.length, badSamples: 0 }, asked);
 }
 
 describe('detection and segmentation metrics', () => {

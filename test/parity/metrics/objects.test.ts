@@ -2,29 +2,29 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runsText } from '@thaw/common/data/coco-runs.ts';
-import { countsOf } from '@thaw/common/data/outline.ts';
+import { encodeCocoRle } from '@thaw/common/data/coco-runs.ts';
+import { rleCountsOf } from '@thaw/common/data/outline.ts';
 import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
-import { byPixels } from '@thaw/common/objectives/instance-segmentation/outlines.ts';
-import { bySimilarity } from '@thaw/common/objectives/keypoints/similarity.ts';
-import type { Point } from '@thaw/common/objectives/label.ts';
+import { maskIouMeasure } from '@thaw/common/objectives/instance-segmentation/outlines.ts';
+import { oksMeasure } from '@thaw/common/objectives/keypoints/similarity.ts';
+import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import {
   averagePrecisions,
-  type BoxFigures,
-  boxFigures,
+  type BoxMetrics,
+  boxMetrics,
   countBoxes,
 } from '@thaw/common/objectives/object-detection/average-precision.ts';
-import { judgedObjects, type Measure } from '@thaw/common/objectives/object-detection/beside-boxes.ts';
-import type { FoundBox } from '@thaw/common/objectives/object-detection/found-boxes.ts';
-import { objectOutline } from '@thaw/datasets/formats/annotations/instance-masks/object-outline.ts';
+import { type MatchMeasure, matchObjects } from '@thaw/common/objectives/object-detection/beside-boxes.ts';
+import type { PredictedBox } from '@thaw/common/objectives/object-detection/found-boxes.ts';
+import { rasterizeInstance } from '@thaw/datasets/formats/annotations/instance-masks/object-outline.ts';
 import { cocoPerson } from '@thaw/datasets/formats/annotations/keypoints/coco-person.ts';
-import { type DrawnObject, type DrawnPicture, drawnObjects, drawnPolygon, size } from './drawn-objects.ts';
+import { type DrawnImage, type DrawnObject, drawnObjects, drawnPolygon, size } from './drawn-objects.ts';
 import { recorded } from './recorded.ts';
 
 interface Golden {
   /** Null where no class has an object, or nothing was found. */
-  readonly keypoints: readonly (BoxFigures | null)[];
-  readonly segm: readonly (BoxFigures | null)[];
+  readonly keypoints: readonly (BoxMetrics | null)[];
+  readonly segm: readonly (BoxMetrics | null)[];
   readonly polygons: readonly string[];
 }
 
@@ -32,7 +32,7 @@ const sets = Array.from({ length: 200 }, (_, set) => drawnObjects(set));
 const polygons = Array.from({ length: 200 }, (_, number) => drawnPolygon(number));
 const golden = await recorded<Golden>('objects', { size, sets, polygons }, ['numpy==2.4.6', 'pycocotools==2.0.11']);
 
-const outlineOf = (polygon: readonly number[]) => objectOutline({ polygons: [polygon], edges: [0, 0, 0, 0] }, size);
+const outlineOf = (polygon: readonly number[]) => rasterizeInstance({ polygons: [polygon], edges: [0, 0, 0, 0] }, size);
 
 function objectOf({
   category_id: label,
@@ -40,30 +40,30 @@ function objectOf({
   keypoints,
   area,
   ...more
-}: DrawnObject): FoundBox {
-  const points = cocoPerson.names.map((_, point) => keypoints.slice(3 * point, 3 * point + 3) as unknown as Point);
+}: DrawnObject): PredictedBox {
+  const points = cocoPerson.names.map((_, point) => keypoints.slice(3 * point, 3 * point + 3) as unknown as Keypoint);
   const [edges, outline] = [[x, y, x + width, y + height] as const, outlineOf(more.polygon)];
   return { label, edges, isIgnored: more.iscrowd === 1, score: more.score, pose: { points, area }, outline };
 }
 
-function figuresOf(pictures: readonly DrawnPicture[], measure: Measure): BoxFigures {
-  const parts = pictures.map(({ truths, found }) => {
+function figuresOf(images: readonly DrawnImage[], measure: MatchMeasure): BoxMetrics {
+  const parts = images.map(({ truths, found }) => {
     const part = newTally();
-    for (const [label, ofClass] of judgedObjects(found.map(objectOf), truths.map(objectOf), measure).entries())
+    for (const [label, ofClass] of matchObjects(found.map(objectOf), truths.map(objectOf), measure).entries())
       countBoxes(part, label, ofClass);
     return part.totals();
   });
-  return boxFigures(averagePrecisions(addTotals(parts).counts, 2));
+  return boxMetrics(averagePrecisions(addTotals(parts).counts, 2));
 }
 
 for (const [title, known, measure] of [
-  ['keypoint mAP', golden.keypoints, bySimilarity({ ...cocoPerson, mirrored: [] })],
-  ['mask mAP', golden.segm, byPixels],
+  ['keypoint mAP', golden.keypoints, oksMeasure({ ...cocoPerson, mirrored: [] })],
+  ['mask mAP', golden.segm, maskIouMeasure],
 ] as const) {
   test(`${title} matches pycocotools, including crowds`, () => {
     for (const [set, expected] of known.entries()) {
       if (expected === null) continue;
-      const { map, map50 } = figuresOf(sets[set] as DrawnPicture[], measure);
+      const { map, map50 } = figuresOf(sets[set] as DrawnImage[], measure);
       const difference = Math.abs(map - expected.map) + Math.abs(map50 - expected.map50);
       assert.ok(difference < 1e-12, `set ${set}: ${map} and ${map50}; expected ${JSON.stringify(expected)}`);
     }
@@ -73,7 +73,7 @@ for (const [title, known, measure] of [
 
 test('a polygon has the same pixels and RLE string as in pycocotools', () => {
   assert.deepEqual(
-    polygons.map((polygon) => runsText(countsOf(outlineOf(polygon), size.width))),
+    polygons.map((polygon) => encodeCocoRle(rleCountsOf(outlineOf(polygon), size.width))),
     golden.polygons,
   );
 });

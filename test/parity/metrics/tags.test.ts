@@ -6,9 +6,9 @@ import { it } from 'node:test';
 import { type EvaluationSums, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import { tagSet } from '@thaw/common/objectives/label.ts';
-import { f1Of, labelFigures } from '@thaw/common/objectives/multi-label/evaluation.ts';
-import { manyLabels } from '@thaw/common/objectives/multi-label/many-labels.ts';
-import { type Outputs, unscaled } from '@thaw/common/objectives/objective.ts';
+import { f1Of, labelMetrics } from '@thaw/common/objectives/multi-label/evaluation.ts';
+import { multiLabel } from '@thaw/common/objectives/multi-label/many-labels.ts';
+import { type OutputSpec, unscaled } from '@thaw/common/objectives/objective.ts';
 import { type DrawnTags, drawnTags } from './drawn-answers.ts';
 import { recorded } from './recorded.ts';
 
@@ -20,15 +20,15 @@ interface Golden {
   readonly bestF1: readonly (number | null)[];
 }
 
-const { evaluation } = manyLabels;
+const { evaluation } = multiLabel;
 // Every other dataset has few distinct probabilities, to produce ties.
 const drawn = Array.from({ length: 300 }, (_, set) => drawnTags(set, set % 2 ? 6 : 2 ** 22));
 const golden = await recorded<readonly Golden[]>('tags', drawn, ['numpy==2.4.6', 'scikit-learn==1.9.0']);
 
 /** Sums the partial results of `members` trainers with interleaved samples, in reverse order. */
-function sumsOf({ samples }: DrawnTags, network: Outputs, members: number): EvaluationSums {
+function sumsOf({ samples }: DrawnTags, network: OutputSpec, members: number): EvaluationSums {
   const evaluated = Array.from({ length: members }, (_, member) => {
-    const counting = evaluation.counting({ ...network, temperatures: [], isTest: false, samples: samples.length });
+    const counting = evaluation.accumulator({ ...network, temperatures: [], isTest: false, samples: samples.length });
     const [part, own] = [newTally(), samples.map((one, sample) => ({ ...one, sample }))];
     const mine = own.filter(({ sample }) => sample % members === member);
     part.add('loss', 0);
@@ -63,7 +63,7 @@ it('a threshold gives its label the best F1 that any could, where enough samples
   let compared = 0;
   for (const [set, one] of drawn.entries()) {
     const network = { outputs: one.thresholds.length, scale: unscaled };
-    for (const [label, figures] of labelFigures(sumsOf(one, network, 1), network).entries()) {
+    for (const [label, figures] of labelMetrics(sumsOf(one, network, 1), network).entries()) {
       if (Math.min(figures.support, one.samples.length - figures.support) < 5) continue;
       const best = golden[set]?.bestF1[label] ?? Number.NaN;
       assert.ok(Math.abs(f1Of(figures) - best) < 1e-12, `set ${set}, label ${label}: ${f1Of(figures)}; ${best}`);

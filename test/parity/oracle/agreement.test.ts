@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { drawnPixels, drawnWeights, smallClasses, smallGraph } from '@thaw/trainer/testing/small-network.ts';
+import { randomPixels, randomWeights, smallClasses, smallGraph } from '@thaw/trainer/testing/small-network.ts';
 import { agreement, farthest } from './agreement.ts';
 import { mirrored } from './kinks.ts';
 import { type OracleWeights, oracleGradients } from './training.ts';
@@ -11,7 +11,12 @@ const tolerance = 1e-5;
 const layer = 'head/dense_1';
 const network = { graph: smallGraph(), seed: 1, scale: 1 / 255 };
 const sampleIds = ['a', 'b'];
-const shard = { pixels: Buffer.concat(sampleIds.map(drawnPixels)), labels: [0, smallClasses - 1], sampleIds, epoch: 0 };
+const shard = {
+  pixels: Buffer.concat(sampleIds.map(randomPixels)),
+  labels: [0, smallClasses - 1],
+  sampleIds,
+  epoch: 0,
+};
 
 before(async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
@@ -23,7 +28,7 @@ function onTheKink(): {
   unit: { shard: number; layer: string; index: number; distance: number };
 } {
   const trainable = selectTrainable(network.graph, ['head/**']).tensors.map(({ name }) => name);
-  const weights = drawnWeights(network.graph);
+  const weights = randomWeights(network.graph);
   const bias = weights.get(`${layer}/bias`)?.data as Float32Array;
   const index = 2;
   let distance = Number.NaN;

@@ -19,7 +19,7 @@ export interface Sampled {
 
 /** Tolerance in standard deviations of an output: float32 through fifty layers, against PyTorch in float64. */
 const tolerance = 1e-4;
-const pictures = 2;
+const images = 2;
 /** Stride of the sampled indices, which wrap around the output's length. */
 const step = 7919;
 
@@ -84,31 +84,31 @@ export function run(
 function input(graph: Graph): tf.Tensor {
   const [height = 0, width = 0, channels = 0] =
     graph.layers.find(({ path }) => path === graph.input)?.outputShape ?? [];
-  const shape = [pictures, channels, height, width];
-  const drawn = uniform('pictures', pictures * channels * height * width);
+  const shape = [images, channels, height, width];
+  const drawn = uniform('pictures', images * channels * height * width);
   return tf.transpose(tf.tensor(Float32Array.from(drawn, (value) => 4 * value - 2), shape), [0, 2, 3, 1]); // biome-ignore format: one picture
 }
 
-/** Asserts that an output matches PyTorch's within `apartMax` standard deviations. `name` labels the failure. */
+/** Asserts that an output matches PyTorch's within `maxError` standard deviations. `name` labels the failure. */
 export function assertSame(
   name: string,
   output: Output,
   { deviation, values }: Sampled,
-  apartMax: number = tolerance,
+  maxError: number = tolerance,
 ): void {
   assert.ok(deviation > 0.1, `${name}: nearly equal outputs show little`);
   for (const [i, value] of values.entries()) {
     const apart = Math.abs(atTorchPlace(output, (i * step) % output.data.length) - value);
-    assert.ok(apart <= apartMax * deviation, `${name}, value ${i}: ${apart} apart at a deviation of ${deviation}`);
+    assert.ok(apart <= maxError * deviation, `${name}, value ${i}: ${apart} apart at a deviation of ${deviation}`);
   }
 }
 
-/** `place` is a flat NCHW index. The output is NHWC, or has no spatial axes. */
-function atTorchPlace({ shape, data }: Output, place: number): number {
-  if (shape.length < 4) return data[place] as number;
+/** `flatIndex` is a flat NCHW index. The output is NHWC, or has no spatial axes. */
+function atTorchPlace({ shape, data }: Output, flatIndex: number): number {
+  if (shape.length < 4) return data[flatIndex] as number;
   const [, height = 0, width = 0, channels = 0] = shape;
   const area = height * width;
-  const picture = Math.floor(place / (area * channels));
-  const channel = Math.floor(place / area) % channels;
-  return data[(picture * area + (place % area)) * channels + channel] as number;
+  const image = Math.floor(flatIndex / (area * channels));
+  const channel = Math.floor(flatIndex / area) % channels;
+  return data[(image * area + (flatIndex % area)) * channels + channel] as number;
 }

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { timmNetworks } from '@thaw/models/torch/families.ts';
-import { distanceFrom, recordedNetworks } from '../../support/made-timm.ts';
+import { timmArchitectures } from '@thaw/models/torch/families.ts';
+import { distanceFrom, recordedModels } from '../../support/made-timm.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 
 const tolerance = 1e-3;
@@ -18,10 +18,10 @@ const compared = new Set([
   'vit_tiny_patch16_224', 'deit3_small_patch16_224', 'vit_small_patch14_reg4_dinov2',
   'vit_base_patch32_clip_quickgelu_224', 'vit_base_patch16_siglip_224', 'swin_tiny_patch4_window7_224',
 ]);
-const recorded = await recordedNetworks();
+const recorded = await recordedModels();
 
 describe('timm and transformers image models', { skip: await skipWithoutTensorflow() }, () => {
-  for (const [name, logits] of [...recorded].filter(([one]) => compared.has(one) || !timmNetworks.has(one))) {
+  for (const [name, logits] of [...recorded].filter(([one]) => compared.has(one) || !timmArchitectures.has(one))) {
     it(`${name} computes the same`, () => {
       const distance = distanceFrom(name, logits);
       assert.ok(distance <= tolerance, `${distance.toExponential(1)} apart`);
@@ -29,6 +29,6 @@ describe('timm and transformers image models', { skip: await skipWithoutTensorfl
   }
 
   it('were all recorded', () => {
-    assert.deepEqual([...timmNetworks.keys(), ...compared].filter((name) => !recorded.has(name)), []); // biome-ignore format: one line
+    assert.deepEqual([...timmArchitectures.keys(), ...compared].filter((name) => !recorded.has(name)), []); // biome-ignore format: one line
   });
 });

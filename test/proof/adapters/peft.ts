@@ -32,11 +32,11 @@ const stages = [{ name: 'adapters', steps: 6, learningRate: 0.02 }];
 const still = [{ name: 'still', steps: 1, learningRate: 1e-12 }];
 const [gpt, bert] = ['GPT2LMHeadModel', 'DistilBertForSequenceClassification'];
 const ofRoberta = { ...textClassChanges, model: { ...(textClassChanges.model as Fields), source: 'file:roberta' } };
-const pictures = (source: string, format: string): Fields => ({
+const images = (source: string, format: string): Fields => ({
   model: { source, input: { preset: undefined, size: 64, resize: 'squash' }, head: undefined },
   output: { formats: [format] },
 });
-const ofTimm = (what: string, kind: string): Case => ({ what, kind, source: `hf:timm/${kind}`, spec: pictures(`hf:timm/${kind}`, 'timm'), adapters: { rank: 4 } }); // biome-ignore format: one case
+const ofTimm = (what: string, kind: string): Case => ({ what, kind, source: `hf:timm/${kind}`, spec: images(`hf:timm/${kind}`, 'timm'), adapters: { rank: 4 } }); // biome-ignore format: one case
 const ofTransformers = (what: string, kind: string, source: string): Case => ({
   ...{ what, kind, source, adapters: { rank: 2 } },
   spec: { model: { source, input: undefined, head: undefined } },
@@ -72,7 +72,7 @@ const cases: readonly Case[] = [
     what: "transformers' Swin",
     kind: 'SwinForImageClassification',
     source: 'net',
-    spec: pictures('file:net', 'transformers'),
+    spec: images('file:net', 'transformers'),
     adapters: { rank: 2 },
   },
   ofTransformers("transformers' ViT", 'ViTForImageClassification', 'hf:google/vit-base-patch16-224'),

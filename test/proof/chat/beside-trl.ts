@@ -11,8 +11,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import { type SpokenTokens, spokenTokens } from '@thaw/common/modalities/texts/speak-tokens.ts';
-import { openSpeaker } from '@thaw/common/modalities/texts/tokenize.ts';
+import { type EncodedConversation, encodeConversation } from '@thaw/common/modalities/texts/speak-tokens.ts';
+import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { cacheDirectory, repositoryRoot } from '../../../services/setup/locations.mjs';
 import { trlPython } from '../../support/torch.ts';
@@ -58,7 +58,7 @@ interface Answer {
   readonly learned: readonly number[];
 }
 
-function answersIn({ ids, learned }: SpokenTokens): Answer[] {
+function answersIn({ ids, learned }: EncodedConversation): Answer[] {
   const starts = [...ids.keys()].filter((place) => learned[place] && !learned[place - 1]);
   return starts.map((start) => {
     const end = learned.indexOf(false, start);
@@ -66,7 +66,7 @@ function answersIn({ ids, learned }: SpokenTokens): Answer[] {
   });
 }
 
-type Speaker = Awaited<ReturnType<typeof openSpeaker>>;
+type Speaker = Awaited<ReturnType<typeof openChatTokenizer>>;
 
 /** Known reasons why TRL's prompt tokens differ, each with a function that removes that difference. */
 const reasons = [
@@ -99,10 +99,10 @@ function differences(own: Answer, other: Answer, { end, spell }: Speaker): strin
   return [...found, known ? known.reason : `WRONG: behind ${shown(own.before)}, TRL ${shown(other.before)}`];
 }
 
-function compared(turns: readonly Turn[], ofTrl: SpokenTokens | null, speaker: Speaker): string[][] {
+function compared(turns: readonly Turn[], ofTrl: EncodedConversation | null, speaker: Speaker): string[][] {
   const others = ofTrl ? answersIn(ofTrl) : [];
   try {
-    const own = spokenTokens(turns, speaker).flatMap(answersIn);
+    const own = encodeConversation(turns, speaker).flatMap(answersIn);
     if (own.length !== others.length) return [[`WRONG: ${own.length} answers, in TRL ${others.length}`]];
     return own.map((answer, i) => differences(answer, others[i] as Answer, speaker));
   } catch (thrown) {
@@ -124,12 +124,12 @@ const prose = await readFile(path.join(repositoryRoot, 'LICENSE'), 'utf8');
 const wanted = { families, conversations, prose, tokenizer: smol?.file };
 await writeFile(path.join(folder, 'wanted.json'), JSON.stringify(wanted));
 console.log((await python.run(path.join(import.meta.dirname, 'trl_labels.py'), [folder])).trim());
-const labels: Record<string, (SpokenTokens | null)[]> = JSON.parse(
+const labels: Record<string, (EncodedConversation | null)[]> = JSON.parse(
   await readFile(path.join(folder, 'labels.json'), 'utf8'),
 );
 for (const { name, kind } of families) {
   const files = { tokenizer: path.join(folder, `${kind}.json`), config: path.join(folder, `${name}.config.json`) };
-  const speaker = await openSpeaker(files);
+  const speaker = await openChatTokenizer(files);
   const answers = conversations.flatMap((turns, i) => compared(turns, labels[name]?.[i] ?? null, speaker));
   const found = answers.flat();
   console.log(

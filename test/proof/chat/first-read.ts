@@ -3,7 +3,7 @@
 // Usage: `node --import tsx test/proof/chat/first-read.ts`
 
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { textPython } from '../../support/torch.ts';
@@ -30,7 +30,7 @@ const jobText = `{task: chat, model: 'hf:${source}', data: 'example:country-chat
 const places = { fileName: 'job.yaml', baseDir: '.', cacheDirectory: cacheDirectory(process.env) };
 const { graph, weights } = await prepareJob({ jobText, ...places });
 const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-const reader = engine.loadModel(graph, weights, texts.toInput({ tokens: 128 })).generator({ places: 512 });
+const reader = engine.loadModel(graph, weights, textModality.toInput({ tokens: 128 })).generator({ places: 512 });
 const reading = [0, 1].map(() =>
   secondsOf(() => {
     reader.restart();

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { transformersJs } from '@thaw/cli/export-check/transformers-js.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
-import { openSpeaker } from '@thaw/common/modalities/texts/tokenize.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
@@ -40,9 +40,9 @@ const questions = conversations.map((turns) => ({ asked: turns, tokensMax }));
 const { signal } = new AbortController();
 const answering = transformersJs.ask({ files, questions, places, listed: 1, folder, env: process.env, signal });
 
-const { template, encodePart, decode, end } = await openSpeaker(tokenizer);
+const { template, encodePart, decode, end } = await openChatTokenizer(tokenizer);
 const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-const reader = engine.loadModel(graph, weights, texts.toInput({ tokens: places })).generator({ places });
+const reader = engine.loadModel(graph, weights, textModality.toInput({ tokens: places })).generator({ places });
 const answers = (await answering) ?? assert.fail(`found no ${transformersJs.needs}`);
 for (const [i, turns] of conversations.entries()) {
   const question = encodePart(template(turns, true));

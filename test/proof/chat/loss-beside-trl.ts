@@ -13,7 +13,7 @@ import { stringify } from 'yaml';
 import { ownCache } from '../../support/own-cache.ts';
 import { eventsOf, startThaw } from '../../support/thaw-process.ts';
 import { trlPython } from '../../support/torch.ts';
-import { watchUse } from '../../support/used-by-run.ts';
+import { watchResourceUsage } from '../../support/used-by-run.ts';
 
 const recipe = {
   model: 'HuggingFaceTB/SmolLM2-135M-Instruct',
@@ -77,7 +77,7 @@ async function train(seed: number, cache: string): Promise<Trained> {
   const args = ['run', 'job.yaml', '--out', 'out', '--overwrite', '--json'];
   const run = await startThaw(args, { cwd: folder, env: { THAW_CACHE: cache } });
   let [begun, ended] = [0, 0];
-  watchUse(run, ({ processorSeconds }) => {
+  watchResourceUsage(run, ({ processorSeconds }) => {
     const count = (kind: string): number => eventsOf(run.stdout()).filter((event) => event.kind === kind).length;
     if (count('epochEvaluated') < epochs - 1) begun = processorSeconds();
     if (count('epochTrained') < epochs) ended = processorSeconds();

@@ -7,11 +7,11 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { openNetwork } from '@thaw/cli/inference/open-network.ts';
+import { openForExport } from '@thaw/cli/inference/open-network.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeWriter } from '@thaw/models/onnx/writer-files.ts';
-import { tinyDecoder, tinyGemma, writeTinyWriter } from '../../support/fixtures/tiny-gemma.ts';
+import { writeCausalLm } from '@thaw/models/onnx/writer-files.ts';
+import { tinyDecoder, tinyGemma, writeTinyDecoder } from '../../support/fixtures/tiny-gemma.ts';
 import { aTinyJob } from '../../support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../support/fixtures/tiny-texts.ts';
 import { runThaw } from '../../support/thaw-process.ts';
@@ -39,7 +39,7 @@ function requireSame(name: string, checks: readonly ExportCheck[]): void {
 
 for (const config of chosen) {
   const { model_type: type } = config;
-  await writeTinyWriter(path.join(cwd, `made-${type}`), config);
+  await writeTinyDecoder(path.join(cwd, `made-${type}`), config);
   const spec = {
     ...chatChanges,
     model: { source: `file:made-${type}`, input: { preset: undefined, tokens: 40 }, head: undefined, adapters: {} },
@@ -53,7 +53,7 @@ for (const config of chosen) {
 }
 
 const out = path.join(cwd, `out-${chosen.at(-1)?.model_type}`);
-await writeWriter(out, await openNetwork(out), { metadata: {}, fileBytesMax: 50_000 });
+await writeCausalLm(out, await openForExport(out), { metadata: {}, fileBytesMax: 50_000 });
 const files = await readdir(path.dirname(resultFiles(out).writerOnnx));
 assert.ok(files.includes('model.onnx_data_1'), `${files}`);
 const { stdout, said } = await runThaw(['model', 'check', out, '--format', 'onnx', '--json'], { cwd });

@@ -9,12 +9,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '@thaw/common/results/report.ts';
-import { enlargeNetwork } from '../../support/fixtures/made-network.ts';
+import { enlargeModel } from '../../support/fixtures/made-network.ts';
 import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { chatChanges, textClassChanges, writeTinyChat, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
 import { hierarchy, moveTo } from '../../support/memory-groups.ts';
 import { startThaw, until } from '../../support/thaw-process.ts';
-import { watchUse } from '../../support/used-by-run.ts';
+import { watchResourceUsage } from '../../support/used-by-run.ts';
 
 const limitBytes = 1.2e9;
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(2)} GB`;
@@ -34,7 +34,7 @@ async function adapters(): Promise<void> {
     ...{ num_hidden_layers: 24, hidden_size: 896, intermediate_size: 4864, vocab_size: 151_936 },
     ...{ num_attention_heads: 14, num_key_value_heads: 2, max_position_embeddings: 512 },
   };
-  await enlargeNetwork(path.join(folder, 'llama'), sizes, 'BF16');
+  await enlargeModel(path.join(folder, 'llama'), sizes, 'BF16');
   const model = { source: 'file:llama', input: { preset: undefined, tokens: 128 }, head: undefined, adapters: {} };
   const data = { source: 'file:chat.jsonl', shards: 1, split: { train: 0.98, validation: 0.01, test: 0.01 } };
   const train = { microBatch: 2, schedule: { stages: [{ name: 'adapters', steps: 3 }] } };
@@ -43,7 +43,7 @@ async function adapters(): Promise<void> {
 
 async function limit(): Promise<void> {
   await writeTinyTexts(folder);
-  await enlargeNetwork(path.join(folder, 'bert'), { n_layers: 96, n_heads: 8, dim: 576, hidden_dim: 2304 }, 'F32');
+  await enlargeModel(path.join(folder, 'bert'), { n_layers: 96, n_heads: 8, dim: 576, hidden_dim: 2304 }, 'F32');
   const data = { source: 'file:texts', shards: 1 };
   const train = { schedule: { stages: [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 2 }] } };
   const spec = { ...textClassChanges, data, train, trainers: { max: 1 } };
@@ -65,7 +65,7 @@ async function limit(): Promise<void> {
 async function run(what: string, model: string, spec: Fields, group?: string): Promise<string> {
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec }));
   const thaw = await startThaw(['run', 'job.yaml', '--overwrite', '--json'], { cwd: folder });
-  const use = watchUse(thaw);
+  const use = watchResourceUsage(thaw);
   if (group) {
     const trainer = await until(thaw, async () => (await thaw.family()).find(({ role }) => role === 'trainer'));
     assert.ok(await moveTo(group, trainer.pid));

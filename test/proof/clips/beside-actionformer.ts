@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { networkOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/network-output.ts';
 import { exampleCameraFilms } from '@thaw/datasets/examples/camera-films.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { runThaw } from '../../support/thaw-process.ts';
@@ -76,7 +76,7 @@ function filmsOf(set: SplitName): string[] {
 async function writeFeatures(): Promise<object> {
   const { films, windowing } = features;
   for (const [file, windows] of films) await writeFile(path.join(folder, `${path.basename(file)}.f32`), windows);
-  const placesPerWindow = (networkOutput(prepared.graph).grid?.width ?? 0) / windowing.count;
+  const placesPerWindow = (modelOutput(prepared.graph).grid?.width ?? 0) / windowing.count;
   const [[window] = []] = films.values();
   return {
     placesPerWindow,

@@ -2,14 +2,14 @@
 // same values, and runs the trained model on them. Cached features are reused.
 
 import path from 'node:path';
-import { openResult } from '@thaw/cli/inference/open-result.ts';
-import { seenTimes } from '@thaw/cli/inference/seen-times.ts';
+import { openTrainedModel } from '@thaw/cli/inference/open-result.ts';
+import { timeContext } from '@thaw/cli/inference/seen-times.ts';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import type { FoundMoment } from '@thaw/common/objectives/action-detection/found-moment.ts';
-import { momentsIn } from '@thaw/common/objectives/action-detection/places.ts';
+import type { PredictedSegment } from '@thaw/common/objectives/action-detection/found-moment.ts';
+import { decodeSegments } from '@thaw/common/objectives/action-detection/places.ts';
 import { gridOf } from '@thaw/common/objectives/grid-of.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
@@ -17,9 +17,9 @@ import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { answerWindows } from '@thaw/trainer/inference/long-samples.ts';
+import { predictWindows } from '@thaw/trainer/inference/long-samples.ts';
 import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
-import { openNetwork } from '@thaw/trainer/train/stage/open-network.ts';
+import { loadJobModel } from '@thaw/trainer/train/stage/open-network.ts';
 import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
 
 export interface FilmFeatures {
@@ -32,9 +32,9 @@ export interface FilmFeatures {
 
 export interface FoundInFilm {
   /** Per-class detections, as in a run's test and in ActionFormer. */
-  readonly byClass: readonly FoundMoment[];
+  readonly byClass: readonly PredictedSegment[];
   /** The output of `thaw predict OUT FILE --score 0`: one action at a time. */
-  readonly predicted: readonly FoundMoment[];
+  readonly predicted: readonly PredictedSegment[];
 }
 
 /** Call once per process. */
@@ -62,18 +62,21 @@ export async function filmFeatures(prepared: PreparedJob, cacheDirectory: string
     }
   }
   const finder: FilmFeatures['finder'] = async (out) => {
-    const result = await openResult(out);
+    const result = await openTrainedModel(out);
     const { graph, weights, preprocessing, labels } = result;
     const program = engine.loadModel(graph, weights, modality.toInput(preprocessing)).stageProgram(options);
     return async (file) => {
       const features = films.get(file) ?? [];
-      const outputs = answerWindows(program, { features, blockSize: blockSizeOf(graph), count: windowing.count });
-      const seen = await seenTimes({ ...result, windowing }, { file, outputs, scoreMin: 0 });
+      const outputs = predictWindows(program, { features, blockSize: blockSizeOf(graph), count: windowing.count });
+      const seen = await timeContext({ ...result, windowing }, { file, outputs, scoreMin: 0 });
       const seconds = seen.placement.width;
-      const byClass = momentsIn(outputs, gridOf(seen.grid)).map(({ label, score, box: [start, , length] }) => {
+      const byClass = decodeSegments(outputs, gridOf(seen.grid)).map(({ label, score, box: [start, , length] }) => {
         return { class: labels[label] as string, score, start: start * seconds, end: (start + length) * seconds };
       });
-      return { byClass, predicted: objectiveOf(job.task).answers.answer(file, outputs, labels, seen).moments ?? [] };
+      return {
+        byClass,
+        predicted: objectiveOf(job.task).predictions.format(file, outputs, labels, seen).moments ?? [],
+      };
     };
   };
   return { windowing, films, finder };
@@ -83,7 +86,7 @@ async function openFeatures(prepared: PreparedJob, cacheDirectory: string) {
   const { job, graph, weights, manifest, dataRoot, stages } = prepared;
   const shards = shardTrainSet(manifest, job.data.shards);
   const context = { job, graph, source: weights, manifest, dataRoot, shards };
-  const network = await openNetwork(context, {
+  const network = await loadJobModel(context, {
     onBad(samples) {
       throw new Error(JSON.stringify(samples));
     },
@@ -100,7 +103,7 @@ async function openFeatures(prepared: PreparedJob, cacheDirectory: string) {
   const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
     { index: 0, stages: job.stages },
     { program, oldTask: null },
-    { checkpoint: async () => undefined, onFull: () => undefined },
+    { checkCanceled: async () => undefined, onFull: () => undefined },
   );
   return { source, engine, options };
 }

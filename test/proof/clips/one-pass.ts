@@ -10,7 +10,7 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { stringify } from 'yaml';
 import { ownCache } from '../../support/own-cache.ts';
 import { startThaw } from '../../support/thaw-process.ts';
-import { watchUse } from '../../support/used-by-run.ts';
+import { watchResourceUsage } from '../../support/used-by-run.ts';
 
 const everything = '{precision: float32}';
 /** The second task has nine directions instead of five kinds of motion. */
@@ -41,7 +41,7 @@ assert.ok(first.stages >= 50 * second.stages);
 async function timed(what: string, more: readonly string[]): Promise<{ stages: number; computed: number }> {
   const run = await startThaw(['run', 'job.yaml', '--out', 'out', '--overwrite', '--json', ...more], place);
   const marks = new Map<string, number>();
-  const { processorSeconds: total } = watchUse(run, ({ processorSeconds }) => {
+  const { processorSeconds: total } = watchResourceUsage(run, ({ processorSeconds }) => {
     for (const kind of ['stageStarted', 'tested']) {
       if (!marks.has(kind) && run.stdout().includes(`"${kind}"`)) marks.set(kind, processorSeconds());
     }

@@ -15,7 +15,7 @@ import { headInput, initialHeadWeights, replaceHead } from '@thaw/common/model/h
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
-import { spreadText, testedFigures } from '@thaw/common/sweep/tested-figures.ts';
+import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
 import { fromFloat16, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -52,7 +52,7 @@ for (let fold = 1; fold <= folds; fold++) {
 }
 for (const form of forms) {
   const trials = jobs.map((job) => trained(job, form));
-  const figures = testedFigures(trials).map((figure) => `${figure.name} ${spreadText(figure)}`);
+  const figures = testedMetrics(trials).map((figure) => `${figure.name} ${spreadText(figure)}`);
   const each = trials.map(({ test }) => (100 * test.accuracy).toFixed(1)).join(' ');
   process.stdout.write(`${JSON.stringify(form)}, ${trials[0]?.bytes} bytes: ${figures.join(', ')} (${each})\n`);
 }

@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
-import { regionPython } from '../../support/torch.ts';
+import { detectionPython } from '../../support/torch.ts';
 import { inFolder } from '../texts/beside-transformers.ts';
 import { timedRun } from './timed-run.ts';
 
-const python = await regionPython();
+const python = await detectionPython();
 assert.ok(typeof python !== 'string', String(python));
 const scenes = await exampleScenes(cacheDirectory(process.env));
 await inFolder(async (folder) => {

@@ -12,9 +12,9 @@ import { exampleDolls } from '@thaw/datasets/examples/dolls.ts';
 import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
 import { oneOf } from '../../support/endless-run.ts';
 import { hubFolder } from '../../support/hub-logits.ts';
-import { assertSameBits, reportIn } from '../../support/same-bits.ts';
+import { assertBitwiseIdentical, reportIn } from '../../support/same-bits.ts';
 import { eventsOf, runThaw, startThaw, until } from '../../support/thaw-process.ts';
-import { regionPython } from '../../support/torch.ts';
+import { detectionPython } from '../../support/torch.ts';
 import { inFolder } from '../texts/beside-transformers.ts';
 import { timedRun } from './timed-run.ts';
 
@@ -23,7 +23,7 @@ const examples = {
   poses: { kind: 'keypoints', metric: 'keypointMap', network: 'timm/resnet18.a1_in1k', dataIn: exampleDolls },
 };
 
-const python = await regionPython();
+const python = await detectionPython();
 assert.ok(typeof python !== 'string', String(python));
 
 type Run = Awaited<ReturnType<typeof timedRun>>;
@@ -36,7 +36,7 @@ async function requireSameBits({ job, options, report }: Run, trainers: number):
   const { status, said } = await thaw.ended;
   assert.equal(status, 0, said);
   const found = await reportIn(out);
-  assertSameBits(found, report);
+  assertBitwiseIdentical(found, report);
   assert.equal(found.generations > 1, trainers > 2);
   console.log(
     `${job}: ${found.weightsDigest.slice(0, 15)} by ${trainers} trainers in ${found.generations} generations`,

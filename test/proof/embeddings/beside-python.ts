@@ -8,7 +8,7 @@ import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { openVectorSet, vectorWriter } from '@thaw/cli/embeddings/vector-files.ts';
+import { embeddingWriter, openEmbeddingSet } from '@thaw/cli/embeddings/vector-files.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
@@ -16,16 +16,16 @@ import { cacheDirectory } from '../../../services/setup/locations.mjs';
 import { hubFolder } from '../../support/hub-logits.ts';
 import { ownCache } from '../../support/own-cache.ts';
 import { runThaw } from '../../support/thaw-process.ts';
-import { vectorPython } from '../../support/torch.ts';
+import { embeddingPython } from '../../support/torch.ts';
 import { inFolder } from '../texts/beside-transformers.ts';
 
-const [pictureModel, textModel] = ['timm/resnet18.a1_in1k', 'sentence-transformers/all-MiniLM-L6-v2'];
+const [imageModel, textModel] = ['timm/resnet18.a1_in1k', 'sentence-transformers/all-MiniLM-L6-v2'];
 const searchedCount = 100_000;
 const script = fileURLToPath(new URL('./beside_python.py', import.meta.url));
 /** Runs a command, and adds its CPU time and the memory of its largest process to stderr. */
 const timing = ['python3', script, 'time'];
 
-const found = await vectorPython();
+const found = await embeddingPython();
 assert.ok(typeof found !== 'string', String(found));
 const python = found;
 
@@ -50,10 +50,10 @@ async function requireSame(folder: string, one: string, other: string): Promise<
   console.log(`${one} and ${other} have the same bytes`);
 }
 
-async function pictures(folder: string): Promise<void> {
+async function images(folder: string): Promise<void> {
   await symlink(await exampleEmoji(cacheDirectory(process.env)), path.join(folder, 'emoji'));
-  const model = await hubFolder(pictureModel, folder);
-  const embed = ['embed', `hf:${pictureModel}`, 'emoji', '--out'];
+  const model = await hubFolder(imageModel, folder);
+  const embed = ['embed', `hf:${imageModel}`, 'emoji', '--out'];
   await thaw(folder, [...embed, 'one.npy', '--processes', '1'], 'cache-of-one');
   await thaw(folder, [...embed, 'three.npy', '--processes', '3']);
   await requireSame(folder, 'one.npy', 'three.npy');
@@ -95,10 +95,10 @@ async function texts(folder: string): Promise<void> {
 async function search(folder: string): Promise<void> {
   await writeFile(path.join(folder, 'first.txt'), 'A text.');
   await thaw(folder, ['embed', `hf:${textModel}`, 'first.txt', '--out', 'first.npy']);
-  const { about } = await openVectorSet(folder, 'first.npy');
+  const { about } = await openEmbeddingSet(folder, 'first.npy');
   for (const name of ['drawn.npy', 'drawn.parquet']) {
     const stream = keyedStream(1, 'initialise', 'vectors', '');
-    const writer = await vectorWriter(path.join(folder, name), about, ['id', 'text']);
+    const writer = await embeddingWriter(path.join(folder, name), about, ['id', 'text']);
     for (let row = 0; row < searchedCount; row++) {
       const vector = Float32Array.from({ length: about.width }, () => stream.uniform() - 0.5);
       writer.add(
@@ -114,7 +114,7 @@ async function search(folder: string): Promise<void> {
   await peer(folder, 'judge-search');
 }
 
-const parts = { pictures, texts, search };
+const parts = { pictures: images, texts, search };
 const wanted = process.argv.slice(2);
 for (const [name, part] of Object.entries(parts))
   if (wanted.length === 0 || wanted.includes(name)) await inFolder(part);

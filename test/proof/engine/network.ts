@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
@@ -41,7 +41,7 @@ const copies = countCopies();
 const model = engine.loadModel(
   graph,
   weights,
-  pictureInput({ ...inputSize, resize: 'squash', ...architecture.preprocessing }),
+  imageInput({ ...inputSize, resize: 'squash', ...architecture.preprocessing }),
 );
 const trainable = selectTrainable(graph, values.select.split(',')).tensors.map((tensor) => tensor.name);
 const program = model.stageProgram({

@@ -12,16 +12,16 @@ import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { stringify } from 'yaml';
 import { cacheDirectory } from '../../../services/setup/locations.mjs';
 import {
-  answerDistance,
-  exportedAnswers,
   exportedOutputs,
+  exportedPredictions,
   exportPythons,
   type Program,
+  predictionDistance,
 } from '../../support/exported-answers.ts';
 import { writeVideo } from '../../support/fixtures/small-video.ts';
 import { writeImages } from '../../support/fixtures/tiny-images.ts';
 import { writeShapes } from '../../support/fixtures/tiny-shapes.ts';
-import { writeTinyNames, writeTinyQuestions, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
+import { writeTinyEntities, writeTinyQuestions, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
 import type { Python } from '../../support/python.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 import { peftPython } from '../../support/torch.ts';
@@ -39,8 +39,8 @@ interface Case {
   readonly files: readonly string[];
 }
 
-const pictures = { task: 'imageClassification', data: 'images', files: ['images/circle', 'images/stripes/001.png'] };
-const classifier = (source: string, input?: object): Case => ({ ...pictures, torch: input ? 'safetensors' : 'timm', model: { source, input: input ?? { size: 96 } } }); // biome-ignore format: one line
+const images = { task: 'imageClassification', data: 'images', files: ['images/circle', 'images/stripes/001.png'] };
+const classifier = (source: string, input?: object): Case => ({ ...images, torch: input ? 'safetensors' : 'timm', model: { source, input: input ?? { size: 96 } } }); // biome-ignore format: one line
 const texts = { task: 'textClassification', data: 'texts', files: ['texts/calm', 'texts/loud/3.txt'] };
 const ofTexts = (source: string): Case => ({ ...texts, torch: 'safetensors', model: { source } });
 const shapes = { data: 'shapes', files: ['shapes/000.png', 'shapes/001.png', 'shapes/002.png'] };
@@ -56,10 +56,10 @@ const cases: Readonly<Record<string, Case>> = {
   'ConvNeXt': classifier('hf:timm/convnext_tiny.in12k_ft_in1k'),
   'Swin': classifier('hf:timm/swin_tiny_patch4_window7_224.ms_in1k'),
   'ViT of timm': classifier('hf:timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k'),
-  'Swin of transformers': { ...pictures, torch: 'transformers', model: { source: 'hf:microsoft/swin-tiny-patch4-window7-224' } },
-  'SigLIP of transformers': { ...pictures, torch: 'transformers', model: { source: 'hf:google/siglip-base-patch16-224', input: { size: 96 } } },
+  'Swin of transformers': { ...images, torch: 'transformers', model: { source: 'hf:microsoft/swin-tiny-patch4-window7-224' } },
+  'SigLIP of transformers': { ...images, torch: 'transformers', model: { source: 'hf:google/siglip-base-patch16-224', input: { size: 96 } } },
   'clips by ConvNeXt': { task: 'videoClassification', data: 'clips', files: ['clips/slow', 'clips/fast/0.mp4'], model: { source: 'hf:timm/convnext_tiny.in12k_ft_in1k', input: { size: 64, frames: 8 } } },
-  'VGG': { ...pictures, model: { source: 'builtin:vgg16', weights: { none: {} }, input: { size: 96, preset: 'caffe' } } },
+  'VGG': { ...images, model: { source: 'builtin:vgg16', weights: { none: {} }, input: { size: 96, preset: 'caffe' } } },
   'ViT': classifier('hf:google/vit-base-patch16-224', {}),
   'DINOv2': classifier('hf:facebook/dinov2-small', { size: 98 }),
   'clips': { task: 'videoClassification', data: 'clips', files: ['clips/slow', 'clips/fast/0.mp4'], model: { source: 'hf:timm/resnet18.a1_in1k', input: { size: 64, frames: 8 } } },
@@ -82,7 +82,7 @@ const env = { THAW_CACHE: cacheDirectory(process.env) };
 try {
   await writeImages(path.join(folder, 'images'), { perClass: 10, size: 96 });
   await writeShapes(folder, 30);
-  for (const write of [writeTinyTexts, writeTinyNames, writeTinyQuestions]) await write(folder);
+  for (const write of [writeTinyTexts, writeTinyEntities, writeTinyQuestions]) await write(folder);
   for (const [name, rate] of Object.entries({ slow: '12', fast: '30' })) {
     await mkdir(path.join(folder, 'clips', name), { recursive: true });
     for (let i = 0; i < 10; i++) await writeVideo(path.join(folder, 'clips', name), { name: `${i}.mp4`, rate, filter: `hue=h=${36 * i}` }); // biome-ignore format: a line
@@ -109,8 +109,8 @@ async function compare(name: string, { task, model, torch, data, files }: Case):
     Program,
     Python,
   ][]) {
-    const [found = []] = await exportedAnswers(program, python, [asked]);
-    const distance = answerDistance(found, predicted.map(({ file: _, ...fields }) => fields)); // biome-ignore format: one line
+    const [found = []] = await exportedPredictions(program, python, [asked]);
+    const distance = predictionDistance(found, predicted.map(({ file: _, ...fields }) => fields)); // biome-ignore format: one line
     distances.push(`${program} ${distance.toExponential(1)}`);
     assert.ok(distance <= (task === 'objectDetection' ? placesMax : distanceMax), `${name}: ${distances.join(', ')}`);
   }

@@ -29,7 +29,7 @@ const { positionals, values } = parseArgs({
 const [out = 'out/digits', ...inputs] = positionals;
 const browser = chromiumFile();
 assert.ok(browser && inputs.length > 0, 'expected a browser on PATH, and OUT FILE… or OUT TEXT…');
-const isOfPictures = values.pipeline.startsWith('image');
+const isOfImages = values.pipeline.startsWith('image');
 const fetched = values.packages ?? (await mkdtemp(path.join(tmpdir(), 'thaw-browser-')));
 
 /** The page of docs/results.md, with the library from this machine. */
@@ -41,7 +41,7 @@ const page = `<!doctype html><script type="module">
   const masks = (_, value) => (value?.channels ? value.data.reduce((sum, one) => sum + one / 255, 0) / value.data.length : value);
   const ask = async () => {
     const model = await pipeline('${values.pipeline}', 'model', { subfolder: '', dtype: 'fp32' });
-    return model(...${JSON.stringify(isOfPictures ? inputs.map((_, i) => `/input/${i}`) : inputs)});
+    return model(...${JSON.stringify(isOfImages ? inputs.map((_, i) => `/input/${i}`) : inputs)});
   };
   ask().then((said) => { window.said = JSON.stringify(said, masks); }, (error) => { window.said = String(error.stack); });
 </script>`;

@@ -11,8 +11,8 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { decodePicture } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
-import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import sharp from 'sharp';
 import { type Python, pythonWith } from '../../support/python.ts';
 import { runThaw } from '../../support/thaw-process.ts';
@@ -27,11 +27,11 @@ try {
   const result = path.join(folder, 'out');
   await cp(out, result, { recursive: true });
   await thaw('model', 'export', result, '--format', 'keras,timm');
-  const settings = JSON.parse(await readFile(path.join(result, 'preprocessing.json'), 'utf8')) as PictureSettings;
+  const settings = JSON.parse(await readFile(path.join(result, 'preprocessing.json'), 'utf8')) as ImageSettings;
   const lines = (await thaw('predict', result, ...files, '--json')).trim().split('\n');
   const predicted = lines.map((line) => Object.values(JSON.parse(line).probabilities) as number[]);
   const pixels = path.join(folder, 'pixels');
-  const decoded = await Promise.all(files.map(async (file) => decodePicture(await readFile(file), settings)));
+  const decoded = await Promise.all(files.map(async (file) => decodeImage(await readFile(file), settings)));
   await writeFile(pixels, Buffer.concat(decoded));
 
   const card = await readFile(path.join(result, 'README.md'), 'utf8');

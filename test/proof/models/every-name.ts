@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { timmNetworks } from '@thaw/models/torch/families.ts';
+import { timmArchitectures } from '@thaw/models/torch/families.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { distanceFrom, recordedNetworks } from '../../support/made-timm.ts';
+import { distanceFrom, recordedModels } from '../../support/made-timm.ts';
 import { peftPython } from '../../support/torch.ts';
 
 const tolerance = 1e-3;
@@ -17,11 +17,11 @@ const parity = path.join(import.meta.dirname, '../../parity/torch');
 if (process.env.UPDATE_GOLDEN === '1') {
   const python = await peftPython();
   assert.ok(typeof python !== 'string', String(python));
-  const recorded = await python.run(path.join(parity, 'timm_networks.py'), [...timmNetworks.keys()]);
+  const recorded = await python.run(path.join(parity, 'timm_networks.py'), [...timmArchitectures.keys()]);
   await writeFile(path.join(parity, 'timm.golden.json'), recorded);
 }
 await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-const cases = [...(await recordedNetworks())].filter(([name]) => new RegExp(process.argv[2] ?? '').test(name));
+const cases = [...(await recordedModels())].filter(([name]) => new RegExp(process.argv[2] ?? '').test(name));
 const distances = cases.map(([name, recorded]) => {
   const distance = distanceFrom(name, recorded);
   console.log(`${name}: ${distance.toExponential(1)}`);
@@ -31,6 +31,6 @@ console.log(`${cases.length} networks, at most ${Math.max(...distances).toExpone
 
 const lines = (await readFile(path.join(import.meta.dirname, 'names.txt'), 'utf8')).split('\n');
 const wanted = lines.flatMap((line) => /^timm\/([^.]+)/.exec(line)?.[1] ?? []);
-const unknown = wanted.filter((name) => !timmNetworks.has(name));
+const unknown = wanted.filter((name) => !timmArchitectures.has(name));
 console.log(`${wanted.length - unknown.length} of ${wanted.length} are known by name; not ${unknown.join(', ')}`);
 assert.ok(distances.every((distance) => distance <= tolerance), `expected at most ${tolerance}`); // biome-ignore format: one line

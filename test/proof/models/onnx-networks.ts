@@ -65,16 +65,16 @@ function lineOf(given: string): string {
 /** Returns a summary for a model that passes, and throws otherwise. */
 async function tried(stem: string): Promise<string> {
   const { size, logits } = JSON.parse(await readFile(`${stem}.json`, 'utf8')) as { size: number; logits: number[] };
-  const pictures = new Uint8Array(await readFile(`${stem}.pictures`));
+  const images = new Uint8Array(await readFile(`${stem}.pictures`));
   const source = await openModelSource(`file:${stem}.onnx`, { baseDirectory: '.', inputShape: [size, size, 3] });
   const largest = Math.max(...logits.map(Math.abs));
-  const apart = distance(logitsOf(source, pictures), logits) / largest;
+  const apart = distance(logitsOf(source, images), logits) / largest;
   const between = distance(logits.slice(0, logits.length / 2), logits.slice(logits.length / 2)) / largest;
   const figures = `${apart.toExponential(1)} apart (the two pictures ${between.toExponential(1)})`;
   // A model with the same output for all images would hide an error in its first layers.
   if (!(apart <= tolerance && apart <= between / 20)) throw new Error(figures);
   if (flags['read-only']) return figures;
-  const { network, losses, probabilities } = trained(engine, source, pictures);
+  const { network, losses, probabilities } = trained(engine, source, images);
   await rm(`${stem}.written.onnx`, { force: true });
   await writePieces(`${stem}.written.onnx`, onnxFile(onnxProgram(network), {}));
   await writeFile(`${stem}.written.json`, JSON.stringify({ size, probabilities }));

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { answerDistance, exportedAnswers } from '../../support/exported-answers.ts';
+import { exportedPredictions, predictionDistance } from '../../support/exported-answers.ts';
 import { writeImages } from '../../support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { onnxPython } from '../../support/onnx-python.ts';
@@ -43,7 +43,7 @@ async function prove(
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec }));
   const { weightsDigest } = await trainedBy(trainers, folder, { out: name });
   const out = path.join(folder, `${name}-${trainers[0]}`);
-  const distance = answerDistance(await byOnnxruntime(out), await predicted(out));
+  const distance = predictionDistance(await byOnnxruntime(out), await predicted(out));
   console.log(
     `${name}: ${weightsDigest} by ${trainers.join(', ')} trainers; onnxruntime is ${distance.toExponential(1)} apart`,
   );
@@ -53,7 +53,7 @@ async function prove(
 async function byOnnxruntime(out: string): Promise<unknown> {
   const python = await onnxPython();
   if (typeof python === 'string') throw new Error(python);
-  return (await exportedAnswers('onnxruntime', python, [{ out, names, folder }]))[0];
+  return (await exportedPredictions('onnxruntime', python, [{ out, names, folder }]))[0];
 }
 
 async function predicted(out: string): Promise<object[]> {

@@ -10,26 +10,26 @@ import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Model } from '@thaw/models/program/model-program.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
-import { firstWeights } from '@thaw/models/sources/own-head.ts';
+import { startingWeights } from '@thaw/models/sources/own-head.ts';
 import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 
-const pictureCount = 2;
+const imageCount = 2;
 const steps = 3;
 /** Fraction by which a step should reduce the loss if the gradient is correct. */
 const stepShare = 0.01;
 
-const picturesOf = (graph: Graph, bytes: Uint8Array): tf.Tensor =>
-  tf.tensor(new Float32Array(bytes.buffer), [pictureCount, ...inputShapeOf(graph)]);
+const imagesOf = (graph: Graph, bytes: Uint8Array): tf.Tensor =>
+  tf.tensor(new Float32Array(bytes.buffer), [imageCount, ...inputShapeOf(graph)]);
 
-export function logitsOf({ graph, weights }: ModelSource, pictures: Uint8Array): Float32Array {
+export function logitsOf({ graph, weights }: ModelSource, images: Uint8Array): Float32Array {
   const paths = graph.layers.map(({ path }) => path);
   const value = (name: string): tf.Tensor => {
     const { data, shape } = weights.get(name) as Tensor;
     return tf.tensor(data, [...shape]);
   };
   return tf.tidy(() => {
-    const inputs = new Map([[graph.input, picturesOf(graph, pictures)]]);
+    const inputs = new Map([[graph.input, imagesOf(graph, images)]]);
     const outputs = execute(compile(graph, paths, [graph.output]), inputs, { value, mask: null, inference: true });
     return outputs.get(graph.output)?.dataSync() as Float32Array;
   });
@@ -46,16 +46,16 @@ export interface Trained {
  * Takes small steps on the last block, then also on the head. Throws unless each step lowers the loss by about the
  * amount that the gradient predicts.
  */
-export function trained(engine: Engine, source: ModelSource, pictures: Uint8Array): Trained {
+export function trained(engine: Engine, source: ModelSource, images: Uint8Array): Trained {
   const graph = withHead(source);
-  const weights = new Map(firstWeights(graph, source, initialHeadWeights(graph, 1)));
-  const model = engine.loadModel(graph, weights, (_, rows) => picturesOf(graph, rows));
+  const weights = new Map(startingWeights(graph, source, initialHeadWeights(graph, 1)));
+  const model = engine.loadModel(graph, weights, (_, rows) => imagesOf(graph, rows));
   const trainable = selectTrainable(graph, ['head/**', 'last(1)']).tensors.map(({ name }) => name);
   const task = 'imageClassification';
-  const sizes = { blockSize: pictureCount, microBatch: pictureCount };
+  const sizes = { blockSize: imageCount, microBatch: imageCount };
   const program = model.stageProgram({ trainable, seed: 1, ...sizes, task, loss: plainCrossEntropy });
   try {
-    const features = program.features(pictures);
+    const features = program.features(images);
     const batch = {
       features,
       labels: Int32Array.of(0, 1),

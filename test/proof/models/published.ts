@@ -7,15 +7,15 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { firstWeights } from '@thaw/models/sources/own-head.ts';
+import { startingWeights } from '@thaw/models/sources/own-head.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { ofTimm, writeMadeNetwork } from '../../support/fixtures/made-family.ts';
+import { ofTimm, writeSyntheticModel } from '../../support/fixtures/made-family.ts';
 import {
   emojiFiles,
   type HubClassifier,
@@ -77,7 +77,7 @@ try {
   for (const name of names.filter((one) => new RegExp(process.argv[2] ?? '').test(one))) {
     const [config, training] = [made[name], networks[name]];
     const model = config ? path.join(folder, name) : await hubFolder(name, folder);
-    if (config) await writeMadeNetwork(model, config, size);
+    if (config) await writeSyntheticModel(model, config, size);
     const classifier = await openClassifier(config ? `file:${model}` : `hf:${name}`);
     const pixels = await pixelsOf(files, classifier);
     const own = training && (await trained(classifier, { pixels, model, training }));
@@ -128,9 +128,9 @@ async function trained(
   const output = { kind: 'dense', units: classes, activation: 'softmax', useBias: true } as const;
   const head = isMap ? [{ kind: 'globalAveragePooling' } as const, output] : [output];
   const graph = replaceHead(source.graph, { cut: source.defaultCut, head, inputShape: [height, width, 3] });
-  const weights = firstWeights(graph, source, initialHeadWeights(graph, 1));
+  const weights = startingWeights(graph, source, initialHeadWeights(graph, 1));
   const trainable = selectTrainable(graph, [`last(${blocks})`, 'head/**']).tensors.map((tensor) => tensor.name);
-  const loaded = engine.loadModel(graph, weights, pictureInput(preprocessing));
+  const loaded = engine.loadModel(graph, weights, imageInput(preprocessing));
   const task = 'imageClassification';
   const program = loaded.stageProgram({ trainable, seed: 1, blockSize, microBatch, task, loss: plainCrossEntropy });
   const block = Buffer.concat(Array.from({ length: blockSize }, (_, i) => pixels[i % pixels.length] as Uint8Array));

@@ -8,16 +8,21 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { adapting, madeFamilies, thawing, writeFamilyJob } from '../../support/fixtures/made-family.ts';
+import {
+  adapterStages,
+  syntheticFamilies,
+  unfreezingStages,
+  writeFamilyJob,
+} from '../../support/fixtures/made-family.ts';
 import { trainedBy } from '../../support/same-bits.ts';
 
-const families = Object.keys(madeFamilies) as (keyof typeof madeFamilies)[];
+const families = Object.keys(syntheticFamilies) as (keyof typeof syntheticFamilies)[];
 for (const family of families.filter((name) => new RegExp(process.argv[2] ?? '').test(name))) {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-family-'));
   try {
-    await writeFamilyJob(folder, family, thawing(family.startsWith('MobileNet') ? 3 : 2));
+    await writeFamilyJob(folder, family, unfreezingStages(family.startsWith('MobileNet') ? 3 : 2));
     const { weightsDigest } = await trainedBy([1, 2, 4], folder);
-    await writeFamilyJob(folder, family, adapting);
+    await writeFamilyJob(folder, family, adapterStages);
     await trainedBy([1], folder, { out: 'adapted' });
     assert.ok(existsSync(resultFiles(path.join(folder, 'adapted-1')).adapterWeights), `${family}: adapters for PEFT`);
     console.log(`${family}: ${weightsDigest.slice(0, 15)} by 1, 2 and 4 trainers; adapters learn`);

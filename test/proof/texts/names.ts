@@ -3,7 +3,7 @@
 // Usage: `node --import tsx test/proof/texts/names.ts [--seeds 3] [--texts 400]`
 
 import { parseArgs } from 'node:util';
-import { namedDefinitions } from '@thaw/datasets/examples/names.ts';
+import { taggedDefinitions } from '@thaw/datasets/examples/names.ts';
 import { compare, inFolder, seedsFrom, trainThaw, trainTransformers, writeSets } from './beside-transformers.ts';
 
 const [validated, tested] = [40, 600];
@@ -18,7 +18,7 @@ const job = {
 } as const;
 
 await inFolder(async (folder) => {
-  const texts = await namedDefinitions(Math.ceil((trained + validated + tested) / 3), { what: 'a proof' });
+  const texts = await taggedDefinitions(Math.ceil((trained + validated + tested) / 3), { what: 'a proof' });
   const lines = texts.map((text) => JSON.stringify(text));
   const test = lines.splice(0, tested);
   await writeSets(folder, { test, validation: lines.splice(0, validated), train: lines.slice(0, trained) });

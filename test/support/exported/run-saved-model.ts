@@ -54,7 +54,7 @@ const numbersIn = (tensor: tf.Tensor | undefined): number[] => Array.from(tensor
 const isTrue = (attribute: Fields): boolean => attribute(5)[0] === 1;
 
 /** Returns the height and width entries of a per-axis attribute, [batch, height, width, channels]. */
-function ofPicture(attribute: Fields): [number, number] {
+function ofImage(attribute: Fields): [number, number] {
   const [, height = 1, width = 1] = numbersOf(messagesOf(attribute(1))[0]?.(3) ?? []);
   return [height, width];
 }
@@ -76,7 +76,7 @@ const two =
 const pooled =
   (pool: typeof tf.maxPool | typeof tf.avgPool): Operation =>
   ([x], at) =>
-    pool(x as tf.Tensor4D, ofPicture(at('ksize')), ofPicture(at('strides')), paddingIn(at));
+    pool(x as tf.Tensor4D, ofImage(at('ksize')), ofImage(at('strides')), paddingIn(at));
 const reduced =
   (reduce: typeof tf.mean | typeof tf.max): Operation =>
   ([x, axes], at) =>
@@ -86,14 +86,14 @@ const operations: Readonly<Record<string, Operation>> = {
   Conv2D: ([x, kernel], at) => {
     const groups = (x?.shape[3] as number) / (kernel?.shape[2] as number);
     const [parts = [], kernels = []] = [x, kernel].map((whole) => tf.split<tf.Tensor4D>(whole as tf.Tensor, groups, 3));
-    const [strides, dilations] = [ofPicture(at('strides')), ofPicture(at('dilations'))];
+    const [strides, dilations] = [ofImage(at('strides')), ofImage(at('dilations'))];
     return tf.concat(
       parts.map((part, i) => tf.conv2d(part, kernels[i] as tf.Tensor4D, strides, paddingIn(at), 'NHWC', dilations)),
       3,
     );
   },
   DepthwiseConv2dNative: ([x, kernel], at) =>
-    tf.depthwiseConv2d(x as tf.Tensor4D, kernel as tf.Tensor4D, ofPicture(at('strides')), paddingIn(at)),
+    tf.depthwiseConv2d(x as tf.Tensor4D, kernel as tf.Tensor4D, ofImage(at('strides')), paddingIn(at)),
   MaxPool: pooled(tf.maxPool),
   AvgPool: pooled(tf.avgPool),
   Relu: one(tf.relu),

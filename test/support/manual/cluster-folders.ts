@@ -2,7 +2,7 @@
 
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { parse, stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { writeFiles } from '../fixtures/temporary-folder.ts';
@@ -26,7 +26,7 @@ export async function cluster(terminal: Terminal): Promise<void> {
 /** Writes `photos`, the digits example, and a sweep with two tiny trials in place of the example sweep. */
 async function examples(terminal: Terminal): Promise<void> {
   const { folder } = terminal;
-  await fetchFor(terminal, [exampleNetwork]);
+  await fetchFor(terminal, [exampleModelSource]);
   await photos(terminal);
   await writeTinyModel(path.join(folder, 'model'));
   const trainers = { resources: { requests: { cpu: '100m' } } };

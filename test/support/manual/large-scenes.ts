@@ -2,9 +2,9 @@
 
 import { symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { usualComparisons } from '@thaw/cli/comparing/candidates.ts';
+import { defaultComparisons } from '@thaw/cli/comparing/candidates.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
-import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
+import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { pythonWith } from '../python.ts';
@@ -19,14 +19,14 @@ export async function fetchFor({ folder, cache }: Terminal, networks: readonly s
 }
 
 async function checkout(terminal: Terminal): Promise<void> {
-  await fetchFor(terminal, [exampleNetwork]);
+  await fetchFor(terminal, [exampleModelSource]);
   for (const name of ['thaw', 'examples']) {
     await symlink(path.join(repositoryRoot, name), path.join(terminal.folder, name));
   }
 }
 
 async function candidates(terminal: Terminal): Promise<void> {
-  await fetchFor(terminal, usualComparisons.pictures.sources);
+  await fetchFor(terminal, defaultComparisons.pictures.sources);
   await photoJobs(terminal);
 }
 

@@ -35,7 +35,7 @@ const keywords: Readonly<Record<string, Types | null>> = {
 const types: Types = ['object', 'array', 'string', 'integer', 'number', 'boolean'];
 
 /** The location of a schema within the CRD. */
-interface Place {
+interface SchemaLocation {
   readonly path: string;
   readonly insideList: boolean;
   /**
@@ -61,14 +61,14 @@ function rootProblems({ type, properties = {} }: StructuralSchema): string[] {
   return problems;
 }
 
-function problemsAt(schema: StructuralSchema, place: Place): string[] {
-  const { path } = place;
-  const insideDefault = place.insideDefault || schema.default !== undefined;
+function problemsAt(schema: StructuralSchema, location: SchemaLocation): string[] {
+  const { path } = location;
+  const insideDefault = location.insideDefault || schema.default !== undefined;
   const own = [...keywordProblems(schema, path), ...boundProblems(schema, path), ...shapeProblems(schema, path)];
-  const rules = ruleProblems(schema, { ...place, insideDefault });
+  const rules = ruleProblems(schema, { ...location, insideDefault });
   const preset = schema.default === undefined ? [] : valueProblems(schema, schema.default, `${path} default`);
   const inner = Object.entries(schema.properties ?? {}).flatMap(([key, property]) =>
-    problemsAt(property, { ...place, path: `${path}.${key}`, insideDefault }),
+    problemsAt(property, { ...location, path: `${path}.${key}`, insideDefault }),
   );
   const { items, additionalProperties } = schema;
   const entries = items ? problemsAt(items, { path: `${path}[]`, insideList: true, insideDefault }) : [];
@@ -79,11 +79,11 @@ function problemsAt(schema: StructuralSchema, place: Place): string[] {
 }
 
 /** Keywords allowed together with `x-kubernetes-int-or-string`. */
-const ofQuantity: readonly string[] = ['anyOf', 'x-kubernetes-int-or-string', 'pattern', 'description'];
+const quantityKeywords: readonly string[] = ['anyOf', 'x-kubernetes-int-or-string', 'pattern', 'description'];
 
 function keywordProblems(schema: StructuralSchema, path: string): string[] {
   if (schema['x-kubernetes-int-or-string']) {
-    const others = Object.keys(schema).filter((keyword) => !ofQuantity.includes(keyword));
+    const others = Object.keys(schema).filter((keyword) => !quantityKeywords.includes(keyword));
     return others.map((keyword) => `${path}: ${keyword} on a quantity`);
   }
   const isAny = schema['x-kubernetes-preserve-unknown-fields'] === true;
@@ -128,7 +128,7 @@ function shapeProblems(schema: StructuralSchema, path: string): string[] {
   return problems;
 }
 
-function ruleProblems(schema: StructuralSchema, { path, insideList, insideDefault }: Place): string[] {
+function ruleProblems(schema: StructuralSchema, { path, insideList, insideDefault }: SchemaLocation): string[] {
   return (schema['x-kubernetes-validations'] ?? []).flatMap(({ rule, message }) => {
     const problems = [];
     if (message === '') problems.push(`${path}: a rule without a message`);

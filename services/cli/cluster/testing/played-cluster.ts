@@ -4,10 +4,10 @@
 import type { TestContext } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type CapturedWorld, capturedWorld } from '../../testing/captured-world.ts';
-import { type Answers, playedKubectl } from '../../testing/played-kubectl.ts';
+import { fakeKubectl, type KubectlResponses } from '../../testing/played-kubectl.ts';
 import { scriptedPrograms } from '../../testing/scripted-processes.ts';
 
-export interface PlayedCall {
+export interface FakeKubectlCall {
   readonly args: readonly string[];
   /** The key for looking up responses: the arguments joined by spaces, without --namespace and --context. */
   readonly asked: string;
@@ -16,23 +16,27 @@ export interface PlayedCall {
 }
 
 /** Arguments that make a call run until it is stopped. */
-const staying = ['serve', '--watch', '--follow', 'port-forward'];
+const longRunningArgs = ['serve', '--watch', '--follow', 'port-forward'];
 
 /** Fakes kubectl for the duration of the test and returns its calls. `workspace` is the folder that pods mount. */
-export function playCluster(context: TestContext, answers: Answers, workspace?: string): readonly PlayedCall[] {
-  const { kubectl } = playedKubectl(answers, workspace);
-  const calls: PlayedCall[] = [];
+export function fakeCluster(
+  context: TestContext,
+  responses: KubectlResponses,
+  workspace?: string,
+): readonly FakeKubectlCall[] {
+  const { kubectl } = fakeKubectl(responses, workspace);
+  const calls: FakeKubectlCall[] = [];
   scriptedPrograms(context, async ({ args, child }) => {
     const words = args.filter((one) => !/^--(namespace|context)=/.test(one));
     const call = { args, asked: words.join(' '), input: '' };
     calls.push(call);
-    if (!words.some((word) => staying.includes(word))) {
-      const { code, ...said } = await kubectl.run(words).then(
+    if (!words.some((word) => longRunningArgs.includes(word))) {
+      const { code, ...printed } = await kubectl.run(words).then(
         (stdout) => ({ code: 0, stdout }),
         ({ message }: Error) => ({ code: 1, stderr: message }),
       );
       call.input = child.stdin.read()?.toString() ?? '';
-      return child.end(code, said);
+      return child.end(code, printed);
     }
     const { input, output, ended, stop } = kubectl.start(words);
     child.stdin.pipe(input);
@@ -45,21 +49,21 @@ export function playCluster(context: TestContext, answers: Answers, workspace?: 
   return calls;
 }
 
-export interface PlayedCluster {
+export interface FakeCluster {
   /** The working directory. */
   readonly folder: string;
   /** An environment without kubectl on PATH, so that even a call after the test cannot reach the real one. */
   readonly world: CapturedWorld;
-  readonly calls: readonly PlayedCall[];
+  readonly calls: readonly FakeKubectlCall[];
 }
 
 /** Fakes kubectl for commands that run in a new temporary folder. */
-export async function aPlayedCluster(
+export async function aFakeCluster(
   context: TestContext,
-  answers: Answers,
+  responses: KubectlResponses,
   workspace?: string,
-): Promise<PlayedCluster> {
+): Promise<FakeCluster> {
   const folder = await temporaryFolder(context);
   const world = { ...capturedWorld({ cwd: folder, cacheDirectory: `${folder}/cache` }), env: { PATH: folder } };
-  return { folder, world, calls: playCluster(context, answers, workspace) };
+  return { folder, world, calls: fakeCluster(context, responses, workspace) };
 }

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { openChannel } from './channel.ts';
 
-const hearing = (text: string) => openChannel(new PassThrough().end(text), new PassThrough()).hear();
+const hearing = (text: string) => openChannel(new PassThrough().end(text), new PassThrough()).receive();
 
 it('writes no faster than the other side reads', async () => {
   const output = new PassThrough({ highWaterMark: 1 });

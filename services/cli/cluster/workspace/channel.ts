@@ -8,12 +8,12 @@ import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface Channel {
-  say(message: object): Promise<void>;
+  send(message: object): Promise<void>;
   write(bytes: Uint8Array): Promise<void>;
   /** Waits for the next message. Throws the peer's reported error, or ClusterFailed if the connection is lost. */
-  hear<Message>(): Promise<Message>;
+  receive<Message>(): Promise<Message>;
   /** Receives messages until the peer calls `end`. */
-  hearAll<Message>(): Promise<Message[]>;
+  receiveAll<Message>(): Promise<Message[]>;
   /** Marks the end of a sequence of messages. */
   end(): Promise<void>;
   /** Streams the next `count` bytes. */
@@ -36,8 +36,8 @@ export function openChannel(input: Readable, output: Writable): Channel {
   const write = async (bytes: Uint8Array | string): Promise<void> => {
     if (!output.write(bytes)) await once(output, 'drain');
   };
-  const say = (message: object): Promise<void> => write(`${JSON.stringify(message)}\n`);
-  const hear = async <Message>(): Promise<Message> => {
+  const send = (message: object): Promise<void> => write(`${JSON.stringify(message)}\n`);
+  const receive = async <Message>(): Promise<Message> => {
     while (!rest.includes(newline)) {
       if (rest.length > lineBytesMax) throw new ThawError('ProtocolViolation', 'received an unterminated message');
       rest = Buffer.concat([rest, await more()]);
@@ -50,18 +50,18 @@ export function openChannel(input: Readable, output: Writable): Channel {
     return message as Message;
   };
   return {
-    say,
+    send,
     write,
-    hear,
-    async hearAll<Message>() {
+    receive,
+    async receiveAll<Message>() {
       const messages: Message[] = [];
       for (;;) {
-        const message = await hear<Message & { readonly isEnd?: true }>();
+        const message = await receive<Message & { readonly isEnd?: true }>();
         if (message.isEnd) return messages;
         messages.push(message);
       }
     },
-    end: () => say({ isEnd: true }),
+    end: () => send({ isEnd: true }),
     async *bytes(count) {
       let left = count;
       while (left > 0) {
@@ -74,7 +74,7 @@ export function openChannel(input: Readable, output: Writable): Channel {
     },
     fail(thrown) {
       const { code, message } = toThawError(thrown);
-      return say({ failed: { code, message } });
+      return send({ failed: { code, message } });
     },
   };
 }

@@ -7,7 +7,7 @@ import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { exampleData } from '@thaw/datasets/examples/example-data.ts';
 import { shippedData } from '@thaw/fetching/packages/shipped.ts';
 import { exampleWeights } from '@thaw/models/sources/example-weights.ts';
-import { sayFetching } from '../../view/download-progress.ts';
+import { downloadReporter } from '../../view/download-progress.ts';
 import type { World } from '../../world.ts';
 import { filesBelow } from './files-below.ts';
 import { localDigests } from './local-digests.ts';
@@ -28,13 +28,13 @@ export interface ExampleFiles {
 export async function examplesOf(world: World, { job }: ParsedJob): Promise<ExampleFiles[]> {
   const { cacheDirectory } = world;
   const { data, model, retention } = job.spec;
-  const fetching = sayFetching(world);
+  const fetching = downloadReporter(world);
   const found: ExampleFiles[] = [];
-  const sets = [data.source, retention?.source ?? '', ...Object.values(data.split.folders ?? {})].flatMap(nameOf);
-  for (const name of new Set(sets)) {
+  const datasets = [data.source, retention?.source ?? '', ...Object.values(data.split.folders ?? {})].flatMap(nameOf);
+  for (const name of new Set(datasets)) {
     if (name === shippedData) continue;
-    const place = await exampleData(name, 'spec.data.source', { cacheDirectory, fetching });
-    found.push(await filesOf(name, place, cacheDirectory));
+    const location = await exampleData(name, 'spec.data.source', { cacheDirectory, fetching });
+    found.push(await filesOf(name, location, cacheDirectory));
   }
   for (const name of nameOf(model.weights?.source ?? '')) {
     found.push(await filesOf(name, await exampleWeights(name, cacheDirectory, fetching), cacheDirectory));
@@ -48,13 +48,13 @@ function nameOf(source: string): string[] {
 }
 
 /** `place`: the example's folder, or a file in it. */
-async function filesOf(name: string, place: string, cacheDirectory: string): Promise<ExampleFiles> {
-  const main = (await stat(place)).isDirectory() ? place : path.dirname(place);
+async function filesOf(name: string, location: string, cacheDirectory: string): Promise<ExampleFiles> {
+  const main = (await stat(location)).isDirectory() ? location : path.dirname(location);
   const names = await filesBelow(main, { withHidden: true });
-  const places = names.map((name) => path.join(main, name));
-  const facts = await localDigests(places, main, cacheDirectory);
+  const paths = names.map((name) => path.join(main, name));
+  const facts = await localDigests(paths, main, cacheDirectory);
   const folder = path.posix.join(workspaceCache, ...path.relative(cacheDirectory, main).split(path.sep));
-  const files = places.map((file, i) => {
+  const files = paths.map((file, i) => {
     const { bytes, sha256 } = facts[i] as (typeof facts)[number];
     return { path: `${folder}/${names[i]}`, place: file, bytes, sha256 };
   });

@@ -36,7 +36,7 @@ async function served(context: TestContext, given?: string): Promise<Served> {
   there.pause();
   const ended = serveWorkspace(openChannel(there, back), { root, cacheDirectory: path.join(root, 'cache') });
   const channel = openChannel(back, there);
-  assert.deepEqual(await channel.hear(), { version: 1 });
+  assert.deepEqual(await channel.receive(), { version: 1 });
   return { root, channel, sent: () => bytes, cut: () => void there.end(), ended };
 }
 
@@ -56,7 +56,7 @@ async function upload(
   files: readonly FileToSend[],
   request: Partial<Extract<WorkspaceRequest, { do: 'receive' }>> = {},
 ): Promise<Received> {
-  await channel.say({ do: 'receive', source: 'data', isFolder: false, removes: false, ...request });
+  await channel.send({ do: 'receive', source: 'data', isFolder: false, removes: false, ...request });
   return sendFiles<Received>(channel, files);
 }
 
@@ -86,10 +86,10 @@ it('resumes a large file after a lost connection', async (context) => {
   const here = await temporaryFolder(context);
   const files = await filesIn(here, { 'data/large.bin': some['data/large.bin'] });
   const first = await served(context);
-  await first.channel.say({ do: 'receive', source: 'data', isFolder: false, removes: false });
-  for (const { path: name, bytes, sha256 } of files) await first.channel.say({ path: name, bytes, sha256 });
+  await first.channel.send({ do: 'receive', source: 'data', isFolder: false, removes: false });
+  for (const { path: name, bytes, sha256 } of files) await first.channel.send({ path: name, bytes, sha256 });
   await first.channel.end();
-  assert.deepEqual(await first.channel.hearAll(), [{ index: 0, from: 0 }]);
+  assert.deepEqual(await first.channel.receiveAll(), [{ index: 0, from: 0 }]);
   await first.channel.write(some['data/large.bin'].subarray(0, large / 3));
   first.cut();
   await first.ended;
@@ -162,10 +162,10 @@ it('reports that a file has become shorter since it was offered', async (context
 
 it('reports that a request is of a later version, and what came in place of a message', async (context) => {
   const { channel } = await served(context);
-  await channel.say({ do: 'compress' });
-  await assert.rejects(channel.hear(), { code: 'VersionUnknown' });
+  await channel.send({ do: 'compress' });
+  await assert.rejects(channel.receive(), { code: 'VersionUnknown' });
   const greeting = openChannel(new PassThrough().end('Welcome\n'), new PassThrough());
-  await assert.rejects(greeting.hear(), { message: /"Welcome"; expected JSON$/ });
+  await assert.rejects(greeting.receive(), { message: /"Welcome"; expected JSON$/ });
 });
 
 it('restarts a large file whose partial copy is too long', async (context) => {
@@ -219,7 +219,7 @@ it('reports progress on both sides', async (context) => {
   const progress = (done: number, total: number) => void come.push(`${done} of ${total}`);
   await Promise.all([
     sendFiles(openChannel(back, there), files, (done, total) => void sent.push(`${done} of ${total}`)),
-    receiveFiles(channel, { root, unfinished: root, digests: async () => [], progress }).then(channel.say),
+    receiveFiles(channel, { root, unfinished: root, digests: async () => [], progress }).then(channel.send),
   ]);
   assert.deepEqual([sent, come], Array(2).fill(['3 of 8', '8 of 8']));
 });

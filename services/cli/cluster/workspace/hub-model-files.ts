@@ -7,7 +7,7 @@ import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { hubOnnxFiles } from '@thaw/models/hub/hub-onnx.ts';
-import { sayFetching } from '../../view/download-progress.ts';
+import { downloadReporter } from '../../view/download-progress.ts';
 import type { World } from '../../world.ts';
 import type { FileToSend } from './send-files.ts';
 
@@ -27,7 +27,7 @@ export async function hubModelOf(world: World, { job }: ParsedJob, scratch: stri
   const { source } = job.spec.model;
   if (!isHubSource(source)) return null;
   const { hub, cacheDirectory } = world;
-  const options = { hub, cacheDirectory, names: hubModelFiles, scratch, fetching: sayFetching(world) };
+  const options = { hub, cacheDirectory, names: hubModelFiles, scratch, fetching: downloadReporter(world) };
   const packed = await packSnapshot(source, { ...options, namesInstead: (model) => hubOnnxFiles(model, source) });
   return {
     source,

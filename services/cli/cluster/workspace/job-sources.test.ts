@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { fileSources, isOfCluster } from '@thaw/common/cluster/job-sources.ts';
+import { fileSources, isInClusterFolder } from '@thaw/common/cluster/job-sources.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { photograph } from '@thaw/datasets/formats/annotations/testing/take-pictures.ts';
@@ -30,7 +30,7 @@ async function pathsOf(
     await mkdir(path.dirname(file), { recursive: true });
     await writeFile(file, texts[name] ?? name);
   }
-  const places = { baseDirectory, cacheDirectory: path.join(folder, 'cache'), of: pictures };
+  const places = { baseDirectory, cacheDirectory: path.join(folder, 'cache'), of: imageModality };
   const found = [];
   for (const source of fileSources(parsed(spec))) found.push(await sourceFiles(source, places));
   return found.map(({ isFolder, files: all }) => ({ isFolder, paths: all.map((file) => file.path) }));
@@ -175,7 +175,7 @@ for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pi
 
 it('skips sources that are already in the workspace', () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
-  assert.deepEqual(sources.map(isOfCluster), [true, false]);
+  assert.deepEqual(sources.map(isInClusterFolder), [true, false]);
 });
 
 it('refuses a source that is not there, and a sample that lies outside of the folder of the job', async (context) => {
@@ -207,7 +207,7 @@ for (const [what, kind, location, written, sent] of [
   it(`takes ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeFiles(folder, written);
-    const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), of: pictures };
+    const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), of: imageModality };
     const { isFolder, files } = await sourceFiles({ field: ['spec'], kind, location }, places);
     assert.deepEqual([isFolder, files.map((file) => file.path)], [false, sent]);
   });

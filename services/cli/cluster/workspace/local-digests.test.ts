@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { digestsHere } from './local-digests.ts';
+import { digestsOfExisting } from './local-digests.ts';
 
 test('only files that are here with the offered length are read', async (context) => {
   const root = await temporaryFolder(context);
@@ -15,5 +15,5 @@ test('only files that are here with the offered length are read', async (context
   }));
   const place = { root, source: path.join(root, 'a'), cacheDirectory: path.join(root, 'cache') };
   const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
-  assert.deepEqual(await digestsHere(offered, place), [digest('one'), null, null, null, digest('four')]);
+  assert.deepEqual(await digestsOfExisting(offered, place), [digest('one'), null, null, null, digest('four')]);
 });

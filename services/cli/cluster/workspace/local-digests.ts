@@ -4,10 +4,10 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { digestFiles, type FileFacts } from '@thaw/datasets/digests/digest-files.ts';
+import { digestFiles, type FileDigest } from '@thaw/datasets/digests/digest-files.ts';
 import type { OfferedFile } from './send-files.ts';
 
-interface DigestPlace {
+interface DigestLocation {
   readonly root: string;
   /** Absolute path of the folder or table that the files belong to. */
   readonly source: string;
@@ -19,25 +19,25 @@ export async function localDigests(
   files: readonly string[],
   source: string,
   cacheDirectory: string,
-): Promise<FileFacts[]> {
+): Promise<FileDigest[]> {
   return [...(await digestFiles(files, { source, cacheDirectory, now: systemClock.wall() }))];
 }
 
 /** Returns the local digest of each offered file, or null if the file is missing or differs in size. */
-export async function digestsHere(
+export async function digestsOfExisting(
   offered: readonly OfferedFile[],
-  { root, source, cacheDirectory }: DigestPlace,
+  { root, source, cacheDirectory }: DigestLocation,
 ): Promise<(string | null)[]> {
-  const places = offered.map((file) => path.join(root, file.path));
+  const paths = offered.map((file) => path.join(root, file.path));
   const isLikely = await Promise.all(
     offered.map(({ bytes }, i) =>
-      stat(places[i] as string).then(
+      stat(paths[i] as string).then(
         (found) => found.isFile() && found.size === bytes,
         () => false,
       ),
     ),
   );
-  const likely = places.filter((_, i) => isLikely[i]);
+  const likely = paths.filter((_, i) => isLikely[i]);
   const facts = (await localDigests(likely, source, cacheDirectory)).values();
-  return isLikely.map((is) => (is ? (facts.next().value as FileFacts).sha256 : null));
+  return isLikely.map((is) => (is ? (facts.next().value as FileDigest).sha256 : null));
 }

@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { openChannel } from './channel.ts';
 import { type Receiver, receiveFiles } from './receive-files.ts';
-import { type Exchanged, type FileToSend, type Progress, sendFiles } from './send-files.ts';
+import { type FileToSend, type Progress, sendFiles, type TransferTotals } from './send-files.ts';
 import { type Received, type StoredResult, type WorkspaceRequest, workspaceVersion } from './serve-workspace.ts';
 
 export interface Workspace {
@@ -15,7 +15,7 @@ export interface Workspace {
   /** Uploads the files of one source. Paths are relative to the workspace root. */
   upload(source: UploadedSource, files: readonly FileToSend[], progress?: Progress): Promise<Received>;
   /** Downloads a folder, skipping files that are already present. */
-  download(folder: string, withBlobs: boolean, receiver: Receiver): Promise<Exchanged>;
+  download(folder: string, withBlobs: boolean, receiver: Receiver): Promise<TransferTotals>;
   results(folder: string): Promise<StoredResult[]>;
   deleteResult(folder: string): Promise<unknown>;
   close(): void;
@@ -23,9 +23,9 @@ export interface Workspace {
 
 export type UploadedSource = Omit<Extract<WorkspaceRequest, { readonly do: 'receive' }>, 'do'>;
 
-const lastWordsMilliseconds = 1000;
+const exitWaitMilliseconds = 1000;
 
-function endedText(error: ThawError): ThawError {
+function explainOldImage(error: ThawError): ThawError {
   if (!error.message.includes("unknown command 'workspace'")) return error;
   const expected = 'install this version of the operator, or pass a matching --image';
   return new ThawError('VersionUnknown', `the workspace's image is older than this command; ${expected}`);
@@ -38,14 +38,14 @@ function endedText(error: ThawError): ThawError {
 export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: readonly string[]): Promise<Workspace> {
   const running = kubectl.start([...exec, '--', 'thaw', 'workspace', 'serve']);
   const channel = openChannel(running.output, running.input);
-  const spoken = <T>(work: Promise<T>): Promise<T> =>
+  const withKubectlError = <T>(work: Promise<T>): Promise<T> =>
     work.catch(async (thrown: unknown) => {
       // Prefer kubectl's error, which explains why the connection was lost.
-      const error = await Promise.race([running.ended, delay(lastWordsMilliseconds, null, { ref: false })]);
-      throw error ? endedText(error) : thrown;
+      const error = await Promise.race([running.ended, delay(exitWaitMilliseconds, null, { ref: false })]);
+      throw error ? explainOldImage(error) : thrown;
     });
-  const ask = (request: WorkspaceRequest): Promise<void> => channel.say(request);
-  const { version } = await spoken(channel.hear<{ readonly version: number }>());
+  const ask = (request: WorkspaceRequest): Promise<void> => channel.send(request);
+  const { version } = await withKubectlError(channel.receive<{ readonly version: number }>());
   if (version !== workspaceVersion) {
     const expected = `this command uses ${workspaceVersion}; install this version of the operator, or pass a matching --image`;
     throw new ThawError('VersionUnknown', `the workspace's image uses protocol version ${version}, but ${expected}`);
@@ -53,28 +53,29 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
   return {
     namespace,
     read: (file) =>
-      spoken(
+      withKubectlError(
         (async () => {
           await ask({ do: 'read', path: file });
-          const { bytes } = await channel.hear<{ readonly bytes: number }>();
+          const { bytes } = await channel.receive<{ readonly bytes: number }>();
           const chunks: Buffer[] = [];
           for await (const chunk of channel.bytes(bytes)) chunks.push(chunk);
           return Buffer.concat(chunks).toString('utf8');
         })(),
       ),
     upload: (source, files, progress) =>
-      spoken(ask({ do: 'receive', ...source }).then(() => sendFiles<Received>(channel, files, progress))),
+      withKubectlError(ask({ do: 'receive', ...source }).then(() => sendFiles<Received>(channel, files, progress))),
     download: (folder, withBlobs, receiver) =>
-      spoken(
+      withKubectlError(
         (async () => {
           await ask({ do: 'send', folder, withBlobs });
           const exchanged = await receiveFiles(channel, receiver);
-          await channel.say(exchanged);
+          await channel.send(exchanged);
           return exchanged;
         })(),
       ),
-    results: (folder) => spoken(ask({ do: 'results', folder }).then(() => channel.hearAll<StoredResult>())),
-    deleteResult: (folder) => spoken(ask({ do: 'delete', folder }).then(() => channel.hear())),
+    results: (folder) =>
+      withKubectlError(ask({ do: 'results', folder }).then(() => channel.receiveAll<StoredResult>())),
+    deleteResult: (folder) => withKubectlError(ask({ do: 'delete', folder }).then(() => channel.receive())),
     close: () => running.stop(),
   };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { noOpenShift, playedKubectl } from '../../testing/played-kubectl.ts';
+import { fakeKubectl, noOpenShift } from '../../testing/played-kubectl.ts';
 import { kubectlError } from '../kubectl-error.ts';
 import { readSettings } from './operator-settings.ts';
 
@@ -9,7 +9,7 @@ const settingsIn = (namespace: string) => ({ metadata: { namespace }, data: { im
 
 it('takes the image of the only operator, wherever it is, and asks for one where there are several', async () => {
   const image = async (...namespaces: readonly string[]): Promise<string> => {
-    const { kubectl } = playedKubectl({
+    const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': denied,
       'get configmaps': { items: namespaces.map(settingsIn) },
       ...noOpenShift,
@@ -22,7 +22,7 @@ it('takes the image of the only operator, wherever it is, and asks for one where
 
 it('reads the CPU architecture from the installation, not from this machine', async () => {
   const architecture = async (data: object | null): Promise<string | null> => {
-    const { kubectl } = playedKubectl({
+    const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': data ? { data } : denied,
       'get configmaps': denied,
       ...noOpenShift,
@@ -41,7 +41,7 @@ it("prefers a namespace's own operator to that of the cluster, and finds out who
     [{ ...ofCluster, [get]: settingsIn('team'), 'get --raw': '' }, ['team/thaw:7', 'team', 'cluster']],
     [{ ...ofCluster, ...noOpenShift }, ['thaw-system/thaw:7', 'thaw-system', 'thaw']],
   ] as const) {
-    const { image, namespace, podUsers } = await readSettings(playedKubectl(answers).kubectl);
+    const { image, namespace, podUsers } = await readSettings(fakeKubectl(answers).kubectl);
     assert.deepEqual([image, namespace, podUsers], expected);
   }
 });
@@ -51,7 +51,7 @@ it("prefers the user's image to the operator's, for trainers only where the oper
     ['', 'mine'],
     ['trainer:7', 'trainer:7'],
   ]) {
-    const { kubectl } = playedKubectl({
+    const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': { data: { image: 'thaw:7', trainerImage } },
       ...noOpenShift,
     });
@@ -62,7 +62,7 @@ it("prefers the user's image to the operator's, for trainers only where the oper
 
 /** Who chooses the users of pods, where kubectl says this when it is asked for OpenShift's API. */
 async function usersAfter(said: string, data: object = {}): Promise<string> {
-  const { kubectl } = playedKubectl({
+  const { kubectl } = fakeKubectl({
     'get configmap thaw-operator': { data },
     'get --raw': said === '' ? '' : kubectlError(said, 'exit code 1'),
   });

@@ -7,9 +7,9 @@ import { open, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { makeFolder, putInPlace, temporarySuffix, writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, putInPlace, temporarySuffix, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { Channel } from './channel.ts';
-import type { Exchanged, OfferedFile, Progress, Want } from './send-files.ts';
+import type { OfferedFile, Progress, RangeRequest, TransferTotals } from './send-files.ts';
 
 export interface Receiver {
   readonly root: string;
@@ -28,12 +28,12 @@ const writingMax = 16;
  * Receives the files. The last offered file is renamed into place after all others. Throws StorageFailed and
  * BlobCorrupt.
  */
-export async function receiveFiles(channel: Channel, receiver: Receiver): Promise<Exchanged> {
-  const offered = await channel.hearAll<OfferedFile>();
-  const wants = await wantsOf(offered, receiver);
-  for (const want of wants) await channel.say(want);
+export async function receiveFiles(channel: Channel, receiver: Receiver): Promise<TransferTotals> {
+  const offered = await channel.receiveAll<OfferedFile>();
+  const wants = await missingRanges(offered, receiver);
+  for (const want of wants) await channel.send(want);
   await channel.end();
-  const lengthOf = ({ index, from }: Want): number => (offered[index] as OfferedFile).bytes - from;
+  const lengthOf = ({ index, from }: RangeRequest): number => (offered[index] as OfferedFile).bytes - from;
   const total = wants.reduce((sum, want) => sum + lengthOf(want), 0);
   const coming = counted(channel, total, receiver.progress);
   const writing = new Set<Promise<void>>();
@@ -42,11 +42,11 @@ export async function receiveFiles(channel: Channel, receiver: Receiver): Promis
     const isLast = want === wants.at(-1);
     while (writing.size >= (isLast ? 1 : writingMax)) await Promise.race(writing);
     if (file.bytes > smallBytesMax) {
-      await takeLarge(file, want.from, { receiver, chunks: coming(lengthOf(want)) });
+      await receiveLarge(file, want.from, { receiver, chunks: coming(lengthOf(want)) });
       continue;
     }
-    const bytes = await whole(coming(file.bytes));
-    const written = takeSmall(file, bytes, receiver).then(() => void writing.delete(written));
+    const bytes = await readAll(coming(file.bytes));
+    const written = receiveSmall(file, bytes, receiver).then(() => void writing.delete(written));
     written.catch(() => undefined); // the promise stays in the set, and the next race throws its error
     writing.add(written);
   }
@@ -54,22 +54,25 @@ export async function receiveFiles(channel: Channel, receiver: Receiver): Promis
   return { files: wants.length, bytes: total };
 }
 
-async function wantsOf(offered: readonly OfferedFile[], { root, unfinished, digests }: Receiver): Promise<Want[]> {
+async function missingRanges(
+  offered: readonly OfferedFile[],
+  { root, unfinished, digests }: Receiver,
+): Promise<RangeRequest[]> {
   for (const file of offered) pathBelow(root, file);
   const found = await digests(offered);
-  const wants: Want[] = [];
+  const wants: RangeRequest[] = [];
   for (const [index, file] of offered.entries()) {
     if (found[index] === file.sha256) continue;
-    const come = file.bytes > smallBytesMax ? await lengthOfFile(partOf(unfinished, file)) : 0;
-    wants.push({ index, from: come > file.bytes ? 0 : come });
+    const receivedBytes = file.bytes > smallBytesMax ? await lengthOfFile(partOf(unfinished, file)) : 0;
+    wants.push({ index, from: receivedBytes > file.bytes ? 0 : receivedBytes });
   }
   return wants;
 }
 
 /** Returns the destination of an offered file. Throws ProtocolViolation if it is outside the root folder. */
 function pathBelow(root: string, file: OfferedFile): string {
-  const place = path.resolve(root, file.path);
-  if (place.startsWith(path.resolve(root) + path.sep)) return place;
+  const destination = path.resolve(root, file.path);
+  if (destination.startsWith(path.resolve(root) + path.sep)) return destination;
   throw new ThawError('ProtocolViolation', `found the file ${JSON.stringify(file.path)}; expected one below ${root}`);
 }
 
@@ -96,27 +99,27 @@ function counted(channel: Channel, total: number, progress?: Progress): (count: 
   };
 }
 
-async function whole(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
+async function readAll(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
   const all: Buffer[] = [];
   for await (const chunk of chunks) all.push(chunk);
   return Buffer.concat(all);
 }
 
-async function takeSmall(file: OfferedFile, bytes: Buffer, { root }: Receiver): Promise<void> {
+async function receiveSmall(file: OfferedFile, bytes: Buffer, { root }: Receiver): Promise<void> {
   requireDigest(file, createHash('sha256').update(bytes).digest('hex'));
-  await writeFileWhole(pathBelow(root, file), bytes, `writing ${file.path}`);
+  await writeFileAtomic(pathBelow(root, file), bytes, `writing ${file.path}`);
 }
 
-async function takeLarge(
+async function receiveLarge(
   file: OfferedFile,
   from: number,
   { receiver, chunks }: { readonly receiver: Receiver; readonly chunks: AsyncIterable<Buffer> },
 ): Promise<void> {
   const part = partOf(receiver.unfinished, file);
-  const place = pathBelow(receiver.root, file);
+  const destination = pathBelow(receiver.root, file);
   try {
     await makeFolder(path.dirname(part));
-    await makeFolder(path.dirname(place));
+    await makeFolder(path.dirname(destination));
     const hash = createHash('sha256');
     if (from > 0) for await (const chunk of createReadStream(part, { end: from - 1 })) hash.update(chunk as Buffer);
     const handle = await open(part, from > 0 ? 'r+' : 'w');
@@ -132,9 +135,9 @@ async function takeLarge(
       await handle.close();
     }
     await requireDigestOf(file, hash.digest('hex'), part);
-    await putInPlace(part, place);
+    await putInPlace(part, destination);
   } catch (thrown) {
-    throw storageFailed(thrown, place, `writing ${file.path}`);
+    throw storageFailed(thrown, destination, `writing ${file.path}`);
   }
 }
 

@@ -14,7 +14,7 @@ export interface OfferedFile {
 }
 
 /** The receiver's request for the remainder of a file. */
-export interface Want {
+export interface RangeRequest {
   /** Index into the offered files. */
   readonly index: number;
   /** Number of bytes already received. */
@@ -22,7 +22,7 @@ export interface Want {
 }
 
 /** Totals of a transfer. */
-export interface Exchanged {
+export interface TransferTotals {
   readonly files: number;
   readonly bytes: number;
 }
@@ -35,14 +35,14 @@ export interface FileToSend extends OfferedFile {
   readonly place: string;
 }
 
-export async function sendFiles<Answer extends Exchanged>(
+export async function sendFiles<Reply extends TransferTotals>(
   channel: Channel,
   files: readonly FileToSend[],
   progress?: Progress,
-): Promise<Answer> {
-  for (const { path, bytes, sha256 } of files) await channel.say({ path, bytes, sha256 } satisfies OfferedFile);
+): Promise<Reply> {
+  for (const { path, bytes, sha256 } of files) await channel.send({ path, bytes, sha256 } satisfies OfferedFile);
   await channel.end();
-  const wants = await channel.hearAll<Want>();
+  const wants = await channel.receiveAll<RangeRequest>();
   const wanted = wants.map(({ index, from }) => ({ file: files[index] as FileToSend, from }));
   const total = wanted.reduce((sum, { file, from }) => sum + file.bytes - from, 0);
   const send = async (): Promise<void> => {
@@ -56,9 +56,9 @@ export async function sendFiles<Answer extends Exchanged>(
     }
   };
   // Listen for the response while sending: a receiver with a full disk reports the error and stops reading.
-  const answer = channel.hear<Answer>();
-  await Promise.race([send(), answer]);
-  return answer;
+  const response = channel.receive<Reply>();
+  await Promise.race([send(), response]);
+  return response;
 }
 
 /** Streams a file from offset `from`. Throws if the file has shrunk, which would misalign the rest of the stream. */

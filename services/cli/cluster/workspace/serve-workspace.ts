@@ -5,18 +5,18 @@ import { lstat, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { mainFigure } from '@thaw/common/results/metric-text.ts';
+import { mainMetric } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { modalities } from '@thaw/common/tasks.ts';
-import { readMark } from '@thaw/coordinator/output/output-folder.ts';
-import { isFileOf } from '@thaw/datasets/formats/listed-place.ts';
-import { uploadBegins, uploadIsWhole } from '@thaw/fetching/begun-uploads.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
+import { markUploadComplete, markUploadStarted } from '@thaw/fetching/begun-uploads.ts';
 import type { Channel } from './channel.ts';
 import { filesBelow } from './files-below.ts';
-import { digestsHere, localDigests } from './local-digests.ts';
+import { digestsOfExisting, localDigests } from './local-digests.ts';
 import { receiveFiles } from './receive-files.ts';
-import { type Exchanged, sendFiles } from './send-files.ts';
+import { sendFiles, type TransferTotals } from './send-files.ts';
 
 export const workspaceVersion = 1;
 
@@ -38,7 +38,7 @@ export type WorkspaceRequest =
   | { readonly do: 'results'; readonly folder: string }
   | { readonly do: 'delete'; readonly folder: string };
 
-export interface Received extends Exchanged {
+export interface Received extends TransferTotals {
   /** Number of leftover samples that were not part of this upload. Only counted for folders. */
   readonly others: number;
   readonly otherExample?: string | undefined;
@@ -61,12 +61,12 @@ interface Workspace {
 
 /** Handles requests until the client disconnects. */
 export async function serveWorkspace(channel: Channel, workspace: Workspace): Promise<void> {
-  await channel.say({ version: workspaceVersion });
+  await channel.send({ version: workspaceVersion });
   for (;;) {
-    const request = await channel.hear<WorkspaceRequest>().catch(() => null);
+    const request = await channel.receive<WorkspaceRequest>().catch(() => null);
     if (request === null) return;
     try {
-      await answer(channel, request, workspace);
+      await handleRequest(channel, request, workspace);
     } catch (thrown) {
       await channel.fail(thrown);
       return;
@@ -74,27 +74,27 @@ export async function serveWorkspace(channel: Channel, workspace: Workspace): Pr
   }
 }
 
-async function answer(channel: Channel, request: WorkspaceRequest, workspace: Workspace): Promise<void> {
+async function handleRequest(channel: Channel, request: WorkspaceRequest, workspace: Workspace): Promise<void> {
   const { root } = workspace;
   switch (request.do) {
     case 'receive':
-      return channel.say(await receive(channel, request, workspace));
+      return channel.send(await receive(channel, request, workspace));
     case 'send':
       return send(channel, request, workspace);
     case 'read': {
       const bytes = await readFile(inside(root, request.path)).catch((cause: unknown) => {
         throw new ThawError('SourceNotFound', `${request.path} is not in the workspace`, { cause });
       });
-      await channel.say({ bytes: bytes.length });
+      await channel.send({ bytes: bytes.length });
       return channel.write(bytes);
     }
     case 'results': {
-      for (const result of await storedResults(inside(root, request.folder))) await channel.say(result);
+      for (const result of await storedResults(inside(root, request.folder))) await channel.send(result);
       return channel.end();
     }
     case 'delete':
       await deleteResult(inside(root, request.folder));
-      return channel.say({});
+      return channel.send({});
     default:
       throw new ThawError('VersionUnknown', "the workspace's image does not support this request; use a newer image");
   }
@@ -102,8 +102,8 @@ async function answer(channel: Channel, request: WorkspaceRequest, workspace: Wo
 
 /** Resolves a path inside the workspace. Throws ProtocolViolation if it escapes. */
 function inside(root: string, name: string): string {
-  const place = path.resolve(root, name);
-  if (place.startsWith(root + path.sep)) return place;
+  const location = path.resolve(root, name);
+  if (location.startsWith(root + path.sep)) return location;
   throw new ThawError('ProtocolViolation', `found ${JSON.stringify(name)}; expected a path in the workspace`);
 }
 
@@ -112,20 +112,20 @@ async function receive(
   { source, isFolder, removes }: Extract<WorkspaceRequest, { readonly do: 'receive' }>,
   { root, cacheDirectory }: Workspace,
 ): Promise<Received> {
-  const place = inside(root, source);
+  const location = inside(root, source);
   const expected = new Set<string>();
   const exchanged = await receiveFiles(channel, {
     root,
     unfinished: path.join(cacheDirectory, 'uploads'),
     async digests(files) {
       for (const file of files) expected.add(file.path);
-      await uploadBegins(cacheDirectory, source);
-      return digestsHere(files, { root, source: place, cacheDirectory });
+      await markUploadStarted(cacheDirectory, source);
+      return digestsOfExisting(files, { root, source: location, cacheDirectory });
     },
   });
-  const others = isFolder ? await othersIn(root, source, expected) : [];
+  const others = isFolder ? await leftoverSamples(root, source, expected) : [];
   if (removes) for (const name of others) await remove(path.join(root, name));
-  await uploadIsWhole(cacheDirectory, source);
+  await markUploadComplete(cacheDirectory, source);
   return { ...exchanged, others: removes ? 0 : others.length, ...(!removes && { otherExample: others[0] }) };
 }
 
@@ -133,9 +133,9 @@ async function receive(
  * Returns the samples in a folder that were not uploaded, relative to the workspace root. Only files of the uploaded
  * modalities count: text notes next to images are not samples.
  */
-async function othersIn(root: string, source: string, expected: ReadonlySet<string>): Promise<string[]> {
-  const kinds = modalities.filter((kind) => [...expected].some((name) => isFileOf(kind, name)));
-  const isSample = (name: string): boolean => kinds.some((kind) => isFileOf(kind, name));
+async function leftoverSamples(root: string, source: string, expected: ReadonlySet<string>): Promise<string[]> {
+  const kinds = modalities.filter((kind) => [...expected].some((name) => isSampleFile(kind, name)));
+  const isSample = (name: string): boolean => kinds.some((kind) => isSampleFile(kind, name));
   const there = (await filesBelow(inside(root, source))).filter(isSample);
   return there.map((name) => path.posix.join(source, name)).filter((name) => !expected.has(name));
 }
@@ -147,25 +147,25 @@ async function remove(file: string): Promise<void> {
 }
 
 /** Run-internal files that are not downloaded. The token is secret, and blobs are as large as the model. */
-const ownFiles = ['broker', 'token', 'coordinator.json', 'claim'];
+const internalFiles = ['broker', 'token', 'coordinator.json', 'claim'];
 
 async function send(
   channel: Channel,
   { folder, withBlobs }: Extract<WorkspaceRequest, { readonly do: 'send' }>,
   { root, cacheDirectory }: Workspace,
 ): Promise<void> {
-  const place = inside(root, folder);
-  const left = [...ownFiles, ...(withBlobs ? [] : ['blobs'])].map((name) => path.posix.join('.thaw', name));
+  const location = inside(root, folder);
+  const left = [...internalFiles, ...(withBlobs ? [] : ['blobs'])].map((name) => path.posix.join('.thaw', name));
   const isLeft = (name: string): boolean => left.some((one) => name === one || name.startsWith(`${one}/`));
-  const names = (await filesBelow(place, { withHidden: true })).filter((name) => !isLeft(name));
+  const names = (await filesBelow(location, { withHidden: true })).filter((name) => !isLeft(name));
   // The report is sent last, because an output folder with a report counts as complete.
-  const report = path.relative(place, resultFiles(place).report);
+  const report = path.relative(location, resultFiles(location).report);
   const ordered = [...names.filter((name) => name !== report), ...names.filter((name) => name === report)];
-  const places = ordered.map((name) => path.join(place, name));
-  const facts = await localDigests(places, place, cacheDirectory);
+  const paths = ordered.map((name) => path.join(location, name));
+  const facts = await localDigests(paths, location, cacheDirectory);
   await sendFiles(
     channel,
-    ordered.map((name, i) => ({ path: name, place: places[i] as string, ...(facts[i] as (typeof facts)[number]) })),
+    ordered.map((name, i) => ({ path: name, place: paths[i] as string, ...(facts[i] as (typeof facts)[number]) })),
   );
 }
 
@@ -175,11 +175,11 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
   const results: StoredResult[] = [];
   for (const name of names) {
     const files = resultFiles(path.join(folder, name));
-    const mark = await readMark(files.jobMark).catch(() => null);
+    const mark = await readJobMarker(files.jobMark).catch(() => null);
     if (mark === null) continue;
     const changedAt = (await stat(files.jobMark)).mtime.toISOString();
     const text = mark.state === 'Succeeded' ? await readFile(files.report, 'utf8').catch(() => null) : null;
-    const main = text === null ? null : mainFigure((JSON.parse(text) as Report).test);
+    const main = text === null ? null : mainMetric((JSON.parse(text) as Report).test);
     results.push({ name, state: mark.state, changedAt, ...(main && { [main.name]: main.value }) });
   }
   return results.sort((a, b) => b.changedAt.localeCompare(a.changedAt));
@@ -191,7 +191,8 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
  */
 async function deleteResult(folder: string): Promise<void> {
   const { jobMark, report } = resultFiles(folder);
-  if ((await readMark(jobMark)) === null) throw new ThawError('SourceNotFound', `${folder} contains no job output`);
+  if ((await readJobMarker(jobMark)) === null)
+    throw new ThawError('SourceNotFound', `${folder} contains no job output`);
   await requireNotServed(folder);
   try {
     // The name of a recurring job is a symlink to the output folder of one of its runs.

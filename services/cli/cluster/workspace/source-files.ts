@@ -5,12 +5,12 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { JobSource } from '@thaw/common/cluster/job-sources.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { leadsOut } from '@thaw/common/system/leads-out.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { findData } from '@thaw/datasets/formats/formats.ts';
-import { ListedPlace } from '@thaw/datasets/formats/listed-place.ts';
-import { namedFiles } from '@thaw/datasets/formats/named-files.ts';
-import type { SampleWishes } from '@thaw/datasets/formats/sample-format.ts';
+import { DataPath } from '@thaw/datasets/formats/listed-place.ts';
+import { expandPath } from '@thaw/datasets/formats/named-files.ts';
+import type { SampleReadOptions } from '@thaw/datasets/formats/sample-format.ts';
 import { layersModelFiles } from '@thaw/models/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/models/onnx/reading/onnx-places.ts';
 import { peftFileNames } from '@thaw/models/peft/peft-adapters.ts';
@@ -24,7 +24,7 @@ export interface SourceFiles {
   readonly files: readonly FileToSend[];
 }
 
-interface SourcePlace extends Partial<SampleWishes> {
+interface SourceFileOptions extends Partial<SampleReadOptions> {
   /** The job file's folder, against which relative paths are resolved. */
   readonly baseDirectory: string;
   readonly cacheDirectory: string;
@@ -33,48 +33,48 @@ interface SourcePlace extends Partial<SampleWishes> {
 /** Lists the files. Throws SourceNotFound or the source's validation errors. */
 export async function sourceFiles(
   source: JobSource,
-  { baseDirectory, cacheDirectory, of = anySample, ...wishes }: SourcePlace,
+  { baseDirectory, cacheDirectory, of = anySample, ...options }: SourceFileOptions,
 ): Promise<SourceFiles> {
   const main = path.resolve(baseDirectory, source.location);
   const field = source.field.join('.');
   const found = await stat(main).catch((cause: unknown) => {
-    if (namedFiles(main)) return null;
+    if (expandPath(main)) return null;
     throw new ThawError('SourceNotFound', `${field}: file:${source.location} does not exist (resolved to ${main})`, {
       cause,
     });
   });
   const isFolder = source.kind === 'data' && found?.isDirectory() === true;
-  const place = found ? new ListedPlace(main, { field, isFile: found.isFile() }) : await ListedPlace.at(main, field);
-  const places = [...(await filesToSend(source, place, { of, ...wishes }))];
-  const facts = await localDigests(places, main, cacheDirectory);
-  const files = places.map((place, i) => {
+  const resolved = found ? new DataPath(main, { field, isFile: found.isFile() }) : await DataPath.at(main, field);
+  const paths = [...(await filesToSend(source, resolved, { of, ...options }))];
+  const facts = await localDigests(paths, main, cacheDirectory);
+  const files = paths.map((resolved, i) => {
     const { bytes, sha256 } = facts[i] as (typeof facts)[number];
-    return { path: pathThere(place, { baseDirectory, main }), place, bytes, sha256 };
+    return { path: remotePath(resolved, { baseDirectory, main }), place: resolved, bytes, sha256 };
   });
   return { isFolder, files };
 }
 
 async function filesToSend(
   { kind, location }: JobSource,
-  place: ListedPlace,
-  wishes: SampleWishes,
+  resolved: DataPath,
+  options: SampleReadOptions,
 ): Promise<Iterable<string>> {
-  const main = place.location;
+  const main = resolved.location;
   if (kind === 'model' && /\.(h5|hdf5|keras|safetensors)$/i.test(main)) return [main];
   if (kind === 'model' && isOnnxSource(`file:${main}`)) return onnxFilesAt(main, location);
   if (kind === 'model') return (await folderFiles(main)) ?? layersModelFiles(main, location);
   if (kind === 'adapters') return peftFileNames.map((name) => path.join(main, name));
-  if (kind === 'place' && !main.endsWith('.csv')) return place.isFile ? [main] : [];
-  return (await findData(place, wishes)).files();
+  if (kind === 'place' && !main.endsWith('.csv')) return resolved.isFile ? [main] : [];
+  return (await findData(resolved, options)).files();
 }
 
 /** Returns a sample's path on the cluster. Throws DataInvalid if the sample is outside the job file's folder. */
-function pathThere(
-  place: string,
+function remotePath(
+  resolved: string,
   { baseDirectory, main }: { readonly baseDirectory: string; readonly main: string },
 ): string {
-  const inside = path.relative(baseDirectory, place);
-  if (!leadsOut(inside)) return inside.split(path.sep).join('/');
+  const inside = path.relative(baseDirectory, resolved);
+  if (!escapesFolder(inside)) return inside.split(path.sep).join('/');
   const expected = "expected a path inside the job file's folder, because only files there are uploaded";
-  throw new ThawError('DataInvalid', `${main}: found the sample ${place}; ${expected}`);
+  throw new ThawError('DataInvalid', `${main}: found the sample ${resolved}; ${expected}`);
 }

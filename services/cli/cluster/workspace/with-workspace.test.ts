@@ -6,20 +6,20 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
-import { type Answers, playedKubectl, workspaceAnswers } from '../../testing/played-kubectl.ts';
+import { fakeKubectl, type KubectlResponses, workspaceResponses } from '../../testing/played-kubectl.ts';
 import { withoutPauses } from '../../testing/scripted-processes.ts';
 import type { Workspace } from './open-workspace.ts';
 import { withWorkspace } from './with-workspace.ts';
 import { podOf } from './workspace-pod.ts';
 
 /** `answers.exec`: what the pod says in place of the server. */
-async function aCluster(context: TestContext, answers: Answers = {}) {
+async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   const root = await temporaryFolder(context);
   const world = capturedWorld({ cwd: root, cacheDirectory: root });
-  const { kubectl, calls } = playedKubectl({ ...workspaceAnswers, ...answers }, answers.exec ? undefined : root);
+  const { kubectl, calls } = fakeKubectl({ ...workspaceResponses, ...answers }, answers.exec ? undefined : root);
   const use = <T>(work: (workspace: Workspace) => Promise<T>) => withWorkspace(world, kubectl, { claim: 'thaw' }, work);
   const isPodDeleted = (): boolean => /^delete pods thaw-workspace-\w{8} /.test(calls.at(-1) ?? '');
   return { root, world, kubectl, use, isPodDeleted };
@@ -69,7 +69,7 @@ test('lists output folders newest first, with a metric for successful runs', asy
     ['b', 'Failed', 2],
   ] as const) {
     const out = path.join(root, 'jobs', name);
-    await writeMark(out, { uid: name, name, jobDigest: 'sha256:0', pid: null, state });
+    await writeJobMarker(out, { uid: name, name, jobDigest: 'sha256:0', pid: null, state });
     await writeFiles(out, { 'report.json': '{"test":{"loss":1,"accuracy":0.75}}' });
     await utimes(resultFiles(out).jobMark, second, second);
   }
@@ -87,7 +87,7 @@ const waitingPod = (reason: string) => ({
   status: { containerStatuses: [{ state: { waiting: { reason, message: 'why' } } }] },
 });
 
-const refusals: readonly (readonly [string, Answers, string, RegExp])[] = [
+const refusals: readonly (readonly [string, KubectlResponses, string, RegExp])[] = [
   ['an image of another version', { exec: { version: 2 } }, 'VersionUnknown', /version 2, .* 1;/],
   [
     'an image without the command',
@@ -139,10 +139,10 @@ for (const [what, answers, code, message] of refusals) {
 }
 
 test('a pod that may still start is waited for, with the reason', async (context) => {
-  const pods = [waitingPod('ImagePullBackOff'), workspaceAnswers['get pod thaw-workspace']];
+  const pods = [waitingPod('ImagePullBackOff'), workspaceResponses['get pod thaw-workspace']];
   const { use, world } = await aCluster(context, { 'get pod thaw-workspace': pods });
   assert.equal(await use(async ({ namespace }) => namespace), 'team');
-  assert.equal(world.complaints(), 'ImagePullBackOff: why\n');
+  assert.equal(world.stderrText(), 'ImagePullBackOff: why\n');
 });
 
 test('reading never creates a claim', async (context) => {
@@ -170,7 +170,7 @@ test('a pod that does not start is looked at twice a second, and given up after 
     { message },
   );
   assert.deepEqual(pauses, [500, 500, 500]);
-  assert.match(world.complaints(), /^starting a pod.*\n$/);
+  assert.match(world.stderrText(), /^starting a pod.*\n$/);
 });
 
 const operator = { data: { image: 'thaw:7', workspaceSize: '5Gi', imagePullSecrets: 'key', architecture: 'arm64' } };

@@ -11,7 +11,7 @@ import type { Workspace } from './open-workspace.ts';
 import { podUsers, readSettings } from './operator-settings.ts';
 import { withWorkspacePod } from './workspace-pod.ts';
 
-export interface WorkspacePlace {
+export interface WorkspaceAccess {
   readonly claim: string;
   /** The pod's image. Defaults to the operator's. */
   readonly image?: string | undefined;
@@ -27,7 +27,7 @@ export interface WorkspacePlace {
 export async function withWorkspace<T>(
   world: World,
   kubectl: Kubectl,
-  { claim, image: given, isMade = false, waiting = (why) => void writeText(world.stderr, `${why}\n`) }: WorkspacePlace,
+  { claim, image: given, isMade = false, waiting = (why) => void writeText(world.stderr, `${why}\n`) }: WorkspaceAccess,
   work: (workspace: Workspace) => Promise<T>,
 ): Promise<T> {
   const found = await namespaceOfClaim(kubectl, claim);
@@ -45,8 +45,8 @@ export async function withWorkspace<T>(
   });
   stopped.catch(() => undefined);
   try {
-    const place = { namespace, claim, image, architecture, users, imagePullSecrets, waiting, stopped };
-    return await withWorkspacePod(kubectl, place, work);
+    const podOptions = { namespace, claim, image, architecture, users, imagePullSecrets, waiting, stopped };
+    return await withWorkspacePod(kubectl, podOptions, work);
   } finally {
     stopping.release();
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { V1Pod } from '@kubernetes/client-node';
-import { besideWorkspace, restrictedContainer, restrictedPod } from '@thaw/common/cluster/restricted-pod.ts';
+import { restrictedContainer, restrictedPod, workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
 import { podOf } from './workspace-pod.ts';
 
 const podFor = (architecture: string | null): V1Pod =>
@@ -10,7 +10,7 @@ const podFor = (architecture: string | null): V1Pod =>
 it('the pod is scheduled next to other users of its workspace and is labeled as one', () => {
   const { metadata, spec } = podFor('amd64');
   assert.equal(metadata?.labels?.['thaw.dev/workspace'], 'results');
-  assert.deepEqual(spec?.affinity, besideWorkspace('results'));
+  assert.deepEqual(spec?.affinity, workspaceAffinity('results'));
 });
 
 it('the pod keeps to nodes that can run its image, where it is known which those are', () => {

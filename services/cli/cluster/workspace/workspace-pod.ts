@@ -5,11 +5,11 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { labels, workspaceFolder } from '@thaw/common/cluster/names.ts';
 import {
-  besideWorkspace,
-  nodesOf,
+  architectureSelector,
   type PodUsers,
   restrictedContainer,
   restrictedPod,
+  workspaceAffinity,
   workspaceLabel,
 } from '@thaw/common/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -19,7 +19,7 @@ import { pullSecretsOf } from '@thaw/operator/objects/pull-secrets.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { openWorkspace, type Workspace } from './open-workspace.ts';
 
-export interface PodPlace {
+export interface WorkspacePodOptions {
   /** The resolved namespace of the pod. */
   readonly namespace: string;
   readonly claim: string;
@@ -43,11 +43,11 @@ const pollMilliseconds = 500;
 /** How long to wait for a node, a volume and an image. */
 const readyMilliseconds = 600_000;
 /** Failure reasons that waiting does not fix. */
-const hopeless = ['InvalidImageName', 'ErrImageNeverPull', 'CreateContainerConfigError', 'ContainerFailed'];
+const fatalReasons = ['InvalidImageName', 'ErrImageNeverPull', 'CreateContainerConfigError', 'ContainerFailed'];
 
 export async function withWorkspacePod<T>(
   kubectl: Kubectl,
-  place: PodPlace,
+  options: WorkspacePodOptions,
   work: (workspace: Workspace) => Promise<T>,
 ): Promise<T> {
   const name = `thaw-workspace-${randomBytes(4).toString('hex')}`;
@@ -55,22 +55,25 @@ export async function withWorkspacePod<T>(
     kubectl.run(['delete', 'pods', ...which, '--ignore-not-found', '--wait=false'], { isLast: true });
   const sessions: Workspace[] = [];
   const use = async (): Promise<T> => {
-    await kubectl.run(['create', '--filename=-'], { input: JSON.stringify(podOf(name, place)) });
-    await untilRunning(kubectl, name, place.waiting);
+    await kubectl.run(['create', '--filename=-'], { input: JSON.stringify(podOf(name, options)) });
+    await untilRunning(kubectl, name, options.waiting);
     const exec = ['exec', `pod/${name}`, '--stdin', `--container=${container}`];
-    const workspace = await openWorkspace(kubectl, place.namespace, exec);
+    const workspace = await openWorkspace(kubectl, options.namespace, exec);
     sessions.push(workspace);
     return work(workspace);
   };
   try {
-    return await Promise.race([use(), ...(place.stopped ? [place.stopped] : [])]);
+    return await Promise.race([use(), ...(options.stopped ? [options.stopped] : [])]);
   } finally {
     for (const session of sessions) session.close();
     await remove(name).catch(() => undefined); // otherwise it exits when idle
   }
 }
 
-export function podOf(name: string, { claim, image, architecture, users, imagePullSecrets = [] }: PodPlace): object {
+export function podOf(
+  name: string,
+  { claim, image, architecture, users, imagePullSecrets = [] }: WorkspacePodOptions,
+): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -84,8 +87,8 @@ export function podOf(name: string, { claim, image, architecture, users, imagePu
       terminationGracePeriodSeconds: 2,
       ...restrictedPod(users),
       ...pullSecretsOf({ imagePullSecrets }),
-      ...(architecture !== null && { nodeSelector: nodesOf(architecture) }),
-      affinity: besideWorkspace(claim),
+      ...(architecture !== null && { nodeSelector: architectureSelector(architecture) }),
+      affinity: workspaceAffinity(claim),
       containers: [
         {
           name: container,
@@ -112,18 +115,18 @@ export function podOf(name: string, { claim, image, architecture, users, imagePu
 /** Waits until the pod runs. Throws ClusterFailed with the reason that the pod gives. */
 async function untilRunning(kubectl: Kubectl, name: string, waiting?: (why: string) => void): Promise<void> {
   const until = performance.now() + readyMilliseconds;
-  let told = '';
+  let reported = '';
   for (;;) {
     const pod = JSON.parse(await kubectl.run(['get', 'pod', name, '--output=json'])) as Pod;
     const { isRunning, problem } = podFacts(pod);
     if (isRunning) return;
     const why = problem ? `${problem.reason}: ${problem.message}` : 'starting a pod that mounts the workspace';
-    const isOver = problem !== null && (hopeless.includes(problem.reason) || pod.status?.phase === 'Failed');
+    const isOver = problem !== null && (fatalReasons.includes(problem.reason) || pod.status?.phase === 'Failed');
     if (isOver || performance.now() > until) {
       throw new ThawError('ClusterFailed', `the workspace pod failed to start; ${why}`);
     }
-    if (why !== told) waiting?.(why);
-    told = why;
+    if (why !== reported) waiting?.(why);
+    reported = why;
     await delay(pollMilliseconds);
   }
 }

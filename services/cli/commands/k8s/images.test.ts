@@ -5,7 +5,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { withoutEngine } from '../../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { cachedFfmpeg, chosenTensorflow, engineDirectory, repositoryRoot } from '../../../setup/locations.mjs';
 import { shellPrograms } from '../../../setup/testing/shell-programs.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
@@ -39,7 +39,7 @@ it('pushes both images under their tag, and writes an overlay that names them by
   const pushed = names.map((name) => `localhost/${name}:v1.2 docker://registry.test:5000/team/${name}:v1.2\n`);
   assert.equal(await read('pushed'), pushed.join(''));
   const [image, trainerImage] = names.map((name) => `registry.test:5000/team/${name}@sha256:${name}:v1.2`);
-  assert.equal(world.written(), `${image}\n${trainerImage}\n\nnext: thaw k8s install --overlay ours\n`);
+  assert.equal(world.stdoutText(), `${image}\n${trainerImage}\n\nnext: thaw k8s install --overlay ours\n`);
   const { resources, patches } = parse(await read('ours/kustomization.yaml'));
   assert.deepEqual(parse(patches[0].patch).data, { image, trainerImage });
   assert.equal(path.resolve(world.cwd, 'ours', resources[0]), path.join(repositoryRoot, 'deploy/k8s/base'));
@@ -47,7 +47,7 @@ it('pushes both images under their tag, and writes an overlay that names them by
 
 it('reports the same as JSON, of the tag dev where none is given', async (context) => {
   const world = await images(context, ...pushing, '--json');
-  assert.deepEqual(JSON.parse(world.written()), {
+  assert.deepEqual(JSON.parse(world.stdoutText()), {
     images: ['thaw', 'thaw-trainer'].map((name) => `registry.test:5000/team/${name}@sha256:${name}:dev`),
     overlay: path.join(world.cwd, 'ours/kustomization.yaml'),
   });
@@ -74,17 +74,17 @@ it('builds both images on the base and under the tag that are given, and names t
     from: 'user',
   });
   const names = ['localhost/thaw:v1', 'localhost/thaw-trainer:v1'];
-  assert.deepEqual(JSON.parse(world.written()), { images: names });
+  assert.deepEqual(JSON.parse(world.stdoutText()), { images: names });
   const called = await calls();
   assert.deepEqual(
     called.flatMap((call) => /^podman build .* --tag (\S+)/.exec(call)?.[1] ?? []),
     names,
   );
   assert.ok(called.includes('podman image inspect --format {{.Id}} node:24'));
-  assert.match(world.complaints(), /^building thaw with podman …\nbuilt localhost\/thaw:v1 in \d{1,3}\.\d s\n/);
+  assert.match(world.stderrText(), /^building thaw with podman …\nbuilt localhost\/thaw:v1 in \d{1,3}\.\d s\n/);
 });
 
-const skip = withoutEngine({ THAW_TENSORFLOW_GPU: '1' }) ?? false;
+const skip = engineUnavailableReason({ THAW_TENSORFLOW_GPU: '1' }) ?? false;
 
 for (const [flags, installed, expected] of [
   [['--gpu'], '0', 'CUDA'],
@@ -100,7 +100,7 @@ for (const [flags, installed, expected] of [
     replace(context, fs, 'cpSync', () => undefined);
     const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
     await imagesCommand(world).parseAsync(['build', ...flags], { from: 'user' });
-    assert.equal(/building thaw-trainer \((\w+)/.exec(world.complaints())?.[1], expected);
+    assert.equal(/building thaw-trainer \((\w+)/.exec(world.stderrText())?.[1], expected);
   });
 }
 

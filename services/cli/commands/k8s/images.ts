@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { withoutEngine } from '../../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import { typedPath } from '../../arguments/paths.ts';
 import { buildImage } from '../../images/build-image.ts';
@@ -12,7 +12,7 @@ import { type BuilderName, builderNames, findBuilder } from '../../images/builde
 import { type ImageName, images } from '../../images/image-list.ts';
 import { hasCuda } from '../../images/image-parts.ts';
 import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
-import { needParts } from '../../processes/needed-parts.ts';
+import { ensureComponents } from '../../processes/needed-parts.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
 
@@ -35,9 +35,9 @@ interface BuildOptions extends ImageOptions {
 
 export function imagesCommand(world: World): Command {
   const command = new Command('images').description("build and push Thaw's container images");
-  const add = (name: string, what: string): Command => {
+  const add = (name: string, description: string): Command => {
     const added = new Command(name)
-      .description(what)
+      .description(description)
       .option('--tag <tag>', 'tag of both images', tagOf, tagDefault)
       .addOption(
         new Option('--with <program>', 'container tool to use, instead of the first one found').choices(builderNames),
@@ -69,7 +69,7 @@ async function build(world: World, options: BuildOptions): Promise<void> {
   const env = buildEnvironment(world.env, options.gpu);
   const { base, tag, json } = options;
   const builder = await findBuilder(options.with, env);
-  await needParts(['tensorflow', 'natsServer', 'ffmpeg'], env);
+  await ensureComponents(['tensorflow', 'natsServer', 'ffmpeg'], env);
   const built: string[] = [];
   for (const image of images) {
     const started = performance.now();
@@ -86,7 +86,7 @@ async function build(world: World, options: BuildOptions): Promise<void> {
 function buildEnvironment(env: NodeJS.ProcessEnv, gpu: boolean | undefined): NodeJS.ProcessEnv {
   if (gpu === undefined) return env;
   const selected = { ...env, THAW_TENSORFLOW_GPU: gpu ? '1' : '0' };
-  const reason = gpu ? withoutEngine(selected) : null;
+  const reason = gpu ? engineUnavailableReason(selected) : null;
   if (reason !== null) throw new ThawError('EngineUnavailable', `--gpu needs TensorFlow with CUDA, but ${reason}`);
   return selected;
 }

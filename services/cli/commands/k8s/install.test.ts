@@ -5,8 +5,8 @@ import { it, type TestContext } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { aPlayedCluster } from '../../cluster/testing/played-cluster.ts';
-import type { Answers } from '../../testing/played-kubectl.ts';
+import { aFakeCluster } from '../../cluster/testing/played-cluster.ts';
+import type { KubectlResponses } from '../../testing/played-kubectl.ts';
 import { k8sCommand } from './k8s.ts';
 import type { ClusterObject } from './manifests.ts';
 
@@ -56,7 +56,7 @@ const yaml = (...objects: readonly object[]) => objects.map((one) => JSON.string
 const list = (...items: readonly object[]) => ({ kind: 'List', items });
 const everything = [named('Namespace', 'thaw-system'), ...ofCluster, binding('thaw-system'), operator()];
 
-const script: Answers = {
+const script: KubectlResponses = {
   kustomize: yaml(...everything),
   apply: '',
   'api-resources': 'finetunejobs.thaw.dev\n',
@@ -68,8 +68,8 @@ const script: Answers = {
   delete: '',
 };
 
-async function withCluster(context: TestContext, changes: Answers = {}) {
-  const cluster = await aPlayedCluster(context, { ...script, ...changes });
+async function withCluster(context: TestContext, changes: KubectlResponses = {}) {
+  const cluster = await aFakeCluster(context, { ...script, ...changes });
   await mkdir(path.join(cluster.folder, 'ours'));
   await writeFile(path.join(cluster.folder, 'ours', 'kustomization.yaml'), '');
   const run = (...args: readonly string[]) =>
@@ -82,8 +82,8 @@ async function withCluster(context: TestContext, changes: Answers = {}) {
 }
 
 /** Runs a command against the default cluster, with some responses overridden. */
-async function answered(context: TestContext, changes: Answers, ...args: string[]) {
-  const { folder, world, calls } = await aPlayedCluster(context, { ...script, ...changes });
+async function answered(context: TestContext, changes: KubectlResponses, ...args: string[]) {
+  const { folder, world, calls } = await aFakeCluster(context, { ...script, ...changes });
   await writeFiles(folder, { 'kustomization.yaml': '' });
   await k8sCommand(world).parseAsync([...args, '--overlay', '.'], { from: 'user' });
   const inputsOf = (verb: string): string[] =>
@@ -120,7 +120,10 @@ const definition = [
 it('installs an overlay, and leaves a namespace that is there as it is', async (context) => {
   const { run, handed, world } = await withCluster(context);
   await run('install', '--overlay', 'ours');
-  assert.equal(world.written(), 'thaw-operator runs in thaw-system, from registry/thaw:7\nnext: thaw run JOB --kube\n');
+  assert.equal(
+    world.stdoutText(),
+    'thaw-operator runs in thaw-system, from registry/thaw:7\nnext: thaw run JOB --kube\n',
+  );
   assert.deepEqual(handed('apply'), [...definition, ...own]);
   await assert.rejects(run('install', '--overlay', 'nowhere'), {
     code: 'SourceNotFound',
@@ -132,7 +135,7 @@ it('warns of another operator that serves all namespaces as well', async (contex
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam) };
   const { world } = await answered(context, others, 'install');
-  assert.match(world.complaints(), /^warning: .* in ops .*all namespaces; .*`thaw k8s uninstall -n ops`.*\n$/);
+  assert.match(world.stderrText(), /^warning: .* in ops .*all namespaces; .*`thaw k8s uninstall -n ops`.*\n$/);
 });
 
 it('makes a namespace where there is none, also for an overlay without one', async (context) => {
@@ -162,7 +165,7 @@ it('waits for the new pods of an upgrade, and reports only their problems', asyn
     'get pods': list(pod('ImagePullBackOff')),
   });
   await run('install', '--overlay', 'ours');
-  assert.equal(world.complaints(), 'thaw-operator: ImagePullBackOff: no such image\n');
+  assert.equal(world.stderrText(), 'thaw-operator: ImagePullBackOff: no such image\n');
   const asked = calls.find(({ args }) => args.includes('pods'));
   assert.ok(asked?.args.includes('--selector=app=thaw-operator,pod-template-hash=hash2'), asked?.args.join(' '));
 });
@@ -194,7 +197,7 @@ it('refers a team to the administrator if the CRD is missing', async (context) =
 it('removes the operator, and keeps namespaces, jobs and the CRD', async (context) => {
   const { removed, world } = await answered(context, {}, 'uninstall');
   assert.deepEqual(removed, goes);
-  golden('uninstall with a remaining job', world.written());
+  golden('uninstall with a remaining job', world.stdoutText());
 });
 
 it("keeps another operator's binding of the same name", async (context) => {
@@ -282,8 +285,8 @@ it('names the namespaces of its list, and those of them that another operator se
     operator({ namespace, env: [{ name: 'THAW_ONLY_NAMESPACE', value }] });
   const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')) };
   const { world } = await answered(context, others, 'install', '--for', 'a,b');
-  assert.match(world.written(), /^thaw-operator runs in thaw-system, from registry\/thaw:7, for a, b\n/);
-  assert.match(world.complaints(), /^warning: .* in ops .* b; .*\n$/);
+  assert.match(world.stdoutText(), /^thaw-operator runs in thaw-system, from registry\/thaw:7, for a, b\n/);
+  assert.match(world.stderrText(), /^warning: .* in ops .* b; .*\n$/);
 });
 
 const settings = named('ConfigMap', 'thaw-operator', { data: { trainerImage: 'thaw-trainer:latest' } });
@@ -326,13 +329,13 @@ for (const [what, changes, args, message] of [
 it('installs only the CRD, and explains how to install an operator', async (context) => {
   const { world, applied } = await answered(context, { kustomize: yaml(...ofCluster) }, 'install');
   assert.deepEqual(applied, definition);
-  golden('install only the CRD', world.written());
+  golden('install only the CRD', world.stdoutText());
 });
 
 it('warns of no other operator where one serves only its own namespace', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const { world } = await answered(context, { kustomize: yaml(ofTeam) }, 'install');
-  assert.deepEqual([world.written().includes(', for team\n'), world.complaints()], [true, '']);
+  assert.deepEqual([world.stdoutText().includes(', for team\n'), world.stderrText()], [true, '']);
 });
 
 it('installs an operator for a list where there was none, with all its other objects', async (context) => {
@@ -366,7 +369,7 @@ for (const [what, changes, args, removed, said] of [
   it(`uninstalls ${what}`, async (context) => {
     const { world, deletions } = await answered(context, changes, 'uninstall', ...args);
     assert.deepEqual(deletions.map(([, first]) => first), removed);
-    assert.match(world.written(), said);
+    assert.match(world.stdoutText(), said);
   });
 } // biome-ignore format: a case a line
 

@@ -2,7 +2,7 @@
 // reports anything that blocks it. Existing namespaces are never modified.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
+import { watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { Command } from 'commander';
@@ -14,17 +14,17 @@ import {
   type ClusterObject,
   clusterFolder,
   clusterObjects,
+  getLiveObjects,
   listOf,
   loadedFolder,
   type ManifestOptions,
   type Manifests,
-  objectsThere,
   readManifests,
   removeObjects,
 } from './manifests.ts';
-import { isOperator, namespaceOf, type OperatorDeployment, operatorsThere } from './operators.ts';
+import { isOperator, listOperators, namespaceOf, type OperatorDeployment } from './operators.ts';
 import { untilRolledOut } from './rollout.ts';
-import { servedBy, servedIn, serving, withdrawn } from './served-list.ts';
+import { namespacesManagedBy, obsoleteBindings, parseManagedNamespaces, restrictToNamespaces } from './served-list.ts';
 
 const fieldManager = 'thaw';
 /** Placeholder image names in deploy/k8s/operator. They must be replaced, because Thaw has no published images. */
@@ -53,21 +53,21 @@ async function install(world: World, options: InstallOptions): Promise<void> {
   const manifests = await readManifests(world, kubectl, options);
   const { ofCluster, ofOperator: given } = manifests;
   requireImages(world, given);
-  const wanted = options.for === undefined ? undefined : servedIn(options.for, given);
+  const wanted = options.for === undefined ? undefined : parseManagedNamespaces(options.for, given);
   // An upgrade never widens the operator's permissions unless --for requests it.
-  const before = servedBy(await objectsThere(kubectl, given.filter(isOperator)), given);
+  const before = namespacesManagedBy(await getLiveObjects(kubectl, given.filter(isOperator)), given);
   const served = wanted === undefined ? before : wanted;
-  const ofOperator = serving(given, served);
-  if (ofCluster.length === 0) await requireDefinition(world, kubectl, options);
+  const ofOperator = restrictToNamespaces(given, served);
+  if (ofCluster.length === 0) await ensureCrd(world, kubectl, options);
   await apply(kubectl, [...(await missingNamespaces(kubectl, manifests)), ...ofCluster, ...ofOperator]);
-  await removeObjects(kubectl, withdrawn(given, before, served));
+  await removeObjects(kubectl, obsoleteBindings(given, before, served));
   const operators = ofOperator.filter(isOperator);
   for (const { metadata } of ofOperator.filter(({ kind }) => kind === 'Deployment')) {
     const { name, namespace = 'default' } = metadata;
     const waiting = (why: string): void => void writeText(world.stderr, `${name}: ${why}\n`);
     await untilRolledOut(kubectl, { name, namespace, waiting });
   }
-  await warnOfOthers(world, kubectl, operators);
+  await warnOfOverlappingOperators(world, kubectl, operators);
   writeText(world.stdout, installedText(world, operators));
 }
 
@@ -75,13 +75,23 @@ async function install(world: World, options: InstallOptions): Promise<void> {
  * Warns if two operators would reconcile the same jobs. An operator in the jobs' own namespace causes no conflict,
  * because the other operator yields to it.
  */
-async function warnOfOthers(world: World, kubectl: Kubectl, [own]: readonly OperatorDeployment[]): Promise<void> {
-  if (!own || String(reachOf(own)) === namespaceOf(own)) return;
+async function warnOfOverlappingOperators(
+  world: World,
+  kubectl: Kubectl,
+  [own]: readonly OperatorDeployment[],
+): Promise<void> {
+  if (!own || String(watchedNamespacesOf(own)) === namespaceOf(own)) return;
   // A user who cannot list other namespaces cannot install an operator for them either.
-  const there = await operatorsThere(kubectl).catch(() => []);
-  for (const other of there.filter((one) => namespaceOf(one) !== namespaceOf(own))) {
-    const [ours, theirs, places] = [reachOf(own), reachOf(other), [own, other].map(namespaceOf)];
-    const both = (ours ?? theirs)?.filter((name) => (theirs?.includes(name) ?? true) && !places.includes(name));
+  const installed = await listOperators(kubectl).catch(() => []);
+  for (const other of installed.filter((one) => namespaceOf(one) !== namespaceOf(own))) {
+    const [ours, theirs, operatorNamespaces] = [
+      watchedNamespacesOf(own),
+      watchedNamespacesOf(other),
+      [own, other].map(namespaceOf),
+    ];
+    const both = (ours ?? theirs)?.filter(
+      (name) => (theirs?.includes(name) ?? true) && !operatorNamespaces.includes(name),
+    );
     if (both?.length === 0) continue;
     const found = `an operator in ${namespaceOf(other)} also manages ${both?.join(', ') ?? 'all namespaces'}`;
     const remedy = `remove it with \`${world.command} k8s uninstall -n ${namespaceOf(other)}\`; jobs keep training`;
@@ -131,7 +141,7 @@ function requireImages(world: World, objects: readonly ClusterObject[]): void {
  * Installs the FineTuneJob CRD if it is missing, because the operator exits without it. A user without permission is
  * referred to the cluster administrator.
  */
-async function requireDefinition(world: World, kubectl: Kubectl, { context }: ManifestOptions): Promise<void> {
+async function ensureCrd(world: World, kubectl: Kubectl, { context }: ManifestOptions): Promise<void> {
   const known = await kubectl.run(['api-resources', '--api-group=thaw.dev', '--output=name']);
   if (known.trim() !== '') return;
   await apply(kubectl, await clusterObjects()).catch((thrown: unknown) => {
@@ -154,7 +164,7 @@ function installedText({ command }: World, operators: readonly OperatorDeploymen
   }
   const lines = operators.map((operator) => {
     const { name, namespace = 'default' } = operator.metadata;
-    const served = reachOf(operator);
+    const served = watchedNamespacesOf(operator);
     return `${name} runs in ${namespace}, from ${imageOf(operator) ?? 'no image'}${served ? `, for ${served.join(', ')}` : ''}`;
   });
   return [...lines, `next: ${command} run JOB --kube`, ''].join('\n');

@@ -10,7 +10,7 @@ it('prints a short job in the long form, as kubectl reads it', async (context) =
   await writeFiles(cwd, { 'no.yaml': 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: photos\n' });
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await k8sCommand(world).parseAsync(['manifest', 'no.yaml', '--set', 'trainers.replicas=3'], { from: 'user' });
-  const { kind, metadata, spec } = parse(world.written(), { version: '1.1' });
+  const { kind, metadata, spec } = parse(world.stdoutText(), { version: '1.1' });
   assert.deepEqual(
     [kind, metadata.name, spec.data.source, spec.trainers.replicas],
     ['FineTuneJob', 'no', 'file:photos', 3],
@@ -25,7 +25,7 @@ it('expands YAML aliases, and rejects a source that no workspace can store', asy
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   const print = (file: string) => k8sCommand(world).parseAsync(['manifest', file], { from: 'user' });
   await print('job.yaml');
-  assert.equal(world.written().match(/- head\/\*\*$/gm)?.length, 2);
+  assert.equal(world.stdoutText().match(/- head\/\*\*$/gm)?.length, 2);
   await assert.rejects(print('outside.yaml'), {
     code: 'JobInvalid',
     message: /^outside\.yaml:4:7: .*\.\.\/photos is outside/,

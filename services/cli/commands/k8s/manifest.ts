@@ -6,7 +6,7 @@ import { fileSources } from '@thaw/common/cluster/job-sources.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { Command } from 'commander';
 import { stringify } from 'yaml';
-import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../../arguments/options.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../../arguments/options.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
 
@@ -15,7 +15,7 @@ export function manifestCommand(world: World): Command {
     .description('print a job as a full manifest, for kubectl apply and GitOps')
     .argument('<job>', 'job file (YAML)')
     .action(async (job: string, options: FieldOptions) => {
-      const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldsOf(options));
+      const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldOverrides(options));
       // Rejects sources that cannot be stored in a workspace.
       fileSources(parsed);
       // kubectl reads YAML 1.1, in which words such as `no` and `on` have to be quoted.

@@ -7,9 +7,9 @@ import { parse } from 'yaml';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
-import { playedKubectl } from '../../testing/played-kubectl.ts';
+import { fakeKubectl } from '../../testing/played-kubectl.ts';
 import { watchScratch } from '../../testing/scratch-folders.ts';
-import { objectsThere, readManifests, registryFolder, removeObjects } from './manifests.ts';
+import { getLiveObjects, readManifests, registryFolder, removeObjects } from './manifests.ts';
 
 const world = capturedWorld({ cwd: repositoryRoot, cacheDirectory: '/' });
 const base = path.join(repositoryRoot, 'deploy/k8s/base');
@@ -26,7 +26,7 @@ it('separates cluster objects, operator objects and namespaces, without duplicat
     anObject('Role', 'thaw-operator', 'team'),
     { ...anObject('ClusterRoleBinding', 'thaw-operator'), subjects: [{ namespace: 'thaw-system' }] },
   ];
-  const { kubectl, calls } = playedKubectl({
+  const { kubectl, calls } = fakeKubectl({
     kustomize: [namespace, role, ...ofOperator].map((one) => JSON.stringify(one)).join('\n---\n'),
   });
   const metadata = { name: 'team', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } };
@@ -52,7 +52,7 @@ it('moves an overlay and its binding subjects to a namespace, through a temporar
 });
 
 it('makes no request for an empty list of objects', async () => {
-  const { kubectl, calls } = playedKubectl({});
+  const { kubectl, calls } = fakeKubectl({});
   await removeObjects(kubectl, []);
-  assert.deepEqual([await objectsThere(kubectl, []), calls], [[], []]);
+  assert.deepEqual([await getLiveObjects(kubectl, []), calls], [[], []]);
 });

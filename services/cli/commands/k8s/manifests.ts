@@ -57,7 +57,9 @@ const namespaceDefault = 'thaw-system';
 /** Renders the objects. Throws SourceNotFound, or kustomize's error for an invalid overlay. */
 export async function readManifests(world: World, kubectl: Kubectl, options: ManifestOptions): Promise<Manifests> {
   const folder = await chosenFolder(world, options.overlay);
-  const objects = (await inNamespace(folder, options.namespace, (place) => objectsOf(kubectl, place))).map(ownBinding);
+  const objects = (await inNamespace(folder, options.namespace, (directory) => objectsOf(kubectl, directory))).map(
+    withUniqueBindingName,
+  );
   const ids = new Set((await clusterObjects()).map(idOf));
   const isOfCluster = (object: ClusterObject): boolean => ids.has(idOf(object));
   const ofOperator = objects.filter((object) => !isOfCluster(object) && object.kind !== 'Namespace');
@@ -84,7 +86,7 @@ export async function clusterObjects(): Promise<readonly ClusterObject[]> {
 }
 
 /** Returns the live versions of those objects that exist in the cluster. */
-export async function objectsThere(
+export async function getLiveObjects(
   kubectl: Kubectl,
   objects: readonly ClusterObject[],
 ): Promise<readonly ClusterObject[]> {
@@ -153,15 +155,15 @@ async function inNamespace<T>(
   work: (folder: string) => Promise<T>,
 ): Promise<T> {
   if (namespace === undefined) return work(folder);
-  const around = await realpath(await mkdtemp(path.join(os.tmpdir(), 'thaw-k8s-')));
+  const wrapper = await realpath(await mkdtemp(path.join(os.tmpdir(), 'thaw-k8s-')));
   try {
-    const resources = [path.relative(around, await realpath(folder))];
-    const transformers = [JSON.stringify(movedTo(namespace))];
+    const resources = [path.relative(wrapper, await realpath(folder))];
+    const transformers = [JSON.stringify(namespaceTransformer(namespace))];
     // JSON is valid YAML.
-    await writeFile(path.join(around, 'kustomization.yaml'), JSON.stringify({ resources, transformers }));
-    return await work(around);
+    await writeFile(path.join(wrapper, 'kustomization.yaml'), JSON.stringify({ resources, transformers }));
+    return await work(wrapper);
   } finally {
-    await rm(around, { recursive: true, force: true });
+    await rm(wrapper, { recursive: true, force: true });
   }
 }
 
@@ -169,7 +171,7 @@ async function inNamespace<T>(
  * A transformer that moves objects to a namespace. A kustomization's `namespace` field would not update the subjects of
  * role bindings.
  */
-function movedTo(namespace: string): object {
+function namespaceTransformer(namespace: string): object {
   return {
     apiVersion: 'builtin',
     kind: 'NamespaceTransformer',
@@ -183,7 +185,7 @@ function movedTo(namespace: string): object {
  * Makes the ClusterRoleBinding's name unique per namespace. With a shared name, installing a second operator would
  * revoke the first one's permissions.
  */
-function ownBinding(object: ClusterObject): ClusterObject {
+function withUniqueBindingName(object: ClusterObject): ClusterObject {
   const { kind, metadata } = object;
   if (kind !== 'ClusterRoleBinding' || metadata.name !== managerName) return object;
   const [{ namespace = namespaceDefault } = {}] = (object as ClusterRoleBinding).subjects ?? [];

@@ -2,7 +2,7 @@
 // own.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { nameLabel, reachOf } from '@thaw/common/cluster/operator-reach.ts';
+import { nameLabel, watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import type { ClusterObject } from './manifests.ts';
 
@@ -24,11 +24,11 @@ export function namespaceOf({ metadata }: ClusterObject): string {
 }
 
 export function servesAll(operator: OperatorDeployment): boolean {
-  return reachOf(operator) === null;
+  return watchedNamespacesOf(operator) === null;
 }
 
 /** Lists the operators in all namespaces. */
-export async function operatorsThere(kubectl: Kubectl): Promise<readonly OperatorDeployment[]> {
+export async function listOperators(kubectl: Kubectl): Promise<readonly OperatorDeployment[]> {
   const selector = `--selector=${nameLabel}=${managerName}`;
   const text = await kubectl.run(['get', 'deployments', '--all-namespaces', selector, '--output=json']);
   return (JSON.parse(text) as { readonly items: readonly OperatorDeployment[] }).items;

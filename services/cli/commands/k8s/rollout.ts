@@ -24,7 +24,7 @@ interface ReplicaSet {
   readonly metadata: Pick<Deployment['metadata'], 'labels' | 'annotations'>;
 }
 
-export interface RolloutPlace {
+export interface RolloutOptions {
   readonly name: string;
   readonly namespace: string;
   /** Called whenever the reason why the Deployment is not ready changes. */
@@ -38,16 +38,16 @@ const revision = 'deployment.kubernetes.io/revision';
 const templateHash = 'pod-template-hash';
 
 /** Waits until the rollout is complete. On timeout, throws ClusterFailed with the pods' problem. */
-export async function untilRolledOut(kubectl: Kubectl, { name, namespace, waiting }: RolloutPlace): Promise<void> {
+export async function untilRolledOut(kubectl: Kubectl, { name, namespace, waiting }: RolloutOptions): Promise<void> {
   const until = performance.now() + readyMilliseconds;
-  let told = '';
+  let reported = '';
   for (;;) {
     const text = await kubectl.run(['get', 'deployment', name, `--namespace=${namespace}`, '--output=json']);
     const deployment = JSON.parse(text) as RollingDeployment;
     if (isRolledOut(deployment)) return;
     const why = (await problemOf(kubectl, deployment)) ?? 'its pod is starting';
-    if (why !== told) waiting(why);
-    told = why;
+    if (why !== reported) waiting(why);
+    reported = why;
     if (performance.now() > until) {
       const minutes = readyMilliseconds / 60_000;
       const before = deployment.status?.availableReplicas ? '; the previous version is still running' : '';
@@ -74,8 +74,8 @@ async function problemOf(kubectl: Kubectl, deployment: RollingDeployment): Promi
   if (refusal) return `${refusal.reason}: ${refusal.message}`;
   const labels = Object.entries(spec.selector.matchLabels).map(([key, value]) => `${key}=${value}`);
   const listed = async <T>(kind: string, selector: readonly string[]): Promise<readonly T[]> => {
-    const place = [`--namespace=${metadata.namespace}`, `--selector=${selector}`];
-    return (JSON.parse(await kubectl.run(['get', kind, ...place, '--output=json'])) as { readonly items: T[] }).items;
+    const scope = [`--namespace=${metadata.namespace}`, `--selector=${selector}`];
+    return (JSON.parse(await kubectl.run(['get', kind, ...scope, '--output=json'])) as { readonly items: T[] }).items;
   };
   const sets = await listed<ReplicaSet>('replicasets', labels);
   const newest = sets.find((set) => set.metadata.annotations?.[revision] === metadata.annotations?.[revision]);

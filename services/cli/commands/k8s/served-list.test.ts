@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isOperator } from './operators.ts';
-import { servedBy, serving } from './served-list.ts';
+import { namespacesManagedBy, restrictToNamespaces } from './served-list.ts';
 
 function anOperator(...env: readonly object[]) {
   const metadata = { name: 'thaw-operator', namespace: 'ops', labels: { 'app.kubernetes.io/name': 'thaw-operator' } };
@@ -18,7 +18,7 @@ it('a restricted operator gets its namespace list and a RoleBinding in each name
   const rights = { apiVersion: 'v1', roleRef: { name: 'thaw-operator' }, subjects: [{ namespace: 'ops' }] };
   const binding = { ...rights, kind: 'ClusterRoleBinding', metadata: { name: 'thaw-operator' } };
   const own = { name: 'THAW_LOG_LEVEL', value: 'debug' };
-  assert.deepEqual(serving([binding, anOperator(own)], ['a', 'b']), [
+  assert.deepEqual(restrictToNamespaces([binding, anOperator(own)], ['a', 'b']), [
     ...['a', 'b'].map((namespace) => ({
       ...rights,
       kind: 'RoleBinding',
@@ -31,7 +31,7 @@ it('a restricted operator gets its namespace list and a RoleBinding in each name
 it('an installed list is kept, unless the overlay has one of its own', () => {
   const installed = [anOperator(only('a,b'))];
   assert.deepEqual(
-    [servedBy(installed, [anOperator()]), servedBy(installed, [anOperator(only('c'))])],
+    [namespacesManagedBy(installed, [anOperator()]), namespacesManagedBy(installed, [anOperator(only('c'))])],
     [['a', 'b'], null],
   );
 });

@@ -1,16 +1,16 @@
 // Restricts a cluster-wide operator to a list of namespaces. A RoleBinding in each namespace replaces the
 // ClusterRoleBinding, so the operator has no permissions elsewhere.
 
-import { onlyNamespaces, reachOf, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
+import { onlyNamespaces, servedNamespaces, watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ClusterObject } from './manifests.ts';
 import { isOperator, namespaceOf, servesAll } from './operators.ts';
 
 /** Namespace names, or null for all namespaces. */
-export type Served = readonly string[] | null;
+export type ManagedNamespaces = readonly string[] | null;
 
 /** Parses `--for` and checks that the overlay supports it. Throws JobInvalid. */
-export function servedIn(text: string, objects: readonly ClusterObject[]): Served {
+export function parseManagedNamespaces(text: string, objects: readonly ClusterObject[]): ManagedNamespaces {
   if (!isForAll(objects)) {
     throw new ThawError(
       'JobInvalid',
@@ -24,9 +24,12 @@ export function servedIn(text: string, objects: readonly ClusterObject[]): Serve
 }
 
 /** Returns the namespaces that the overlay's installed operator manages, or null (all) if it is not installed. */
-export function servedBy(installed: readonly ClusterObject[], objects: readonly ClusterObject[]): Served {
+export function namespacesManagedBy(
+  installed: readonly ClusterObject[],
+  objects: readonly ClusterObject[],
+): ManagedNamespaces {
   const operator = installed.find(isOperator);
-  return operator && isForAll(objects) ? reachOf(operator) : null;
+  return operator && isForAll(objects) ? watchedNamespacesOf(operator) : null;
 }
 
 function isForAll(objects: readonly ClusterObject[]): boolean {
@@ -34,7 +37,10 @@ function isForAll(objects: readonly ClusterObject[]): boolean {
 }
 
 /** Returns the operator's objects, restricted to these namespaces. */
-export function serving(objects: readonly ClusterObject[], served: Served): readonly ClusterObject[] {
+export function restrictToNamespaces(
+  objects: readonly ClusterObject[],
+  served: ManagedNamespaces,
+): readonly ClusterObject[] {
   const operator = objects.find(isOperator);
   if (served === null || !operator) return objects;
   const name = `${operator.metadata.name}-of-${namespaceOf(operator)}`;
@@ -55,8 +61,12 @@ export function serving(objects: readonly ClusterObject[], served: Served): read
 }
 
 /** Returns the role bindings to delete when the managed namespaces change from `before` to `after`. */
-export function withdrawn(objects: readonly ClusterObject[], before: Served, after: Served): readonly ClusterObject[] {
+export function obsoleteBindings(
+  objects: readonly ClusterObject[],
+  before: ManagedNamespaces,
+  after: ManagedNamespaces,
+): readonly ClusterObject[] {
   const idOf = ({ kind, metadata }: ClusterObject): string => `${kind} ${metadata.namespace} ${metadata.name}`;
-  const kept = new Set(serving(objects, after).map(idOf));
-  return serving(objects, before).filter((object) => !kept.has(idOf(object)));
+  const kept = new Set(restrictToNamespaces(objects, after).map(idOf));
+  return restrictToNamespaces(objects, before).filter((object) => !kept.has(idOf(object)));
 }

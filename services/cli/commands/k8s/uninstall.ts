@@ -3,7 +3,7 @@
 // contents. The FineTuneJob CRD is kept while any jobs exist.
 
 import { labels, managerName, operatorKeyName } from '@thaw/common/cluster/names.ts';
-import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
+import { watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
@@ -14,19 +14,19 @@ import type { World } from '../../world.ts';
 import {
   type ClusterObject,
   type ClusterRoleBinding,
+  getLiveObjects,
   type ManifestOptions,
-  objectsThere,
   readManifests,
   removeObjects,
 } from './manifests.ts';
-import { isOperator, namespaceOf, type OperatorDeployment, operatorsThere, servesAll } from './operators.ts';
-import { servedBy, serving, withdrawn } from './served-list.ts';
+import { isOperator, listOperators, namespaceOf, type OperatorDeployment, servesAll } from './operators.ts';
+import { namespacesManagedBy, obsoleteBindings, restrictToNamespaces } from './served-list.ts';
 
 interface UninstallOptions extends ManifestOptions {
   readonly jobs: boolean;
 }
 
-const whichClaims = `kubectl get pvc -A -l ${labels.partOf}=thaw lists them`;
+const listClaimsHint = `kubectl get pvc -A -l ${labels.partOf}=thaw lists them`;
 
 export function uninstallCommand(world: World): Command {
   return new Command('uninstall')
@@ -41,33 +41,33 @@ export function uninstallCommand(world: World): Command {
 async function uninstall(world: World, options: UninstallOptions): Promise<void> {
   const kubectl = createKubectl(world, { context: options.context });
   const { ofCluster, ofOperator } = await readManifests(world, kubectl, options);
-  const say = (text: string): void => void writeText(world.stdout, `${text}\n`);
+  const print = (text: string): void => void writeText(world.stdout, `${text}\n`);
   if (ofOperator.length === 0) {
-    await removeDefinition(kubectl, ofCluster, options);
-    return say(`removed the FineTuneJob CRD; job outputs remain in their PersistentVolumeClaims\n${whichClaims}`);
+    await removeCrd(kubectl, ofCluster, options);
+    return print(`removed the FineTuneJob CRD; job outputs remain in their PersistentVolumeClaims\n${listClaimsHint}`);
   }
-  const named = [...ofOperator, ...ofOperator.flatMap(earlierName)];
-  const going = (await objectsThere(kubectl, named)).filter((object) => isOwn(object, ofOperator));
-  const operators = going.filter(isOperator);
-  const served = servedBy(going, ofOperator);
-  const others = ofCluster.length === 0 ? [] : await operatorsBeside(kubectl, operators);
+  const named = [...ofOperator, ...ofOperator.flatMap(legacyBinding)];
+  const installed = (await getLiveObjects(kubectl, named)).filter((object) => isOwn(object, ofOperator));
+  const operators = installed.filter(isOperator);
+  const served = namespacesManagedBy(installed, ofOperator);
+  const others = ofCluster.length === 0 ? [] : await otherOperators(kubectl, operators);
   const kinds = await knownKinds(kubectl);
   // Delete the jobs first, while the operator can still stop them gracefully.
   if (options.jobs && kinds.length > 0)
-    await removeJobs(kubectl, kinds, { own: serving(ofOperator, served).filter(isOperator), others });
+    await removeJobs(kubectl, kinds, { own: restrictToNamespaces(ofOperator, served).filter(isOperator), others });
   const isLast = options.jobs && others.length === 0;
-  const own = [...going, ...withdrawn(ofOperator, served, null), ...operators.map(leaseOf)];
-  const all = [...own, ...(isLast ? await objectsThere(kubectl, ofCluster) : [])];
+  const own = [...installed, ...obsoleteBindings(ofOperator, served, null), ...operators.map(leaseOf)];
+  const all = [...own, ...(isLast ? await getLiveObjects(kubectl, ofCluster) : [])];
   // Remaining jobs need the operator's key, so that the next operator can adopt them without restarting their pods.
   await removeObjects(kubectl, [...all, ...(options.jobs ? ofOperator.filter(isOperator).map(keyOf) : [])]);
-  if (all.length === 0) return say('found no operator to remove');
-  const left = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await jobsThere(kubectl);
+  if (all.length === 0) return print('found no operator to remove');
+  const left = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await listJobs(kubectl);
   const jobs = left.length === 0 ? '' : ` and kept ${plural(left.length, 'FineTuneJob')}`;
-  say(`removed the operator${jobs}; job outputs remain in their PersistentVolumeClaims\n${whichClaims}`);
+  print(`removed the operator${jobs}; job outputs remain in their PersistentVolumeClaims\n${listClaimsHint}`);
 }
 
 /** Returns the operator's binding under its Thaw 0.1.0 name, which all operators shared. */
-function earlierName(object: ClusterObject): readonly ClusterObject[] {
+function legacyBinding(object: ClusterObject): readonly ClusterObject[] {
   if (object.kind !== 'ClusterRoleBinding' || !object.metadata.name.startsWith(`${managerName}-`)) return [];
   return [{ ...object, metadata: { ...object.metadata, name: managerName } }];
 }
@@ -88,16 +88,16 @@ function keyOf(operator: OperatorDeployment): ClusterObject {
  */
 function isOwn(object: ClusterObject, ofOperator: readonly ClusterObject[]): boolean {
   if (object.kind !== 'ClusterRoleBinding') return true;
-  const places = new Set(ofOperator.map(({ metadata }) => metadata.namespace));
-  return ((object as ClusterRoleBinding).subjects ?? []).every(({ namespace }) => places.has(namespace));
+  const namespaces = new Set(ofOperator.map(({ metadata }) => metadata.namespace));
+  return ((object as ClusterRoleBinding).subjects ?? []).every(({ namespace }) => namespaces.has(namespace));
 }
 
-async function operatorsBeside(
+async function otherOperators(
   kubectl: Kubectl,
   own: readonly OperatorDeployment[],
 ): Promise<readonly OperatorDeployment[]> {
-  const places = own.map(namespaceOf);
-  return (await operatorsThere(kubectl)).filter((operator) => !places.includes(namespaceOf(operator)));
+  const namespaces = own.map(namespaceOf);
+  return (await listOperators(kubectl)).filter((operator) => !namespaces.includes(namespaceOf(operator)));
 }
 
 /** Returns Thaw's installed resource kinds. Sweeps come first, because a sweep recreates its deleted jobs. */
@@ -113,31 +113,31 @@ async function removeJobs(
   kinds: readonly string[],
   { own, others }: Readonly<Record<'own' | 'others', readonly OperatorDeployment[]>>,
 ): Promise<void> {
-  const removeIn = (...place: readonly string[]): Promise<string> =>
-    kubectl.run(['delete', kinds.join(), '--all', ...place, '--wait=true']);
-  const served = new Set(others.flatMap((other) => reachOf(other) ?? namespaceOf(other)));
+  const removeIn = (...scope: readonly string[]): Promise<string> =>
+    kubectl.run(['delete', kinds.join(), '--all', ...scope, '--wait=true']);
+  const served = new Set(others.flatMap((other) => watchedNamespacesOf(other) ?? namespaceOf(other)));
   if (!own.some(servesAll)) {
-    const listed = own.flatMap((operator) => reachOf(operator) ?? []);
-    for (const place of listed) if (!served.has(place)) await removeIn(`--namespace=${place}`);
+    const listed = own.flatMap((operator) => watchedNamespacesOf(operator) ?? []);
+    for (const scope of listed) if (!served.has(scope)) await removeIn(`--namespace=${scope}`);
     return;
   }
   if (served.size === 0) return void (await removeIn('--all-namespaces'));
-  const places = new Set((await jobsThere(kubectl)).map(namespaceOf));
-  for (const place of places) if (!served.has(place)) await removeIn(`--namespace=${place}`);
+  const namespaces = new Set((await listJobs(kubectl)).map(namespaceOf));
+  for (const scope of namespaces) if (!served.has(scope)) await removeIn(`--namespace=${scope}`);
 }
 
 /** Deletes the FineTuneJob CRD. Throws ClusterFailed while it is still in use. */
-async function removeDefinition(
+async function removeCrd(
   kubectl: Kubectl,
   ofCluster: readonly ClusterObject[],
   { jobs }: Pick<UninstallOptions, 'jobs'>,
 ): Promise<void> {
-  const [operator] = await operatorsThere(kubectl);
+  const [operator] = await listOperators(kubectl);
   if (operator) {
     const found = `an operator in ${namespaceOf(operator)} still needs the FineTuneJob CRD`;
     throw new ThawError('ClusterFailed', `${found}; uninstall that operator first`);
   }
-  const left = (await knownKinds(kubectl)).length > 0 ? await jobsThere(kubectl) : [];
+  const left = (await knownKinds(kubectl)).length > 0 ? await listJobs(kubectl) : [];
   if (left.length > 0 && !jobs) {
     const found = `removing the CRD would delete ${plural(left.length, 'FineTuneJob')}`;
     throw new ThawError('ClusterFailed', `${found}; pass --jobs to confirm`);
@@ -145,7 +145,7 @@ async function removeDefinition(
   await removeObjects(kubectl, ofCluster);
 }
 
-async function jobsThere(kubectl: Kubectl): Promise<readonly ClusterObject[]> {
+async function listJobs(kubectl: Kubectl): Promise<readonly ClusterObject[]> {
   const text = await kubectl.run(['get', resource, '--all-namespaces', '--output=json']);
   return (JSON.parse(text) as { readonly items: readonly ClusterObject[] }).items;
 }

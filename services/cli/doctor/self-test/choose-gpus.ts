@@ -2,7 +2,7 @@
 
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { withoutEngine } from '../../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { visibleDevices } from '../../../setup/gpus.mjs';
 import { assignGpus } from '../../processes/trainer-gpus.ts';
 
@@ -22,7 +22,7 @@ export function chooseGpus(env: NodeJS.ProcessEnv, image: Pick<InstalledImage, '
 }
 
 function usableIds(env: NodeJS.ProcessEnv): readonly string[] {
-  const noEngine = withoutEngine(env);
+  const noEngine = engineUnavailableReason(env);
   if (noEngine !== null) throw new ThawError('EngineUnavailable', `--gpu needs TensorFlow, but ${noEngine}`);
   try {
     return assignGpus(1, env);

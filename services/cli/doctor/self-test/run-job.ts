@@ -8,7 +8,7 @@ import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { RunUnfinished } from '@thaw/common/results/run-ended.ts';
-import { openResult } from '../../inference/open-result.ts';
+import { openTrainedModel } from '../../inference/open-result.ts';
 import { describeExit, startChild } from '../../processes/child.ts';
 import type { World } from '../../world.ts';
 import { reasonOf } from '../check.ts';
@@ -106,7 +106,7 @@ async function execute(args: readonly string[], env: NodeJS.ProcessEnv, { progra
 
 async function readTrained(out: string): Promise<Trained> {
   const { engineClass, weightsDigest, stages } = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
-  const { graph, weights } = await openResult(out);
+  const { graph, weights } = await openTrainedModel(out);
   const updates = [...initialWeights(graph.layers, seed)].map(([name, initial]) => {
     const final = weights.get(name)?.data;
     return [name, initial.data.map((value, i) => Number(final?.[i]) - value)] as const;

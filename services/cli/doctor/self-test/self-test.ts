@@ -7,11 +7,11 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { listGpus } from '../../../setup/gpus.mjs';
 import { exitStatus } from '../../commands/run-options.ts';
 import { secretValues, withoutSecrets } from '../../debug/without-secrets.ts';
-import { engineParts, needParts } from '../../processes/needed-parts.ts';
+import { engineComponents, ensureComponents } from '../../processes/needed-parts.ts';
 import { watchSignals } from '../../processes/signals.ts';
 import { versions } from '../../version.ts';
 import { wrapText } from '../../view/display-width.ts';
@@ -42,7 +42,7 @@ export async function selfTest(world: World, options: SelfTestOptions): Promise<
   await access(cwd, constants.W_OK).catch((thrown: unknown) => {
     throw storageFailed(thrown, file, 'writing the report');
   });
-  await needParts([...engineParts('tensorflow', options.gpuIds.length), 'natsServer'], env);
+  await ensureComponents([...engineComponents('tensorflow', options.gpuIds.length), 'natsServer'], env);
   const redact = withoutSecrets(secretValues(env));
   const print = (line: string): void => writeText(options.json ? stderr : stdout, `${line}\n`);
   print('Training small models on the GPU and the CPU. This takes a few minutes.');
@@ -55,7 +55,7 @@ export async function selfTest(world: World, options: SelfTestOptions): Promise<
   const report = { ok: failed === 0, versions: versions(), gpus, parts, checks };
   const text = `${JSON.stringify(report, (_, value) => (typeof value === 'string' ? redact(value) : value), 2)}\n`;
   if (options.json) writeText(stdout, text);
-  await writeFileWhole(file, text, 'writing the report');
+  await writeFileAtomic(file, text, 'writing the report');
   print(
     report.ok
       ? `\nAll ${checks.length} checks passed. Details are in ${reportName}.`

@@ -7,7 +7,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { network } from '@thaw/models/builtin/network.ts';
+import { layerBuilder } from '@thaw/models/builtin/network.ts';
 import { weightsFileName, writeLayersModel } from '@thaw/models/keras/write-layers-model.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
@@ -48,7 +48,7 @@ export function cnn(size = 96): Workload {
 }
 
 function cnnGraph(size: number): Graph {
-  const net = network({ height: size, width: size });
+  const net = layerBuilder({ height: size, width: size });
   // With Glorot initialization, the frozen features would be too small to affect the loss.
   const normal = { class_name: 'TruncatedNormal', config: { stddev: 0.25 } };
   const window = { kernel_size: [3, 3], padding: 'same', kernel_initializer: normal, depthwise_initializer: normal };
@@ -95,7 +95,7 @@ export function transformer(width = 256): Workload {
     name: 'Transformer',
     async write(folder) {
       const facts = transformerFacts(config, 'config.json') as TextFacts;
-      const graph = textGraph(facts, { places: tokens, isPooled: true });
+      const graph = textGraph(facts, { sequenceLength: tokens, isPooled: true });
       const model = { source: 'file:model', input: { tokens } };
       await writeFiles(folder, {
         'job.yaml': jobText({ task: 'textClassification', model, data: 'file:data.csv', batchNorm: 'frozen' }),

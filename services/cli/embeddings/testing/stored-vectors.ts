@@ -1,9 +1,9 @@
 // Writes an embeddings file in the format of `thaw embed` from a test's rows.
 
-import { vectorWriter } from '../vector-files.ts';
-import type { About, Entry } from '../vector-set.ts';
+import { embeddingWriter } from '../vector-files.ts';
+import type { EmbeddingMetadata, Entry } from '../vector-set.ts';
 
-export const about: About = {
+export const about: EmbeddingMetadata = {
   version: 1,
   model: 'out',
   set: [],
@@ -16,9 +16,9 @@ export const about: About = {
 export type Rows = readonly (readonly [Entry, Float32Array])[];
 
 /** `changes` overrides fields of the metadata above. */
-export async function writeVectors(file: string, rows: Rows, changes: object = {}): Promise<void> {
+export async function writeEmbeddings(file: string, rows: Rows, changes: object = {}): Promise<void> {
   const record = { ...about, width: rows[0]?.[1].length ?? 1, ...changes };
-  const writer = await vectorWriter(file, record, ['id', 'text', 'file', 'offset', 'bytes']);
+  const writer = await embeddingWriter(file, record, ['id', 'text', 'file', 'offset', 'bytes']);
   for (const [entry, vector] of rows) writer.add([entry], [vector]);
   await writer.finish();
   writer.discard();

@@ -17,12 +17,12 @@ export interface Machine {
 }
 
 /** Mocks the system calls until the test ends. */
-export function pretendMachine(context: TestContext, machine: Machine): void {
+export function mockMachine(context: TestContext, machine: Machine): void {
   const { processors = 8, allowed, memoryBytes = 64e9, freeBytes = 1e12, readOnly } = machine;
   const { mock } = context;
   const [{ readFileSync }, { access }] = [fs, fs.promises];
   const quota = `${allowed === undefined ? 'max' : allowed * 1000} 1000\n`;
-  const standIns = [
+  const mocks = [
     mock.method(os, 'availableParallelism', () => processors),
     mock.method(os, 'totalmem', () => memoryBytes),
     mock.method(process, 'constrainedMemory', () => 0),
@@ -30,14 +30,14 @@ export function pretendMachine(context: TestContext, machine: Machine): void {
       String(call[0]).endsWith('/cpu.max') ? quota : readFileSync(...call),
     ),
     mock.method(fs.promises, 'statfs', async () => ({ bavail: freeBytes / 1000, bsize: 1000 })),
-    mock.method(fs.promises, 'access', async (place: string, mode?: number) => {
-      if (place !== readOnly || mode !== fs.constants.W_OK) return access(place, mode);
+    mock.method(fs.promises, 'access', async (file: string, mode?: number) => {
+      if (file !== readOnly || mode !== fs.constants.W_OK) return access(file, mode);
       throw Object.assign(new Error('permission denied'), { code: 'EACCES' });
     }),
   ];
   syncBuiltinESMExports();
   context.after(() => {
-    for (const standIn of standIns) standIn.mock.restore();
+    for (const mocked of mocks) mocked.mock.restore();
     syncBuiltinESMExports();
   });
 }

@@ -10,38 +10,38 @@ import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/t
 import { cachedNatsServer } from '../../../setup/locations.mjs';
 import { replace, type Spawned, scriptedPrograms } from '../../testing/scripted-processes.ts';
 
-export interface PlayedProcess {
+export interface FakeRunProcess {
   /** The launcher's name for the process: coordinator, trainer-0, nats-server. */
   readonly name: string;
   readonly env: NodeJS.ProcessEnv;
   /** Writes a line of JSON to its stdout. */
-  say(message: object): void;
+  send(message: object): void;
   /** The next line of JSON on its stdin. */
-  told(): Promise<Record<string, unknown>>;
+  receive(): Promise<Record<string, unknown>>;
   /** Exits with this status. The first signal also ends the process. */
   end(status: number): void;
 }
 
-export interface PlayedMachine {
+export interface FakeMachine {
   /** An environment that needs no downloads. */
   readonly env: NodeJS.ProcessEnv;
-  readonly started: readonly PlayedProcess[];
+  readonly started: readonly FakeRunProcess[];
   /** Names of the processes that were sent a signal, in that order. */
   readonly stopped: readonly string[];
 }
 
 /** The port that fake brokers report. Nothing connects to it, because their clients are also fakes. */
-export const playedBrokerPort = 14_222;
+export const fakeBrokerPort = 14_222;
 
 /** Fakes the processes of runs until the test ends. Trainers and brokers only wait to be stopped. */
-export async function playProcesses(
+export async function fakeRunProcesses(
   context: TestContext,
-  coordinate: (coordinator: PlayedProcess) => Promise<void>,
-): Promise<PlayedMachine> {
+  coordinate: (coordinator: FakeRunProcess) => Promise<void>,
+): Promise<FakeMachine> {
   const env = { THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' };
   const broker = cachedNatsServer(env);
   await writeFiles('/', { [broker]: '' });
-  const started: PlayedProcess[] = [];
+  const started: FakeRunProcess[] = [];
   const stopped: string[] = [];
   const isOfRun = (args: readonly string[], options: SpawnOptions): boolean =>
     args.includes(broker) || options.env?.THAW_LAUNCHED === '1';
@@ -54,11 +54,11 @@ export async function playProcesses(
       stopped.push(name);
       kill(signal);
     };
-    const played = speakingJson(name, spawned);
-    started.push(played);
-    const ports = JSON.stringify({ nats: [`nats://127.0.0.1:${playedBrokerPort}`] });
+    const fake = jsonProcess(name, spawned);
+    started.push(fake);
+    const ports = JSON.stringify({ nats: [`nats://127.0.0.1:${fakeBrokerPort}`] });
     if (isBroker) writeFileSync(path.join(args.at(-1) ?? '', 'ports'), ports);
-    if (name === 'coordinator') void coordinate(played);
+    if (name === 'coordinator') void coordinate(fake);
   };
   scriptedPrograms(context, play, isOfRun);
   const { execFileSync } = childProcess;
@@ -68,14 +68,14 @@ export async function playProcesses(
   return { env, started, stopped };
 }
 
-function speakingJson(name: string, { env = {}, child }: Spawned): PlayedProcess {
-  const { stdin, stdout: said } = child;
+function jsonProcess(name: string, { env = {}, child }: Spawned): FakeRunProcess {
+  const { stdin, stdout: output } = child;
   const lines = createInterface({ input: stdin })[Symbol.asyncIterator]();
   return {
     name,
     env,
-    say: (message) => void said.write(`${JSON.stringify(message)}\n`),
-    told: async () => JSON.parse((await lines.next()).value),
+    send: (message) => void output.write(`${JSON.stringify(message)}\n`),
+    receive: async () => JSON.parse((await lines.next()).value),
     end: (status) => void child.end(status),
   };
 }

@@ -6,11 +6,11 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../../test/support/fixtures/tiny-result.ts';
 import { chatChanges, writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
-import { openResult } from '../../inference/open-result.ts';
+import { openTrainedModel } from '../../inference/open-result.ts';
 import { generateRoute } from '../generate-route.ts';
 import { type ModelServer, startModelServer } from '../model-server.ts';
-import type { WritingQueue } from '../writing-queue.ts';
-import { openWritingQueue } from '../writing-queue.ts';
+import type { GenerationQueue } from '../writing-queue.ts';
+import { openGenerationQueue } from '../writing-queue.ts';
 import { chatEndpoints } from './chat-endpoints.ts';
 
 /** The bytes that are no characters by themselves end an answer here, so that a random model writes only whole ones. */
@@ -24,8 +24,8 @@ before(async () => {
     await writeFile(path.join(folder, 'llama/generation_config.json'), JSON.stringify({ eos_token_id: otherEnds }));
   };
   await writeTinyResult(folder, { formats: ['safetensors'], changes: { spec: chatChanges }, write });
-  const result = await openResult(path.join(folder, 'out'));
-  const queue = await openWritingQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  const result = await openTrainedModel(path.join(folder, 'out'));
+  const queue = await openGenerationQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   const route = { ...generateRoute(queue), others: chatEndpoints(queue, 'tiny') };
   server = await startModelServer({ result, route, listen: '127.0.0.1:0' });
 });
@@ -117,7 +117,7 @@ test('lists its model', async () => {
 });
 
 test('ends a stream that breaks off with the error, and not as a whole one', async (context) => {
-  const breaking: WritingQueue = {
+  const breaking: GenerationQueue = {
     async write(_request, { tell }) {
       tell('A');
       throw new ThawError('OutOfMemory', 'no room');
@@ -135,7 +135,7 @@ test('ends a stream that breaks off with the error, and not as a whole one', asy
 test('passes the options to the model and returns all OpenAI response fields', async (context) => {
   const asked: unknown[] = [];
   let waiting = 0;
-  const cutOff: WritingQueue = {
+  const cutOff: GenerationQueue = {
     async write(request) {
       asked.push(request);
       return { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 5, isEnded: false, seconds: 1 };

@@ -3,14 +3,14 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { answering } from '@thaw/common/modalities/texts/conversation.ts';
-import type { WrittenText } from '@thaw/trainer/inference/messages.ts';
-import { type Answer, createBodies, openEvents, sendJson } from '../http-answers.ts';
+import { assistantRole } from '@thaw/common/modalities/texts/conversation.ts';
+import type { GeneratedText } from '@thaw/trainer/inference/messages.ts';
+import { createBodies, type HttpResponse, openEvents, sendJson } from '../http-answers.ts';
 import type { Endpoint } from '../model-server.ts';
 import { readBody } from '../sent-body.ts';
-import { requireRoom, type WritingQueue } from '../writing-queue.ts';
-import { chatRefusalOf } from './chat-errors.ts';
-import { type ChatRequest, chatRequestIn, wanted } from './chat-request.ts';
+import { type GenerationQueue, requireCapacity } from '../writing-queue.ts';
+import { chatErrorResponse } from './chat-errors.ts';
+import { type ChatRequest, parseChatRequest, wanted } from './chat-request.ts';
 
 /** Maximum size of a request body. */
 const bodyBytesMax = 2 ** 20;
@@ -18,84 +18,84 @@ const bodyBytesMax = 2 ** 20;
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
 /** `name` is the model's name. */
-export function chatEndpoints(queue: WritingQueue, name: string): Endpoint[] {
+export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] {
   const bodies = createBodies(bodyBytesMax, "the conversation exceeds the model's context length");
   const model = { id: name, object: 'model', created: secondsNow(), owned_by: 'thaw' };
-  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<Answer> => {
-    requireRoom(queue);
+  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<HttpResponse> => {
+    requireCapacity(queue);
     const asked = await bodies.read(request, requestOf);
     const { turns: text, tokens, temperature, topP, stops, seed = randomInt(2 ** 32) } = asked;
-    const leaving = new AbortController();
-    response.once('close', () => leaving.abort());
-    const write: Write = (tell) =>
-      queue.write({ text, tokens, temperature, topP, stops, seed }, { tell, signal: leaving.signal });
+    const disconnect = new AbortController();
+    response.once('close', () => disconnect.abort());
+    const generate: Generate = (tell) =>
+      queue.write({ text, tokens, temperature, topP, stops, seed }, { tell, signal: disconnect.signal });
     const head = { id: `chatcmpl-${randomUUID()}`, created: secondsNow(), model: name };
-    if (asked.isStreamed) return sendChunks(response, write, { head, streamsUsage: asked.streamsUsage });
-    const written = await write(() => undefined);
-    const message = { role: answering, content: written.text, refusal: null };
-    const choices = [{ index: 0, message, logprobs: null, finish_reason: finishOf(written) }];
-    const body = { ...head, object: 'chat.completion', choices, usage: usageOf(written) };
+    if (asked.isStreamed) return sendChunks(response, generate, { head, streamsUsage: asked.streamsUsage });
+    const generated = await generate(() => undefined);
+    const message = { role: assistantRole, content: generated.text, refusal: null };
+    const choices = [{ index: 0, message, logprobs: null, finish_reason: finishOf(generated) }];
+    const body = { ...head, object: 'chat.completion', choices, usage: usageOf(generated) };
     return sent(response, { status: 200, body, samples: 1 });
   };
-  const telling = (path: string, body: object): Endpoint => ({
+  const staticEndpoint = (path: string, body: object): Endpoint => ({
     path,
     serve: async (_request, response) => sent(response, { status: 200, body }),
   });
   return [
     { path: '/v1/chat/completions', wanted, serve },
-    telling('/v1/models', { object: 'list', data: [model] }),
-    telling(`/v1/models/${encodeURIComponent(name)}`, model),
+    staticEndpoint('/v1/models', { object: 'list', data: [model] }),
+    staticEndpoint(`/v1/models/${encodeURIComponent(name)}`, model),
   ];
 }
 
-type Write = (tell: (text: string) => void) => Promise<WrittenText>;
+type Generate = (tell: (text: string) => void) => Promise<GeneratedText>;
 
 async function requestOf(body: Uint8Array): Promise<ChatRequest> {
   const found = await readBody(body, 'application/json', wanted);
-  if (found.kind === 'json') return chatRequestIn(found.value);
+  if (found.kind === 'json') return parseChatRequest(found.value);
   throw new ThawError('DataInvalid', `found a ${found.kind}; expected ${wanted}`);
 }
 
-function sent(response: ServerResponse, answer: Answer): Answer {
-  sendJson(response, answer);
-  return answer;
+function sent(response: ServerResponse, reply: HttpResponse): HttpResponse {
+  sendJson(response, reply);
+  return reply;
 }
 
 /** Opens the stream only at the first chunk, so that a rejected conversation still gets an HTTP error status. */
 async function sendChunks(
   response: ServerResponse,
-  write: Write,
+  generate: Generate,
   { head, streamsUsage }: { readonly head: object; readonly streamsUsage: boolean },
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const chunk = { ...head, object: 'chat.completion.chunk', ...(streamsUsage && { usage: null }) };
   let send: ReturnType<typeof openEvents> | undefined;
   const sendDelta = (delta: object, finish: string | null = null): void => {
     if (!send) {
       send = openEvents(response);
-      sendDelta({ role: answering, content: '' });
+      sendDelta({ role: assistantRole, content: '' });
     }
     send({ ...chunk, choices: [{ index: 0, delta, logprobs: null, finish_reason: finish }] });
   };
   try {
-    const written = await write((content) => sendDelta({ content }));
-    sendDelta({}, finishOf(written));
-    if (streamsUsage) send?.({ ...chunk, choices: [], usage: usageOf(written) });
+    const generated = await generate((content) => sendDelta({ content }));
+    sendDelta({}, finishOf(generated));
+    if (streamsUsage) send?.({ ...chunk, choices: [], usage: usageOf(generated) });
     response.end('data: [DONE]\n\n');
     return { status: 200, body: null, samples: 1 };
   } catch (thrown) {
     if (!send) throw thrown;
-    const refusal = chatRefusalOf(toThawError(thrown));
+    const refusal = chatErrorResponse(toThawError(thrown));
     send(refusal.body);
     response.end();
     return refusal;
   }
 }
 
-function finishOf({ isEnded }: WrittenText): string {
+function finishOf({ isEnded }: GeneratedText): string {
   return isEnded ? 'stop' : 'length';
 }
 
-function usageOf({ givenTokens, sparedTokens, tokens }: WrittenText): object {
+function usageOf({ givenTokens, sparedTokens, tokens }: GeneratedText): object {
   return {
     prompt_tokens: givenTokens,
     completion_tokens: tokens,

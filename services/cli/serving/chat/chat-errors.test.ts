@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { chatRefusalOf } from './chat-errors.ts';
+import { chatErrorResponse } from './chat-errors.ts';
 
 test("a failure of the server is not called the client's mistake, and keeps its code", () => {
-  assert.deepEqual(chatRefusalOf(new ThawError('Internal', 'x is undefined')), {
+  assert.deepEqual(chatErrorResponse(new ThawError('Internal', 'x is undefined')), {
     status: 500,
     body: { error: { message: 'x is undefined', type: 'server_error', param: null, code: 'Internal' } },
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chatRequestIn } from './chat-request.ts';
+import { parseChatRequest } from './chat-request.ts';
 
 const messages = [{ role: 'user', content: 'Who?' }];
 
@@ -9,15 +9,15 @@ test('accepts the no-op fields that clients send', () => {
   const parts = ['Be ', 'kind.'].map((text) => ({ type: 'text', text }));
   const answered = { role: 'assistant', content: 'Ada.', refusal: null, tool_calls: [] };
   const all = [{ role: 'developer', content: parts }, ...messages, answered];
-  const { turns, ...options } = chatRequestIn({ ...idle, messages: all, stop: '.', max_tokens: 9 });
+  const { turns, ...options } = parseChatRequest({ ...idle, messages: all, stop: '.', max_tokens: 9 });
   assert.deepEqual(turns, [
     { role: 'system', content: 'Be kind.' },
     ...messages,
     { role: 'assistant', content: 'Ada.' },
   ]);
   assert.deepEqual([options.stops, options.tokens, options.seed, options.isStreamed], [['.'], 9, undefined, false]);
-  assert.equal(chatRequestIn({ messages, max_tokens: 9, max_completion_tokens: 3 }).tokens, 3);
-  assert.equal(chatRequestIn({ messages, seed: -(2 ** 62) }).seed, -(2 ** 62));
+  assert.equal(parseChatRequest({ messages, max_tokens: 9, max_completion_tokens: 3 }).tokens, 3);
+  assert.equal(parseChatRequest({ messages, seed: -(2 ** 62) }).seed, -(2 ** 62));
 });
 
 test('rejects unsupported and invalid fields by name', () => {
@@ -39,12 +39,12 @@ test('rejects unsupported and invalid fields by name', () => {
     [{ max_tokens: 0 }, 'max_tokens', 'invalid_value'],
     [{ stop: [1] }, 'stop', 'invalid_value'],
   ] as const)
-    assert.throws(() => chatRequestIn({ messages, ...fields }), { code: 'DataInvalid', field, mistake });
+    assert.throws(() => parseChatRequest({ messages, ...fields }), { code: 'DataInvalid', field, mistake });
   assert.throws(
-    () => chatRequestIn({ messages, n: 2 }),
+    () => parseChatRequest({ messages, n: 2 }),
     /n: found 2, which Thaw does not support; expected 1 or no such/,
   );
-  assert.throws(() => chatRequestIn([]), /found \[\]; expected JSON: /);
+  assert.throws(() => parseChatRequest([]), /found \[\]; expected JSON: /);
 });
 
 test('has the options that were sent, and the usual ones for the others', () => {
@@ -56,11 +56,11 @@ test('has the options that were sent, and the usual ones for the others', () => 
     stream: true,
     stream_options: { include_usage: true },
   };
-  assert.deepEqual(chatRequestIn({ messages, ...sent }), {
+  assert.deepEqual(parseChatRequest({ messages, ...sent }), {
     ...{ turns: messages, tokens: 4096, temperature: 0, topP: 0.5, seed: 7 },
     ...{ stops: ['x'], isStreamed: true, streamsUsage: true },
   });
-  assert.deepEqual(chatRequestIn({ messages, stream_options: { include_usage: null } }), {
+  assert.deepEqual(parseChatRequest({ messages, stream_options: { include_usage: null } }), {
     ...{ turns: messages, tokens: 4096, temperature: 0.8, topP: 0.95, seed: undefined },
     ...{ stops: [], isStreamed: false, streamsUsage: false },
   });
@@ -74,7 +74,7 @@ test('ignored fields and no-op values do not change the request', () => {
   };
   for (const choice of ['none', 'auto']) {
     const sent = { messages, ...idle, tool_choice: choice, function_call: choice };
-    assert.deepEqual(chatRequestIn(sent), chatRequestIn({ messages }));
+    assert.deepEqual(parseChatRequest(sent), parseChatRequest({ messages }));
   }
 });
 
@@ -90,8 +90,8 @@ test('takes each option up to its limit, and refuses it beyond', () => {
     ['stop', 'x'.repeat(256), 'x'.repeat(257)],
     ['stop', Array(16).fill('x'), Array(17).fill('x')],
   ] as const) {
-    assert.doesNotThrow(() => chatRequestIn({ messages, [field]: last }));
-    assert.throws(() => chatRequestIn({ messages, [field]: beyond }), { field, mistake: 'invalid_value' });
+    assert.doesNotThrow(() => parseChatRequest({ messages, [field]: last }));
+    assert.throws(() => parseChatRequest({ messages, [field]: beyond }), { field, mistake: 'invalid_value' });
   }
 });
 
@@ -110,6 +110,6 @@ test('quotes up to sixty characters of the invalid value', () => {
     [saying({ function_call: {} }), /^messages\[1\]\.function_call: found \{\}, which Thaw does not support/],
     [saying({ audio: {} }), /^messages\[1\]\.audio: found \{\}, which Thaw does not support/],
   ] as const) {
-    assert.throws(() => chatRequestIn(sent), { code: 'DataInvalid', message });
+    assert.throws(() => parseChatRequest(sent), { code: 'DataInvalid', message });
   }
 });

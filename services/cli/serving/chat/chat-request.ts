@@ -2,9 +2,9 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
+import { defaultSampling } from '@thaw/trainer/generation/choose-token.ts';
 import { z } from 'zod';
-import { WrongField } from './chat-errors.ts';
+import { InvalidField } from './chat-errors.ts';
 
 export const wanted = 'JSON: {"messages": [{"role": "user", "content": "…"}]}';
 
@@ -22,7 +22,7 @@ export interface ChatRequest {
 }
 
 /** Default limit on new tokens, because small models may never stop. */
-const usualTokens = 4096;
+const defaultMaxTokens = 4096;
 const stopsMax = 16;
 const stopCharactersMax = 256;
 
@@ -31,8 +31,8 @@ const requestSchema = z.object({
   messages: z.array(z.unknown()).min(1),
   max_tokens: z.int().min(1).optional(),
   max_completion_tokens: z.int().min(1).optional(),
-  temperature: z.number().min(0).max(100).default(usualChoice.temperature),
-  top_p: z.number().min(0).max(1).default(usualChoice.topP),
+  temperature: z.number().min(0).max(100).default(defaultSampling.temperature),
+  top_p: z.number().min(0).max(1).default(defaultSampling.topP),
   // Seeds have up to 64 bits, which are more than z.int() takes.
   seed: z.number().refine(Number.isInteger, 'expected an integer').optional(),
   stop: z.preprocess((value) => [value].flat(), z.array(stop).max(stopsMax)).default([]),
@@ -41,13 +41,13 @@ const requestSchema = z.object({
 });
 
 /** Fields that do not affect the reply. The server has one model, whichever name is requested. */
-const idleFields = new Set([
+const ignoredFields = new Set([
   ...['model', 'user', 'metadata', 'store', 'service_tier', 'safety_identifier'],
   ...['parallel_tool_calls', 'prompt_cache_key', 'prompt_cache_retention'],
 ]);
 
 /** Unsupported fields with their no-op values, which many clients always send. */
-const idleValues = new Map<string, readonly unknown[]>([
+const noOpValues = new Map<string, readonly unknown[]>([
   ['n', [1]],
   ['tools', [[]]],
   ['functions', [[]]],
@@ -63,19 +63,19 @@ const idleValues = new Map<string, readonly unknown[]>([
 ]);
 
 /** Throws DataInvalid. */
-export function chatRequestIn(sent: unknown): ChatRequest {
+export function parseChatRequest(sent: unknown): ChatRequest {
   if (typeof sent !== 'object' || sent === null || Array.isArray(sent))
     throw new ThawError('DataInvalid', `found ${shown(sent)}; expected ${wanted}`);
   const fields = Object.entries(sent).filter(([, value]) => value !== null);
-  for (const [name, value] of fields) requireHeeded(name, value);
+  for (const [name, value] of fields) requireSupported(name, value);
   const { data, error } = requestSchema.safeParse(Object.fromEntries(fields));
   if (!data) {
     const [issue] = error.issues;
-    throw new WrongField(String(issue?.path[0]), issue?.message ?? `expected ${wanted}`);
+    throw new InvalidField(String(issue?.path[0]), issue?.message ?? `expected ${wanted}`);
   }
   return {
     turns: data.messages.map((message, i) => turnIn(message, `messages[${i}]`)),
-    tokens: data.max_completion_tokens ?? data.max_tokens ?? usualTokens,
+    tokens: data.max_completion_tokens ?? data.max_tokens ?? defaultMaxTokens,
     temperature: data.temperature,
     topP: data.top_p,
     seed: data.seed,
@@ -85,9 +85,9 @@ export function chatRequestIn(sent: unknown): ChatRequest {
   };
 }
 
-function requireHeeded(name: string, value: unknown): void {
-  if (Object.hasOwn(requestSchema.shape, name) || idleFields.has(name)) return;
-  const idle = (idleValues.get(name) ?? []).map((one) => JSON.stringify(one));
+function requireSupported(name: string, value: unknown): void {
+  if (Object.hasOwn(requestSchema.shape, name) || ignoredFields.has(name)) return;
+  const idle = (noOpValues.get(name) ?? []).map((one) => JSON.stringify(one));
   if (idle.includes(JSON.stringify(value))) return;
   throw unsupported(name, value, [...idle, 'no such field'].join(' or '));
 }
@@ -99,29 +99,32 @@ const roles = new Map([
   ['assistant', 'assistant'],
 ]);
 
-function turnIn(message: unknown, place: string): Turn {
+function turnIn(message: unknown, fieldPath: string): Turn {
   const fields = Object(message) as Readonly<Record<string, unknown>>;
   const role = roles.get(String(fields.role));
-  if (!role) throw unsupported(`${place}.role`, fields.role, `one of ${[...roles.keys()].join(', ')}`);
+  if (!role) throw unsupported(`${fieldPath}.role`, fields.role, `one of ${[...roles.keys()].join(', ')}`);
   const call = ['tool_calls', 'function_call', 'audio'].find((name) => [fields[name] ?? []].flat().length > 0);
-  if (call) throw unsupported(`${place}.${call}`, fields[call], 'no such field');
+  if (call) throw unsupported(`${fieldPath}.${call}`, fields[call], 'no such field');
   const { content } = fields;
   if (typeof content === 'string') return { role, content };
   if (Array.isArray(content))
-    return { role, content: content.map((part, i) => textIn(part, `${place}.content[${i}]`)).join('') };
-  throw new WrongField(`${place}.content`, `found ${shown(content)}; expected a string, or an array of text parts`);
+    return { role, content: content.map((part, i) => textIn(part, `${fieldPath}.content[${i}]`)).join('') };
+  throw new InvalidField(
+    `${fieldPath}.content`,
+    `found ${shown(content)}; expected a string, or an array of text parts`,
+  );
 }
 
-function textIn(part: unknown, place: string): string {
+function textIn(part: unknown, fieldPath: string): string {
   const { type, text } = Object(part) as Readonly<Record<string, unknown>>;
-  if (type !== 'text') throw unsupported(`${place}.type`, type, '"text"');
+  if (type !== 'text') throw unsupported(`${fieldPath}.type`, type, '"text"');
   if (typeof text === 'string') return text;
-  throw new WrongField(`${place}.text`, `found ${shown(text)}; expected a string`);
+  throw new InvalidField(`${fieldPath}.text`, `found ${shown(text)}; expected a string`);
 }
 
-function unsupported(field: string, value: unknown, expected: string): WrongField {
+function unsupported(field: string, value: unknown, expected: string): InvalidField {
   const found = value === undefined ? 'nothing' : `${shown(value)}, which Thaw does not support`;
-  return new WrongField(field, `found ${found}; expected ${expected}`, 'unsupported_parameter');
+  return new InvalidField(field, `found ${found}; expected ${expected}`, 'unsupported_parameter');
 }
 
 const shownCharactersMax = 60;

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { stringify } from 'yaml';
 import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { type SweepRecord, writeSweepRecord } from '../sweep-folder.ts';
@@ -34,7 +34,7 @@ export async function storeSweep(folder: string, changes: Partial<SweepRecord> =
     shape: { sharedStages: 1, sharedEpochs: 3, epochs: 2, order: [rateField], early: [], metric: 'accuracy' },
     ...{ trials: [], seconds: 90, winner: null, ...changes },
   };
-  await writeMark(out, { uid: '01TEST', name: 'rates', jobDigest: 'sha256:0', pid: null, state });
+  await writeJobMarker(out, { uid: '01TEST', name: 'rates', jobDigest: 'sha256:0', pid: null, state });
   await writeSweepRecord(out, record);
   await mkdir(sweepFiles(out).trials, { recursive: true });
   return { out, record };

@@ -7,19 +7,19 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { jobStatus } from '@thaw/coordinator/core/stages/progress.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { buildReport } from '@thaw/coordinator/output/build-report.ts';
-import { aHello, aPlan, aReady, aStage, incarnationOf, Play } from '@thaw/coordinator/testing/builders.ts';
+import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 
-export interface PlayedUpdate {
+export interface SimulatedUpdate {
   /** Time of the update, in milliseconds since the command started. */
   readonly at: number;
   readonly update: JobUpdate__Output;
 }
 
-export interface PlayedRun {
-  readonly updates: readonly PlayedUpdate[];
+export interface SimulatedRun {
+  readonly updates: readonly SimulatedUpdate[];
   readonly report: Report;
   /** Wall time at which the command started. */
   readonly began: number;
@@ -50,11 +50,11 @@ const countMilliseconds = 300;
 const countsInPhase = 5;
 
 /** Simulates about three minutes of a job with three stages and two trainers. */
-export function playRun(): PlayedRun {
-  const run = new PlayedJob();
+export function simulateRun(): SimulatedRun {
+  const run = new SimulatedJob();
   run.gather();
   while (run.play.kind() !== 'finish') run.directive();
-  run.play.tell({ kind: 'exported', weightsDigest: `sha256:${'9'.repeat(64)}` });
+  run.play.dispatch({ kind: 'exported', weightsDigest: `sha256:${'9'.repeat(64)}` });
   run.tell();
   const report = buildReport(run.play.state, {
     weightsDigest: `sha256:${'9'.repeat(64)}`,
@@ -69,9 +69,9 @@ export function playRun(): PlayedRun {
   return { updates: run.updates, report, began: began };
 }
 
-class PlayedJob {
-  readonly play = new Play(plan);
-  readonly updates: PlayedUpdate[] = [];
+class SimulatedJob {
+  readonly play = new JobDriver(plan);
+  readonly updates: SimulatedUpdate[] = [];
   #told = 0;
 
   constructor() {
@@ -88,9 +88,9 @@ class PlayedJob {
   }
 
   gather(): void {
-    this.play.tell({ kind: 'started' });
+    this.play.dispatch({ kind: 'started' });
     this.tell();
-    for (const index of [0, 1]) this.play.tell({ kind: 'hello', hello: aHello(index) });
+    for (const index of [0, 1]) this.play.dispatch({ kind: 'hello', hello: aHello(index) });
     this.tell();
     const engineClass = {
       engine: 'tensorflow',
@@ -101,13 +101,17 @@ class PlayedJob {
       gpu: '',
     };
     for (const index of [0, 1]) {
-      this.play.tell({ kind: 'ready', from: incarnationOf(index), ready: aReady({ engineClass, probeDigest: 'abc' }) });
+      this.play.dispatch({
+        kind: 'ready',
+        from: incarnationOf(index),
+        ready: aReady({ engineClass, probeDigest: 'abc' }),
+      });
       this.tell();
     }
     // A third trainer joins and fails the determinism check.
-    this.play.tell({ kind: 'hello', hello: aHello(2) });
+    this.play.dispatch({ kind: 'hello', hello: aHello(2) });
     const ready = aReady({ engineClass, probeDigest: 'def' });
-    this.play.tell({ kind: 'ready', from: incarnationOf(2), ready });
+    this.play.dispatch({ kind: 'ready', from: incarnationOf(2), ready });
     this.tell();
   }
 
@@ -116,7 +120,7 @@ class PlayedJob {
     const { work } = this.play.state.directive ?? {};
     if (work?.kind === 'train') this.#train(work.train.firstStep, work.train.lastStep, work.train.epoch);
     if (work?.kind === 'evaluate') this.#count('evaluate', work.split === 'test' ? 60 : 30);
-    this.play.answer(script);
+    this.play.reportAll(script);
     this.tell({ step: this.play.state.cursor.step, phase: 'idle' });
   }
 
@@ -144,7 +148,7 @@ class PlayedJob {
 
   #badSample(): void {
     const samples = [{ split: 'train', id: 'yes/0042.png', reason: 'found no PNG signature' }];
-    this.play.tell({ kind: 'badSamples', from: incarnationOf(0), samples });
+    this.play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples });
   }
 }
 

@@ -1,7 +1,7 @@
 // The schema of `spec.train.classWeights`.
 
 import { z } from 'zod';
-import { nothing, oneOf, positive } from './fields.ts';
+import { emptyObject, oneOf, positive } from './fields.ts';
 
 /**
  * Renames the key "__proto__", which zod would drop. With a trailing space it still matches the same class
@@ -13,7 +13,7 @@ function withProto(value: unknown): unknown {
 }
 
 export const classWeightsSchema = oneOf({
-  balanced: nothing(
+  balanced: emptyObject(
     'Inverse class frequency in the training set: samples / (classes x class samples). The mean weight is 1.',
   ),
   perClass: z.preprocess(

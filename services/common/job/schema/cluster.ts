@@ -93,7 +93,7 @@ export const workspaceSchema = z
   .describe('Storage for trained models, checkpoints and uploaded data. Kubernetes only.');
 
 /** Fields of `spec` that control a job's lifecycle, not its computation. */
-export const lifeFields = {
+export const lifecycleFields = {
   suspend: z
     .boolean()
     .default(false)

@@ -29,7 +29,7 @@ export const fraction = (meaning: string) => z.number().min(0).max(1).describe(m
 export const count = (meaning: string) => z.int().min(1).max(1_000_000_000).describe(meaning);
 export const positive = (meaning: string) => z.number().gt(0).describe(meaning);
 export const notNegative = (meaning: string) => z.number().min(0).describe(meaning);
-export const nothing = (meaning: string) => z.strictObject({}).describe(meaning);
+export const emptyObject = (meaning: string) => z.strictObject({}).describe(meaning);
 
 export const source = (meaning: string, expected = 'file:PATH or example:NAME') =>
   z

@@ -6,7 +6,7 @@ import { formatNames } from '../../results/formats.ts';
 import { metricNames } from '../../results/metric-text.ts';
 import { taskNames } from '../../task-names.ts';
 import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from './aliases.ts';
-import { coordinatorSchema, lifeFields, podFields, workspaceSchema } from './cluster.ts';
+import { coordinatorSchema, lifecycleFields, podFields, workspaceSchema } from './cluster.ts';
 import { dataSchema } from './data.ts';
 import { byteQuantity, fraction, source } from './fields.ts';
 import { modelSchema } from './model.ts';
@@ -116,7 +116,7 @@ export const trainersSchema = z
   .overwrite(withStoredKeys)
   .describe('The worker processes for distributed data parallel training, comparable to the ranks of PyTorch DDP.');
 
-export const snapshotSchema = z
+export const checkpointSchema = z
   .strictObject({
     everySeconds: z
       .number()
@@ -186,7 +186,7 @@ export const jobSchema = z.strictObject({
       train: trainSchema.prefault({}),
       trainers: trainersSchema.prefault({}),
       output: outputSchema.prefault({}),
-      snapshot: snapshotSchema.prefault({}),
+      snapshot: checkpointSchema.prefault({}),
       retention: z
         .strictObject({
           source: source(
@@ -211,7 +211,7 @@ export const jobSchema = z.strictObject({
       repeat: repeatSchema.optional(),
       coordinator: coordinatorSchema.optional(),
       workspace: workspaceSchema.optional(),
-      ...lifeFields,
+      ...lifecycleFields,
     })
     .describe('The task, model, dataset and training settings.'),
 });

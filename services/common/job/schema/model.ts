@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { modalities } from '../../tasks.ts';
 import { builtinNames } from '../builtin-networks.ts';
-import { count, nothing, oneOf, positive, source } from './fields.ts';
+import { count, emptyObject, oneOf, positive, source } from './fields.ts';
 import { headLayerSchema } from './head-layer.ts';
 
 const builtins = builtinNames.map((name) => `builtin:${name}`).join(', ');
@@ -22,7 +22,7 @@ export const weightsSchema = oneOf({
         "torchvision's names. Append `#sha256=…` to an http(s): or s3://BUCKET/KEY URL to verify the download. " +
         '`example:vgg16-imagenet` has weights for builtin:vgg16.',
     ),
-  none: nothing("Random weights for training from scratch, with Keras' initializers and train.seed."),
+  none: emptyObject("Random weights for training from scratch, with Keras' initializers and train.seed."),
 }).describe('Weights for a builtin: model, which is only an architecture: exactly one key.');
 
 const adaptersSchema = z
@@ -59,7 +59,7 @@ const adaptersSchema = z
   );
 
 const dropoutSchema = oneOf({
-  source: nothing("Uses the dropout probabilities in the model's config.json, as transformers does."),
+  source: emptyObject("Uses the dropout probabilities in the model's config.json, as transformers does."),
   rate: z.number().gt(0).lt(1).describe('Dropout probability for every dropout layer of the transformer.'),
 }).describe(
   'Dropout in the transformer blocks that run in every step (those after the cached frozen prefix). ' +

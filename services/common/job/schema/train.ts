@@ -67,9 +67,9 @@ const mixing = (alpha: number, meaning: string) =>
     .describe(meaning);
 
 /** The preset of a job without a schedule. */
-export const usualPreset = 'linear-probe';
+export const defaultPreset = 'linear-probe';
 /** Default maximum epochs of a stage. Early stopping ends it when the loss stops improving. */
-export const usualEpochs = 100;
+export const defaultEpochs = 100;
 
 export const scheduleSchema = z
   .strictObject({

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RandomStream } from '../../random/stream.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import { drawnPart } from './augment-clip.ts';
+import { sampleClipCrop } from './augment-clip.ts';
 
 const drawing = (...numbers: number[]) => ({ uniform: () => numbers.shift() }) as RandomStream;
 
 test("samples the temporal offset, then the crop's area, log-uniform aspect ratio and position", () => {
   const augment = [{ kind: 'crop', area: [0.2, 0.6], aspect: [1, 16] }, { kind: 'moment' }] as const;
-  const { moment, window } = drawnPart({ augment, stream: drawing(0.1, 0.75, 0.25, 0.3, 0.9) });
+  const { moment, window } = sampleClipCrop({ augment, stream: drawing(0.1, 0.75, 0.25, 0.3, 0.9) });
   assertNear([moment, window?.area, window?.aspect, window?.left, window?.top], [0.1, 0.5, 2, 0.3, 0.9]);
 });
 
 test('a clip that is only flipped has no temporal or spatial crop', () => {
-  assert.deepEqual(drawnPart({ augment: [{ kind: 'flip', axis: 'vertical' }], stream: drawing() }), {});
+  assert.deepEqual(sampleClipCrop({ augment: [{ kind: 'flip', axis: 'vertical' }], stream: drawing() }), {});
 });

@@ -2,46 +2,46 @@
 // before decoding.
 
 import type { RandomStream } from '../../random/stream.ts';
-import { varied } from '../images/augmentation/augment.ts';
+import { applyAugmentations } from '../images/augmentation/augment.ts';
 import type { Augmentation } from '../images/augmentation/augmentation.ts';
-import { between, drawView } from '../images/augmentation/draw-view.ts';
+import { sampleView, uniformBetween } from '../images/augmentation/draw-view.ts';
 import type { ClipPart } from './clip-frames.ts';
 import type { ClipSettings } from './settings.ts';
 
-export type ClipVariation =
+export type ClipAugmentation =
   | Augmentation
   /** Random temporal crop. */
   | { readonly kind: 'moment' };
 
-interface Varying {
-  readonly augment: readonly ClipVariation[];
+interface AugmentOptions {
+  readonly augment: readonly ClipAugmentation[];
   /** Random numbers for the sample and its view. */
   readonly stream: RandomStream;
 }
 
 /** Samples the temporal and spatial crop. */
-export function drawnPart({ augment, stream }: Varying): ClipPart {
+export function sampleClipCrop({ augment, stream }: AugmentOptions): ClipPart {
   const part: { -readonly [K in keyof ClipPart]: ClipPart[K] } = {};
   if (augment.some(({ kind }) => kind === 'moment')) part.moment = stream.uniform();
   const crop = augment.find((one) => one.kind === 'crop');
   if (!crop) return part;
   const [low, high] = crop.aspect;
-  const area = between(stream, crop.area);
-  const aspect = Math.exp(between(stream, [Math.log(low), Math.log(high)]));
+  const area = uniformBetween(stream, crop.area);
+  const aspect = Math.exp(uniformBetween(stream, [Math.log(low), Math.log(high)]));
   return { ...part, window: { area, aspect, left: stream.uniform(), top: stream.uniform() } };
 }
 
 /** Augments a clip of [frames, height, width, 3] RGB bytes. */
 export function augmentedClip(
   clip: Uint8Array,
-  { settings, augment, stream }: Varying & { readonly settings: ClipSettings },
+  { settings, augment, stream }: AugmentOptions & { readonly settings: ClipSettings },
 ): Uint8Array {
   const frameBytes = clip.length / settings.frames;
   const ofFrames = augment.filter((one) => one.kind !== 'moment' && one.kind !== 'crop');
-  const { steps } = drawView(ofFrames, stream, null);
+  const { steps } = sampleView(ofFrames, stream, null);
   const frames = new Uint8Array(clip.length);
   for (let start = 0; start < clip.length; start += frameBytes) {
-    frames.set(varied(clip.subarray(start, start + frameBytes), steps, settings), start);
+    frames.set(applyAugmentations(clip.subarray(start, start + frameBytes), steps, settings), start);
   }
   return frames;
 }

@@ -28,6 +28,6 @@ test('batched header reads return each duration, up to the first file without a 
   const folder = await temporaryFolder(context);
   const videos = [await smallVideo(folder, { name: 'a.mp4' }), await smallVideo(folder, { name: 'b.mp4', seconds: 1 })];
   const { headers } = new ClipDecoding(new DecodingShells(decodingLimits, 1));
-  const asked = [...videos, Buffer.from('no video')].map((video) => headers.ask(video));
+  const asked = [...videos, Buffer.from('no video')].map((video) => headers.submit(video));
   assert.deepEqual(await Promise.all(asked), [2, 1, null]);
 });

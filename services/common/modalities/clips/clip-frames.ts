@@ -1,9 +1,9 @@
 // Describes the frames to extract from a video: time, crop and size.
 
-import type { PictureSettings } from '../images/settings.ts';
+import type { ImageSettings } from '../images/settings.ts';
 import type { Framing } from '../test-views.ts';
 
-export interface ClipFrames extends Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {
+export interface ClipFrames extends Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {
   readonly frames: number;
   readonly framesPerSecond: number;
 }

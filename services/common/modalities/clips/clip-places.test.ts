@@ -6,8 +6,8 @@ import sharp from 'sharp';
 import { assertNear } from '../../testing/assert-near.ts';
 import { pixelPresets } from '../images/settings.ts';
 import { clipDecoding } from './clip-decoding.ts';
-import { clips } from './clips.ts';
-import type { PlacedClip } from './pictures-at.ts';
+import { clipModality } from './clips.ts';
+import type { ClipRequest } from './pictures-at.ts';
 
 const bytes = Uint8Array.of(1);
 const settings = {
@@ -23,7 +23,7 @@ const settings = {
 function decodedGrey(context: TestContext): readonly (readonly number[])[] {
   const asked: number[][] = [];
   context.mock.method(clipDecoding.shells, 'use', () => Promise.reject(new Error('decoded alone')));
-  context.mock.method(clipDecoding.clips, 'ask', async ({ wanted, place: { first, frames } }: PlacedClip) => {
+  context.mock.method(clipDecoding.clips, 'ask', async ({ wanted, span: { first, frames } }: ClipRequest) => {
     asked.push([first, frames]);
     const grey = (_: unknown, i: number) => Buffer.alloc(wanted.height * wanted.width * 3, 40 * (i + 1));
     return { pixels: Buffer.concat(Array.from({ length: frames }, grey)), transfer: null };
@@ -41,7 +41,7 @@ for (const [what, sample, place, frames] of [
 ] as const) {
   test(`a clip shows ${what}`, async (context) => {
     const asked = decodedGrey(context);
-    const row = await (await clips.open({ settings, augment: [] })).read({ bytes, ...sample }, null);
+    const row = await (await clipModality.open({ settings, augment: [] })).read({ bytes, ...sample }, null);
     const shown = row.filter((_, i) => i % 3 === 0).map((level) => level / 40);
     assert.deepEqual([asked, shown.join('')], [[place], frames]);
   });
@@ -49,23 +49,23 @@ for (const [what, sample, place, frames] of [
 
 test('a clip with fewer than half of its frames is retried individually, on other streams', async (context) => {
   decodedGrey(context);
-  const reader = await clips.open({ settings, augment: [] });
+  const reader = await clipModality.open({ settings, augment: [] });
   await assert.rejects(reader.read({ bytes, stretch: { start: 2, end: 3 } }, null), { message: 'decoded alone' });
 });
 
 test("the data check requests the job's frames, or the defaults", async (context) => {
   const asked = decodedGrey(context);
-  const check = await clips.openCheck({ frames: 6, framesPerSecond: 2 });
+  const check = await clipModality.openCheck({ frames: 6, framesPerSecond: 2 });
   await check.read({ bytes, stretch: { start: 2, end: 9 } }, null);
-  await (await clips.openCheck({})).read({ bytes, fileSeconds: 11.28 }, null);
+  await (await clipModality.openCheck({})).read({ bytes, fileSeconds: 11.28 }, null);
   assertNear(asked.flat(), [4, 6, 5, 16]);
 });
 
 test('a thumbnail has four frames of its time range in reading order, and a fingerprint uses the middle frame', async (context) => {
   const asked = decodedGrey(context);
   const stretch = { start: 2, end: 8 };
-  const { jpeg, width } = await clips.thumbnail(bytes, stretch);
-  await (await clips.openFingerprints()).of(bytes, stretch);
+  const { jpeg, width } = await clipModality.thumbnail(bytes, stretch);
+  await (await clipModality.openFingerprints()).of(bytes, stretch);
   // Frames are a third of a second apart.
   assertNear(asked.flat(), [5 - 2 / 3, 4, 5 - 1 / 6, 1]);
   const pixels = await sharp(jpeg).greyscale().raw().toBuffer();

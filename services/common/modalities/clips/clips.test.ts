@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { frameNumber, smallVideo, writeVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import type { Stretch } from '../../data/manifest.ts';
+import type { TimeRange } from '../../data/manifest.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { pixelPresets } from '../images/settings.ts';
-import { clips } from './clips.ts';
+import { clipModality } from './clips.ts';
 import type { ClipSettings } from './settings.ts';
 
 const settings: ClipSettings = {
@@ -21,32 +21,32 @@ function framesOf(clip: Uint8Array): Uint8Array[] {
 
 test('a clip becomes model input of shape [frames, height, width, 3]', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
-  const reader = await clips.open({ settings, augment: [] });
+  const reader = await clipModality.open({ settings, augment: [] });
   const row = await reader.read({ bytes, stretch: { start: 0, end: 0.8 } }, null);
   assert.equal(row.length, reader.rowBytes);
   assert.deepEqual(framesOf(row).map(frameNumber), [2, 7, 12, 17]);
   const tf = await import('@tensorflow/tfjs-core');
   await import('@tensorflow/tfjs-backend-cpu');
-  const input = clips.toInput(settings)(tf, Uint8Array.from([...row, ...row]));
+  const input = clipModality.toInput(settings)(tf, Uint8Array.from([...row, ...row]));
   assert.deepEqual(input.shape, [2, 4, 8, 12, 3]);
-  assert.deepEqual(clips.inputShape(settings), input.shape.slice(1));
+  assert.deepEqual(clipModality.inputShape(settings), input.shape.slice(1));
   const last = (await input.data()).at(-1) as number;
   assert.ok(Math.abs(last - (row.at(-1) as number) / 255) < 1e-6);
 });
 
 test('a time range without an end extends to the duration in the header', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4' });
-  const reader = await clips.open({ settings, augment: [] });
-  const rowOf = (stretch: Stretch) => reader.read({ bytes: file, stretch }, null);
+  const reader = await clipModality.open({ settings, augment: [] });
+  const rowOf = (stretch: TimeRange) => reader.read({ bytes: file, stretch }, null);
   assert.deepEqual(await rowOf({ start: 1 }), await rowOf({ start: 1, end: 2 }));
   await assert.rejects(rowOf({ start: 3 }), /no frame at 3 s/);
-  assert.deepEqual([await clips.secondsOf?.(file), await clips.secondsOf?.(`${file}x`)], [2, null]);
+  assert.deepEqual([await clipModality.secondsOf?.(file), await clipModality.secondsOf?.(`${file}x`)], [2, null]);
 });
 
 test('augmentation is the same for all frames of a clip, and differs between views', async (context) => {
   const halves = { name: 'a.mp4', filter: 'drawbox=x=32:w=32:color=black:t=fill' };
   const bytes = await smallVideo(await temporaryFolder(context), halves);
-  const reader = await clips.open({ settings, augment: [{ kind: 'flip', axis: 'horizontal' }] });
+  const reader = await clipModality.open({ settings, augment: [{ kind: 'flip', axis: 'horizontal' }] });
   const sides = async (view: number): Promise<string> => {
     const row = await reader.read({ bytes }, keyedStream(1, 'augment', view, 'a'));
     const darkSides = framesOf(row).map((frame) => ((frame[0] as number) < (frame[33] as number) ? 'left' : 'right'));
@@ -59,8 +59,8 @@ test('augmentation is the same for all frames of a clip, and differs between vie
 test('augmentation crops the video in time and space', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const stretch = { start: 0.2, end: 1.8 };
-  const read = async (augment: Parameters<typeof clips.open>[0]['augment'], view: number): Promise<Uint8Array> =>
-    (await clips.open({ settings, augment })).read({ bytes, stretch }, keyedStream(1, 'augment', view, 'a'));
+  const read = async (augment: Parameters<typeof clipModality.open>[0]['augment'], view: number): Promise<Uint8Array> =>
+    (await clipModality.open({ settings, augment })).read({ bytes, stretch }, keyedStream(1, 'augment', view, 'a'));
   const views = Array.from({ length: 12 }, (_, view) => view);
   const rows = await Promise.all(views.map((view) => read([{ kind: 'moment' }], view)));
   const firsts = rows.map((row) => framesOf(row).map(frameNumber));
@@ -73,7 +73,7 @@ test('augmentation crops the video in time and space', async (context) => {
   assert.deepEqual(await read([{ kind: 'moment' }], 3), rows[3], 'a view is the same whenever it is read');
 
   // The time range extends past the last frame.
-  const reader = await clips.open({ settings, augment: [{ kind: 'moment' }] });
+  const reader = await clipModality.open({ settings, augment: [{ kind: 'moment' }] });
   for (const view of views)
     await reader.read({ bytes, stretch: { start: 0, end: 3.2 } }, keyedStream(1, 'augment', view, 'a'));
 });
@@ -83,9 +83,9 @@ test('a crop is taken from the full frame, and is the same in each frame', async
   const bytes = await smallVideo(await temporaryFolder(context), half);
   const whole = { kind: 'crop', area: [1, 1], aspect: [4 / 3, 4 / 3] } as const;
   const part = { kind: 'crop', area: [0.1, 0.1], aspect: [1, 1] } as const;
-  const read = async (augment: Parameters<typeof clips.open>[0]['augment'], view: number): Promise<Uint8Array> =>
-    (await clips.open({ settings, augment })).read({ bytes }, keyedStream(1, 'augment', view, 'a'));
-  const asItIs = await (await clips.open({ settings, augment: [] })).read({ bytes }, null);
+  const read = async (augment: Parameters<typeof clipModality.open>[0]['augment'], view: number): Promise<Uint8Array> =>
+    (await clipModality.open({ settings, augment })).read({ bytes }, keyedStream(1, 'augment', view, 'a'));
+  const asItIs = await (await clipModality.open({ settings, augment: [] })).read({ bytes }, null);
   assert.equal(Buffer.compare(await read([whole], 0), asItIs), 0);
   const shares = new Set<number>();
   for (let view = 0; view < 12; view++) {
@@ -110,25 +110,25 @@ test('a thumbnail shows four frames, and resized copies are near-duplicates', as
       encoder: ['-c:v', 'libvpx'],
     }),
   ]);
-  const { jpeg, width, height } = await clips.thumbnail(large);
+  const { jpeg, width, height } = await clipModality.thumbnail(large);
   assert.deepEqual([width, height], [192, 192]);
   const { channels } = await sharp(jpeg).stats();
   assert.ok(channels.every(({ stdev }) => stdev > 10));
-  const prints = await clips.openFingerprints();
+  const prints = await clipModality.openFingerprints();
   const [one, other] = [await prints.of(large), await prints.of(small)];
   assert.ok(one && other && (prints.likeness(one, other) ?? 0) > 0.99);
 });
 
 test('warns of clips that cannot be read', async () => {
   const samples = [{ id: 'a.mp4', read: async () => new Uint8Array() }];
-  assert.match((await clips.warnings('train', samples)).join('\n'), /^1 of 1 train clip .*: a\.mp4: .*empty$/);
+  assert.match((await clipModality.warnings('train', samples)).join('\n'), /^1 of 1 train clip .*: a\.mp4: .*empty$/);
 });
 
 test('a clip is too short for the frames that the job wants', async (context) => {
   const video = await smallVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 1 });
   const samples = [{ id: 'a.mp4', read: async () => video }];
   assert.match(
-    (await clips.warnings('train', samples, { ...settings, frames: 16 })).join(),
+    (await clipModality.warnings('train', samples, { ...settings, frames: 16 })).join(),
     /short: 5 of 16 frames at 5 fps/,
   );
 });

@@ -3,29 +3,29 @@
 import { z } from 'zod';
 import { augmentationOf } from '../images/augmentation/augmentation.ts';
 import { flipOutcomes } from '../images/augmentation/flips.ts';
-import { pictureProblems } from '../images/input-problems.ts';
+import { imageProblems } from '../images/input-problems.ts';
 import { rescaledTwice } from '../images/rescales-itself.ts';
-import { likelySettings, type StatedSettings } from '../images/settings.ts';
+import { type DeclaredSettings, likelySettings } from '../images/settings.ts';
 import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
-import type { ClipVariation } from './augment-clip.ts';
-import { type ChosenVariation, type ClipInput, clipAugmentations, clipInputSchema } from './input-fields.ts';
-import { type ClipSettings, clipRules, clipSettings, clipSettingsText, clipSizeOf, usual } from './settings.ts';
+import type { ClipAugmentation } from './augment-clip.ts';
+import { type ChosenClipAugmentation, type ClipInput, clipAugmentations, clipInputSchema } from './input-fields.ts';
+import { type ClipSettings, clipDefaults, clipRules, clipSettings, clipSettingsText, clipSizeOf } from './settings.ts';
 import { clipInput } from './to-input.ts';
 import { videoOfClip } from './video-of-clip.ts';
 
-export interface ClipKind {
+export interface ClipTypes {
   readonly input: ClipInput;
-  readonly augment: ChosenVariation;
+  readonly augment: ChosenClipAugmentation;
   readonly settings: ClipSettings;
-  readonly stated: StatedSettings & Partial<ClipSettings>;
-  readonly variation: ClipVariation;
+  readonly stated: DeclaredSettings & Partial<ClipSettings>;
+  readonly augmentation: ClipAugmentation;
 }
 
-export const clips = {
+export const clipModality = {
   noun: 'clip',
   extensions: new Set('.mp4 .m4v .mov .avi .mkv .webm .mpg .mpeg .ts .mts .wmv .flv .ogv .3gp'.split(' ')),
-  hasStretches: true,
+  hasTimeRanges: true,
   opensFiles: true,
   async secondsOf(file) {
     const seconds = await (await import('./clip-decoding.ts')).videoFileSeconds(file);
@@ -33,11 +33,11 @@ export const clips = {
   },
   sourceOf: videoOfClip,
   fields: { input: clipInputSchema, augment: clipAugmentations },
-  problems: pictureProblems,
-  wantedShape({ frames = usual.frames, size, height = size, width = size }) {
+  problems: imageProblems,
+  wantedShape({ frames = clipDefaults.frames, size, height = size, width = size }) {
     return height === undefined || width === undefined ? undefined : [frames, height, width, 3];
   },
-  settle({ input, augment }, model) {
+  resolve({ input, augment }, model) {
     const settings = clipSettings(input, model);
     const twice = rescaledTwice(model.graph, settings);
     return {
@@ -59,6 +59,6 @@ export const clips = {
   openCheck: async (input) => (await import('./open-reader.ts')).clipCheck(input),
   warnings: async (...about) => (await import('./looks.ts')).clipWarnings(...about),
   thumbnail: async (...sample) => (await import('./looks.ts')).clipThumbnail(...sample),
-  picture: async (row, settings) => (await import('./looks.ts')).framesOfRow(row, settings),
+  preview: async (row, settings) => (await import('./looks.ts')).clipPreview(row, settings),
   openFingerprints: async () => (await import('./looks.ts')).clipFingerprints,
-} satisfies Modality<ClipKind>;
+} satisfies Modality<ClipTypes>;

@@ -10,7 +10,7 @@ import {
   writeVideo,
 } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import type { Stretch } from '../../data/manifest.ts';
+import type { TimeRange } from '../../data/manifest.ts';
 import { BadSample } from '../bad-sample.ts';
 import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
 import { ClipDecoding } from './clip-decoding.ts';
@@ -21,7 +21,7 @@ const wanted: ClipFrames = { height: 16, width: 24, resize: 'squash', frames: 8,
 const frameBytes = 16 * 24 * 3;
 
 /** Which frames of the video are in the clip. */
-async function framesOf(video: Uint8Array, stretch: Partial<Stretch> = {}, more: Partial<ClipFrames> = {}) {
+async function framesOf(video: Uint8Array, stretch: Partial<TimeRange> = {}, more: Partial<ClipFrames> = {}) {
   const clip = await decodeClip(video, stretch, { ...wanted, ...more });
   return Array.from({ length: clip.length / frameBytes }, (_, i) =>
     frameNumber(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),
@@ -31,7 +31,7 @@ async function framesOf(video: Uint8Array, stretch: Partial<Stretch> = {}, more:
 /**
  * Computes the expected frames from all timestamps: for each sample time, the last frame closer to it than to the next.
  */
-function expectedFrames(times: readonly number[], { start, end }: Required<Stretch>): number[] {
+function expectedFrames(times: readonly number[], { start, end }: Required<TimeRange>): number[] {
   const { frames, framesPerSecond } = wanted;
   const first = Math.max(start, (start + end - frames / framesPerSecond) / 2);
   const moments = times.map((time) => (time < first - 1e-6 ? -1 : Math.round((time - first) * framesPerSecond + 1e-6)));

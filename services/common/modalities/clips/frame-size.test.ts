@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scaled } from './frame-size.ts';
+import { resizeFilters } from './frame-size.ts';
 
 test('the resize before a fractional crop rounds down, as in timm', () => {
-  const [scale, crop] = scaled({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7 });
+  const [scale, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7 });
   assert.match(scale ?? '', /^scale='max\(11,round\(8\*dar\)\)':'max\(8,round\(11\/dar\)\)':/);
   assert.equal(crop, 'crop=8:6');
 });
 
 test('a random crop has the sampled area, aspect ratio and offset, and fills the frame', () => {
   const window = { area: 0.25, aspect: 2, left: 0.1, top: 0.9 };
-  const [crop, scale] = scaled({ width: 8, height: 6, resize: 'pad', window });
+  const [crop, scale] = resizeFilters({ width: 8, height: 6, resize: 'pad', window });
   const size = "w='iw*min(1,sqrt(0.500000/dar))':h='ih*min(1,sqrt(0.125000*dar))'";
   assert.equal(crop, `crop=${size}:x='(iw-ow)*0.100000':y='(ih-oh)*0.900000'`);
   assert.match(scale ?? '', /^scale=8:6:/);
 });
 
 test('a crop moves only along the longer side, and a padded frame is centered', () => {
-  const [, crop] = scaled({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
+  const [, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
   assert.equal(crop, "crop=8:6:x='(iw-ow)*if(gt(ih,8),0.5,1)':y='(ih-oh)*if(gt(ih,8),1,0.5)'");
-  const [scale, pad] = scaled({ width: 8, height: 6, resize: 'pad' });
+  const [scale, pad] = resizeFilters({ width: 8, height: 6, resize: 'pad' });
   assert.match(scale ?? '', /^scale='min\(8,round\(6\*dar\)\)':'min\(6,round\(8\/dar\)\)':/);
   assert.equal(pad, 'pad=8:6:(ow-iw)/2:(oh-ih)/2');
 });

@@ -6,7 +6,7 @@ import type { ClipFrames, ClipWindow } from './clip-frames.ts';
 /** Scaler flags that give bitwise identical output on every CPU. */
 const scaling = 'flags=bicubic+accurate_rnd+bitexact';
 
-export function scaled({
+export function resizeFilters({
   height,
   width,
   resize,
@@ -14,36 +14,39 @@ export function scaled({
   window,
   crop,
 }: Omit<ClipFrames, 'frames' | 'framesPerSecond'>): string[] {
-  if (window) return [windowed(window), `scale=${width}:${height}:${scaling}`];
+  if (window) return [cropFilter(window), `scale=${width}:${height}:${scaling}`];
   switch (resize) {
     case 'squash':
       return [`scale=${width}:${height}:${scaling}`];
     case 'pad':
-      return [fitted('min', { height, width }), `pad=${width}:${height}:(ow-iw)/2:(oh-ih)/2`];
+      return [fitFilter('min', { height, width }), `pad=${width}:${height}:(ow-iw)/2:(oh-ih)/2`];
     case 'crop': {
       const larger = { height: Math.floor(height / cropFraction), width: Math.floor(width / cropFraction) };
       return [
-        fitted('max', larger),
-        `crop=${width}:${height}${crop === undefined ? '' : cropPlace(crop, larger.height)}`,
+        fitFilter('max', larger),
+        `crop=${width}:${height}${crop === undefined ? '' : cropOffset(crop, larger.height)}`,
       ];
     }
   }
 }
 
 /** Returns options that offset the crop along the longer side. A frame scaled to more than `height` is portrait. */
-function cropPlace(crop: number, height: number): string {
+function cropOffset(crop: number, height: number): string {
   return `:x='(iw-ow)*if(gt(ih,${height}),0.5,${crop})':y='(ih-oh)*if(gt(ih,${height}),${crop},0.5)'`;
 }
 
 /** Returns the filter for a random crop. A crop that is wider or taller than the frame is clamped to the frame. */
-function windowed({ area, aspect, left, top }: ClipWindow): string {
+function cropFilter({ area, aspect, left, top }: ClipWindow): string {
   const [wide, high] = [area * aspect, area / aspect].map((size) => size.toFixed(6));
   const size = `w='iw*min(1,sqrt(${wide}/dar))':h='ih*min(1,sqrt(${high}*dar))'`;
   return `crop=${size}:x='(iw-ow)*${left.toFixed(6)}':y='(ih-oh)*${top.toFixed(6)}'`;
 }
 
 /** Returns a filter that preserves the aspect ratio and scales to cover (`max`) or fit inside (`min`) the size. */
-function fitted(limit: 'min' | 'max', { height, width }: { readonly height: number; readonly width: number }): string {
+function fitFilter(
+  limit: 'min' | 'max',
+  { height, width }: { readonly height: number; readonly width: number },
+): string {
   const [wide, high] = [`${limit}(${width},round(${height}*dar))`, `${limit}(${height},round(${width}/dar))`];
   return `scale='${wide}':'${high}':${scaling}`;
 }

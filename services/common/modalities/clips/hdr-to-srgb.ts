@@ -3,13 +3,13 @@
 // differently on different CPUs.
 
 /** Luminance in nits of reference white (ITU-R BT.2408) and of the nominal HLG display. */
-const paper = 203;
+const referenceWhite = 203;
 const hlgPeak = 1000;
 /**
  * Luminance relative to reference white. Values below the shoulder are unchanged; values from there to the peak are
  * compressed into the remaining range.
  */
-const peak = hlgPeak / paper;
+const peak = hlgPeak / referenceWhite;
 const shoulder = 0.8;
 
 const signals = Array.from({ length: 256 }, (_, byte) => byte / 255);
@@ -24,15 +24,15 @@ const lightOf = {
   ),
   smpte2084: signals.map((signal) => {
     const root = signal ** (32 / 2523);
-    return (10_000 / paper) * (Math.max(0, root - 0.8359375) / (18.8515625 - 18.6875 * root)) ** (8192 / 1305);
+    return (10_000 / referenceWhite) * (Math.max(0, root - 0.8359375) / (18.8515625 - 18.6875 * root)) ** (8192 / 1305);
   }),
 } as const;
 export type HdrTransfer = keyof typeof lightOf;
 const transfers = Object.keys(lightOf) as HdrTransfer[];
 
 /** Parses the transfer function of the output frames from ffmpeg's log. Returns null for SDR video. */
-export function hdrTransferOf(said: string): HdrTransfer | null {
-  const [stream = ''] = /^\[info\] +Stream #.*: Video: rawvideo .*, rgb24\(.*$/m.exec(said) ?? [];
+export function hdrTransferOf(stderr: string): HdrTransfer | null {
+  const [stream = ''] = /^\[info\] +Stream #.*: Video: rawvideo .*, rgb24\(.*$/m.exec(stderr) ?? [];
   return hdrTransferIn(stream);
 }
 
@@ -55,21 +55,21 @@ export function hdrToSrgb(pixels: Uint8Array, transfer: HdrTransfer): void {
     const narrowGreen = shown * (-0.1246 * red + 1.1329 * green - 0.0083 * blue);
     const narrowBlue = shown * (-0.0182 * red - 0.1006 * green + 1.1187 * blue);
     // Scale all channels equally to preserve the hue.
-    const scale = dimmed(Math.max(narrowRed, narrowGreen, narrowBlue));
+    const scale = toneMapGain(Math.max(narrowRed, narrowGreen, narrowBlue));
     pixels[at] = srgbByte(scale * narrowRed);
     pixels[at + 1] = srgbByte(scale * narrowGreen);
     pixels[at + 2] = srgbByte(scale * narrowBlue);
   }
 }
 
-/** Returns the tone-mapping gain for a color whose brightest channel is `most`, relative to reference white. */
-function dimmed(most: number): number {
-  if (most <= shoulder) return 1;
+/** Returns the tone-mapping gain for a color whose brightest channel is `brightest`, relative to reference white. */
+function toneMapGain(brightest: number): number {
+  if (brightest <= shoulder) return 1;
   const room = 1 - shoulder;
-  const over = Math.min(1, (most - shoulder) / (peak - shoulder));
+  const over = Math.min(1, (brightest - shoulder) / (peak - shoulder));
   // The curve is a hyperbola whose slope at the shoulder matches the linear segment.
   const bend = room / (peak - 1);
-  return (shoulder + (room * over * (1 + bend)) / (over + bend)) / most;
+  return (shoulder + (room * over * (1 + bend)) / (over + bend)) / brightest;
 }
 
 /** sRGB encoding table, indexed by the square root of linear light, in which sRGB steps are nearly uniform. */

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { oneOf } from '../../job/schema/fields.ts';
-import { pictureAugmentations, pictureInputSchema } from '../images/input-fields.ts';
+import { imageAugmentations, imageInputSchema } from '../images/input-fields.ts';
 
 const framesMax = 512;
 
@@ -10,7 +10,7 @@ export type ClipInput = z.infer<typeof clipInputSchema>;
 
 export const clipInputSchema = z
   .strictObject({
-    ...pictureInputSchema.shape,
+    ...imageInputSchema.shape,
     frames: z
       .int()
       .min(2)
@@ -32,7 +32,7 @@ export const clipInputSchema = z
   .describe('For video, the image settings apply to each frame.');
 
 export const clipAugmentations = {
-  ...pictureAugmentations,
+  ...imageAugmentations,
   moment: z
     .strictObject({})
     .describe(
@@ -42,4 +42,4 @@ export const clipAugmentations = {
 };
 
 /** An object with one of these keys. */
-export type ChosenVariation = z.infer<ReturnType<typeof oneOf<typeof clipAugmentations>>>;
+export type ChosenClipAugmentation = z.infer<ReturnType<typeof oneOf<typeof clipAugmentations>>>;

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reading } from '../read-content.ts';
-import { findMovie, videoTrack } from './movie-index.ts';
+import { withReader } from '../read-content.ts';
+import { findMoovBox, videoTrack } from './movie-index.ts';
 
 function words(...values: number[]): Buffer {
   const bytes = Buffer.alloc(4 * values.length);
@@ -42,7 +42,7 @@ for (const isLong of [false, true]) {
   test(`lists the frames of a ${isLong ? 'long' : 'short'} track from the last keyframe up to a time`, () => {
     const track = videoTrack(aFilm(isLong));
     const before = (second: number) =>
-      track?.picturesBefore(second).map(({ position, bytes }) => `${bytes} at ${position - (isLong ? 2 ** 32 : 0)}`);
+      track?.framesBefore(second).map(({ position, bytes }) => `${bytes} at ${position - (isLong ? 2 ** 32 : 0)}`);
     assert.equal(track?.lengthBytes, 2);
     assert.deepEqual(before(0), []);
     assert.deepEqual(before(2.5), ['10 at 100', '11 at 200', '12 at 300']);
@@ -54,15 +54,18 @@ for (const isLong of [false, true]) {
 test('finds the index after a box with a 64-bit size, and rejects an invalid size', async () => {
   const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);
   const film = aFilm(false);
-  assert.deepEqual(await reading(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMovie), film);
-  assert.equal(await reading(large, findMovie), null);
-  await assert.rejects(reading(words(7, 0, 0, 0), findMovie), new RangeError('found a box of 7 bytes'));
+  assert.deepEqual(await withReader(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMoovBox), film);
+  assert.equal(await withReader(large, findMoovBox), null);
+  await assert.rejects(withReader(words(7, 0, 0, 0), findMoovBox), new RangeError('found a box of 7 bytes'));
 });
 
 test('the index ends with its box, and a huge one is not read', async () => {
   const film = aFilm(false);
-  assert.deepEqual(await reading(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMovie), film);
-  assert.equal(await reading(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMovie), null);
+  assert.deepEqual(
+    await withReader(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMoovBox),
+    film,
+  );
+  assert.equal(await withReader(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMoovBox), null);
 });
 
 test('only a single video track with one H.264 description is supported', () => {

@@ -3,7 +3,7 @@
 
 import type { FileReader } from '../read-content.ts';
 
-export interface Picture {
+export interface CodedFrame {
   readonly position: number;
   readonly bytes: number;
 }
@@ -15,14 +15,14 @@ export interface Track {
    * Returns the frames from the last keyframe before `second` up to that time, in decoding order. `second` is
    * compared with decoding timestamps, which may differ slightly from presentation timestamps.
    */
-  picturesBefore(second: number): Picture[];
+  framesBefore(second: number): CodedFrame[];
 }
 
 const indexBytesMax = 2 ** 24;
 const boxesMax = 64;
 
 /** Returns the file's `moov` box, or null if it is missing or too large. */
-export async function findMovie(read: FileReader): Promise<Buffer | null> {
+export async function findMoovBox(read: FileReader): Promise<Buffer | null> {
   let position = 0;
   for (let i = 0; i < boxesMax; i++) {
     const header = await read(position, 16);
@@ -76,11 +76,11 @@ const handlerStart = 8;
 
 /** Returns the file's video track, or null if there are several or the codec is not H.264. */
 export function videoTrack(movie: Buffer): Track | null {
-  const films = boxesIn(movie, 'trak')
+  const videoTracks = boxesIn(movie, 'trak')
     .map((track) => boxIn(track, 'mdia'))
     .filter((media) => boxIn(media, 'hdlr').toString('latin1', handlerStart, handlerStart + 4) === 'vide');
-  const [media] = films;
-  if (!media || films.length > 1) return null;
+  const [media] = videoTracks;
+  if (!media || videoTracks.length > 1) return null;
   const table = boxIn(media, 'minf', 'stbl');
   const descriptions = boxIn(table, 'stsd').subarray(8);
   const [description, ...others] = [...boxesIn(descriptions, 'avc1'), ...boxesIn(descriptions, 'avc3')];
@@ -90,11 +90,11 @@ export function videoTrack(movie: Buffer): Track | null {
   const ticksPerSecond = header.readUInt32BE(header[0] === 1 ? 20 : 12);
   return {
     lengthBytes,
-    picturesBefore(second) {
-      const end = picturesUntil(table, second * ticksPerSecond);
+    framesBefore(second) {
+      const end = framesUntil(table, second * ticksPerSecond);
       const keys = numbersOf(boxIn(table, 'stss'), 1).flat();
       const start = keys.findLast((key) => key <= end) ?? 1;
-      return picturesOfTable(table, { start: start - 1, end });
+      return framesOfTable(table, { start: start - 1, end });
     },
   };
 }
@@ -107,34 +107,34 @@ function numbersOf(box: Buffer, columns: number): number[][] {
 }
 
 /** How many frames are decoded before a time. */
-function picturesUntil(table: Buffer, ticks: number): number {
-  let [pictures, time] = [0, 0];
+function framesUntil(table: Buffer, ticks: number): number {
+  let [frameCount, time] = [0, 0];
   for (const [count = 0, step = 0] of numbersOf(boxIn(table, 'stts'), 2)) {
-    if (time + count * step >= ticks) return pictures + Math.ceil((ticks - time) / step);
+    if (time + count * step >= ticks) return frameCount + Math.ceil((ticks - time) / step);
     time += count * step;
-    pictures += count;
+    frameCount += count;
   }
-  return pictures;
+  return frameCount;
 }
 
-function picturesOfTable(table: Buffer, { start, end }: { readonly start: number; readonly end: number }): Picture[] {
+function framesOfTable(table: Buffer, { start, end }: { readonly start: number; readonly end: number }): CodedFrame[] {
   const sizes = boxIn(table, 'stsz').subarray(12);
   const [short] = boxesIn(table, 'stco');
   const chunks = short ?? boxIn(table, 'co64');
   const positionOf = (chunk: number): number =>
     short ? chunks.readUInt32BE(8 + 4 * chunk) : Number(chunks.readBigUInt64BE(8 + 8 * chunk));
   const runs = numbersOf(boxIn(table, 'stsc'), 3);
-  const places: Picture[] = [];
-  let picture = 0;
-  for (let [run, chunk] = [0, 0]; picture < end; chunk++) {
+  const frames: CodedFrame[] = [];
+  let frame = 0;
+  for (let [run, chunk] = [0, 0]; frame < end; chunk++) {
     if (runs[run + 1]?.[0] === chunk + 1) run += 1;
     let position = positionOf(chunk);
-    const next = Math.min(end, picture + (runs[run]?.[1] ?? 0));
-    for (; picture < next; picture++) {
-      const bytes = sizes.readUInt32BE(4 * picture);
-      if (picture >= start) places.push({ position, bytes });
+    const next = Math.min(end, frame + (runs[run]?.[1] ?? 0));
+    for (; frame < next; frame++) {
+      const bytes = sizes.readUInt32BE(4 * frame);
+      if (frame >= start) frames.push({ position, bytes });
       position += bytes;
     }
   }
-  return places;
+  return frames;
 }

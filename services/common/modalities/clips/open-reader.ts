@@ -1,43 +1,43 @@
 // Reads clips as [frames, height, width, 3] RGB bytes, with optional augmentation.
 
 import { BadSample } from '../bad-sample.ts';
-import { decodesAtOnce } from '../ffmpeg/decoding-shells.ts';
-import type { Content, RowReader, SampleCheck, SettledSamples } from '../modality.ts';
-import { augmentedClip, type ClipVariation, drawnPart } from './augment-clip.ts';
-import { clipsAtOnce, videoFileSeconds } from './clip-decoding.ts';
+import { decodeConcurrency } from '../ffmpeg/decoding-shells.ts';
+import type { Content, ResolvedSamples, RowReader, SampleCheck } from '../modality.ts';
+import { augmentedClip, type ClipAugmentation, sampleClipCrop } from './augment-clip.ts';
+import { clipConcurrency, videoFileSeconds } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
-import { type ClipStretch, clipDecoder, decodeClip } from './decode-clip.ts';
+import { type ClipTimeRange, clipDecoder, decodeClip } from './decode-clip.ts';
 import type { ClipInput } from './input-fields.ts';
-import { type ClipSettings, clipRules, usual } from './settings.ts';
+import { type ClipSettings, clipDefaults, clipRules } from './settings.ts';
 
 /** Options shared by all clip readers. */
-const reading = {
-  atOnce: decodesAtOnce,
-  smallAtOnce: clipsAtOnce,
+const readerOptions = {
+  atOnce: decodeConcurrency,
+  smallAtOnce: clipConcurrency,
   opensFiles: true,
   secondsOf: (video) => videoFileSeconds(video),
 } satisfies Partial<RowReader>;
 
-type Settled = Omit<SettledSamples<ClipSettings, ClipVariation>, 'warnings'>;
+type ResolvedClips = Omit<ResolvedSamples<ClipSettings, ClipAugmentation>, 'warnings'>;
 
-export function openClipReader({ settings, augment }: Settled): RowReader {
+export function openClipReader({ settings, augment }: ResolvedClips): RowReader {
   const { height, width, resize, cropFraction = 1, frames, framesPerSecond } = settings;
   return {
     // The key identifies bytes. Scale, mean and channel order apply later, in the conversion to floats.
     key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, frames, framesPerSecond]),
     rowBytes: frames * height * width * 3,
-    ...reading,
+    ...readerOptions,
     async read({ bytes, stretch, fileSeconds, framing }, vary) {
       const part = { ...stretch, fileSeconds };
       if (vary === null || augment.length === 0) return clipAt(bytes, part, { ...settings, ...framing });
-      const clip = await clipAt(bytes, part, { ...settings, ...drawnPart({ augment, stream: vary }) });
+      const clip = await clipAt(bytes, part, { ...settings, ...sampleClipCrop({ augment, stream: vary }) });
       return augmentedClip(clip, { settings, augment, stream: vary });
     },
   };
 }
 
 /** Decodes the clip at its temporal offset, or from the middle of the video if that fails. */
-function clipAt(video: Content, part: ClipStretch, wanted: ClipFrames): Promise<Uint8Array> {
+function clipAt(video: Content, part: ClipTimeRange, wanted: ClipFrames): Promise<Uint8Array> {
   const { moment, ...inTheMiddle } = wanted;
   return decodeClip(video, part, wanted).catch((thrown) => {
     // Some headers and tables overstate a video's duration. The middle still exists.
@@ -55,11 +55,11 @@ export function clipCheck({ frames, framesPerSecond }: ClipInput): SampleCheck {
     height: checkedSide,
     width: checkedSide,
     resize: 'squash',
-    frames: frames ?? usual.frames,
-    framesPerSecond: framesPerSecond ?? usual.framesPerSecond,
+    frames: frames ?? clipDefaults.frames,
+    framesPerSecond: framesPerSecond ?? clipDefaults.framesPerSecond,
   };
   return {
-    ...reading,
+    ...readerOptions,
     read: ({ bytes, stretch, fileSeconds }) => decodeClip(bytes, { ...stretch, fileSeconds }, wanted),
   };
 }

@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import { decodeClip } from './decode-clip.ts';
-import { isReached, standsStill } from './pictures-at.ts';
+import { holdsEarlierFrame, seekedEarlyEnough } from './pictures-at.ts';
 
 const wanted: ClipFrames = { height: 12, width: 16, resize: 'squash', frames: 8, framesPerSecond: 12.5 };
 const frameBytes = wanted.height * wanted.width * 3;
@@ -60,7 +60,7 @@ for (const [what, name, options] of kinds) {
 }
 
 test('a seek must land at or before the start, and a frame is held over gaps above half a second', () => {
-  const place = { film: 0, first: 2, frames: 8 };
+  const place = { stream: 0, first: 2, frames: 8 };
   for (const [told, reached, still] of [
     [[], false, false],
     [[2.04, 2.04], false, false],
@@ -68,7 +68,7 @@ test('a seek must land at or before the start, and a frame is held over gaps abo
     [[1, 2.5], true, false],
     [[1, 2.54], true, true],
   ] as const) {
-    assert.deepEqual([isReached(place, told), standsStill(place, told)], [reached, still], `${told}`);
+    assert.deepEqual([seekedEarlyEnough(place, told), holdsEarlierFrame(place, told)], [reached, still], `${told}`);
   }
 });
 

@@ -4,12 +4,12 @@ import sharp from 'sharp';
 import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { pixelPresets } from '../images/settings.ts';
-import { videos } from '../videos/videos.ts';
-import { clips } from './clips.ts';
+import { videoModality } from '../videos/videos.ts';
+import { clipModality } from './clips.ts';
 import type { ClipInput } from './input-fields.ts';
 import { clipRules } from './settings.ts';
 
-const [ofPictures, ofClips] = [[6, 8, 3], [4, 6, 8, 3]]; // biome-ignore format: a table
+const [ofImages, ofClips] = [[6, 8, 3], [4, 6, 8, 3]]; // biome-ignore format: a table
 const model = (shape: readonly number[], stated: object = {}) => {
   return { source: 'file:a', graph: layerChain(shape), stated: { ...pixelPresets.unit, ...stated } };
 };
@@ -18,12 +18,12 @@ const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', inp
 test("the frame count comes from the job, then the model's input shape, then its source", () => {
   const stated = { frames: 10, framesPerSecond: 4 };
   for (const [input, facts, expected] of [
-    [{}, model(ofPictures), [16, 12.5]],
-    [{}, model(ofPictures, stated), [10, 4]],
+    [{}, model(ofImages), [16, 12.5]],
+    [{}, model(ofImages, stated), [10, 4]],
     [{}, model(ofClips, stated), [4, 4]],
     [{ frames: 2, framesPerSecond: 1 }, model(ofClips, stated), [2, 1]],
   ] as const) {
-    const { frames, framesPerSecond, height, width } = clips.settle(said(input), facts).settings;
+    const { frames, framesPerSecond, height, width } = clipModality.resolve(said(input), facts).settings;
     assert.deepEqual([frames, framesPerSecond, height, width], [...expected, 6, 8]);
   }
 });
@@ -31,34 +31,35 @@ test("the frame count comes from the job, then the model's input shape, then its
 test('rejects a model that takes neither clips nor images', () => {
   for (const shape of [[16], [8, 3], [6, 8, 1], [2, ...ofClips]]) {
     const message = new RegExp(`takes an input of shape \\[${shape}\\]; expected \\[frames`);
-    assert.throws(() => clips.settle(said({}), model(shape)), { code: 'ModelInvalid', message });
+    assert.throws(() => clipModality.resolve(said({}), model(shape)), { code: 'ModelInvalid', message });
   }
   assert.deepEqual(
-    [ofPictures, ofClips].map((shape) => clips.likely(model(shape)) !== null),
+    [ofImages, ofClips].map((shape) => clipModality.likely(model(shape)) !== null),
     [false, true],
   );
 });
 
 test("a size in the job sets the clip's shape", () => {
-  for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clips.wantedShape(input), undefined);
+  for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clipModality.wantedShape(input), undefined);
   assert.deepEqual(
-    [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clips.wantedShape(input)),
+    [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clipModality.wantedShape(input)),
     [undefined, [16, 8, 8, 3], ofClips],
   );
 });
 
 test('augmentations keep their order, and double rescaling gives a warning', () => {
   const augment = [{ flip: { axis: 'vertical' } }, { moment: {} }] as const;
-  const settled = clips.settle({ ...said({}), augment }, model(ofClips));
+  const settled = clipModality.resolve({ ...said({}), augment }, model(ofClips));
   assert.deepEqual(settled.augment, [{ kind: 'flip', axis: 'vertical' }, { kind: 'moment' }]);
   assert.deepEqual(settled.warnings, []);
   const graph = layerChain(ofClips, ['first', 'Rescaling', { scale: 1 / 255 }]);
-  assert.match(clips.settle(said({}), { ...model(ofClips), graph }).warnings.join(), /rescales.* layer first/);
+  assert.match(clipModality.resolve(said({}), { ...model(ofClips), graph }).warnings.join(), /rescales.* layer first/);
 });
 
 test("the cache key contains exactly the settings that change a clip's bytes", async () => {
-  const { settings } = clips.settle(said({ resize: 'crop' }), model(ofClips));
-  const keyOf = async (more: object) => (await clips.open({ settings: { ...settings, ...more }, augment: [] })).key;
+  const { settings } = clipModality.resolve(said({ resize: 'crop' }), model(ofClips));
+  const keyOf = async (more: object) =>
+    (await clipModality.open({ settings: { ...settings, ...more }, augment: [] })).key;
   const others = [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }, { frames: 5 }];
   for (const more of [...others, { framesPerSecond: 5 }])
     assert.notEqual(await keyOf(more), await keyOf({}), JSON.stringify(more));
@@ -67,15 +68,16 @@ test("the cache key contains exactly the settings that change a clip's bytes", a
 
 test('recognizes common video extensions', () => {
   for (const ending of 'mp4 m4v mov avi mkv webm mpg mpeg ts mts wmv flv ogv 3gp'.split(' ')) {
-    assert.ok(clips.extensions.has(`.${ending}`), ending);
+    assert.ok(clipModality.extensions.has(`.${ending}`), ending);
   }
 });
 
 test('windows of a long video last one clip, and their settings do not depend on their number', () => {
-  const settled = (input: object) => videos.settle(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
-  const ofClip = clips.settle(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
-  assert.deepEqual(videos.windows?.(settled({ windows: 5 })), { count: 5, seconds: 1.6, settings: ofClip });
-  assert.match(videos.describe(settled({})), /^32 windows, each 4 frames at 2\.5 fps, 6 x 8 pixels/);
+  const settled = (input: object) =>
+    videoModality.resolve(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
+  const ofClip = clipModality.resolve(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
+  assert.deepEqual(videoModality.windows?.(settled({ windows: 5 })), { count: 5, seconds: 1.6, settings: ofClip });
+  assert.match(videoModality.describe(settled({})), /^32 windows, each 4 frames at 2\.5 fps, 6 x 8 pixels/);
 });
 
 test('a preview shows up to four frames side by side, from first to last', async () => {
@@ -85,9 +87,9 @@ test('a preview shows up to four frames side by side, from first to last', async
     [9, [0, 3, 5, 8]],
   ] as const) {
     // biome-ignore format: a table
-    const { settings } = clips.settle(said({ frames, height: 1, width: 2 }), model(ofPictures));
+    const { settings } = clipModality.resolve(said({ frames, height: 1, width: 2 }), model(ofImages));
     const row = Uint8Array.from({ length: frames * 6 }, (_, i) => i);
-    const pixels = await sharp(await clips.picture(row, settings))
+    const pixels = await sharp(await clipModality.preview(row, settings))
       .removeAlpha()
       .raw()
       .toBuffer();
@@ -99,15 +101,15 @@ test('a preview shows up to four frames side by side, from first to last', async
 });
 
 test('the cache key includes the rules and decoder versions', async () => {
-  const { key } = await clips.open(clips.settle(said({}), model(ofClips)));
+  const { key } = await clipModality.open(clipModality.resolve(said({}), model(ofClips)));
   assert.ok(key.includes(clipRules) && key.includes(ffmpegVersion), key);
 });
 
 test("stored settings need an integer frame count and a positive rate, and an image source's have no frames", () => {
-  const { settings } = clips.settle(said({ frames: 1, framesPerSecond: 0.5 }), model(ofPictures));
-  assert.deepEqual(clips.stored.parse(settings), settings);
+  const { settings } = clipModality.resolve(said({ frames: 1, framesPerSecond: 0.5 }), model(ofImages));
+  assert.deepEqual(clipModality.stored.parse(settings), settings);
   for (const wrong of [{ frames: 0 }, { frames: 1.5 }, { frames: undefined }, { framesPerSecond: 0 }]) {
-    assert.equal(clips.stored.safeParse({ ...settings, ...wrong }).success, false, JSON.stringify(wrong));
+    assert.equal(clipModality.stored.safeParse({ ...settings, ...wrong }).success, false, JSON.stringify(wrong));
   }
-  assert.doesNotMatch(clips.describe(pixelPresets.unit), /frames/);
+  assert.doesNotMatch(clipModality.describe(pixelPresets.unit), /frames/);
 });

@@ -3,7 +3,7 @@
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph } from '../../model/graph.ts';
 import { inputShapeOf } from '../../model/grid.ts';
-import { type PictureSettings, preparation, type StatedSettings, settingsText } from '../images/settings.ts';
+import { type DeclaredSettings, type ImageSettings, resolvePreprocessing, settingsText } from '../images/settings.ts';
 import type { ModelFacts } from '../modality.ts';
 import type { ClipInput } from './input-fields.ts';
 
@@ -13,7 +13,7 @@ import type { ClipInput } from './input-fields.ts';
  */
 export const clipRules = 'clips 2';
 
-export interface ClipSettings extends PictureSettings {
+export interface ClipSettings extends ImageSettings {
   readonly frames: number;
   /** Frame sampling rate, independent of the video's own frame rate. */
   readonly framesPerSecond: number;
@@ -23,7 +23,7 @@ export interface ClipSettings extends PictureSettings {
  * Defaults if neither the job nor the model sets a value. They are common in action recognition: every second frame at
  * 25 fps.
  */
-export const usual = { frames: 16, framesPerSecond: 12.5 } as const;
+export const clipDefaults = { frames: 16, framesPerSecond: 12.5 } as const;
 
 /**
  * Resolves the settings. Throws ModelInvalid if the model takes neither clips nor images, or JobInvalid if its
@@ -31,23 +31,23 @@ export const usual = { frames: 16, framesPerSecond: 12.5 } as const;
  */
 export function clipSettings(
   { frames, framesPerSecond, ...input }: ClipInput,
-  model: ModelFacts<StatedSettings & Partial<ClipSettings>>,
+  model: ModelFacts<DeclaredSettings & Partial<ClipSettings>>,
 ): ClipSettings {
-  const made = clipSizeOf(model.graph);
-  if (!made) {
+  const nativeSize = clipSizeOf(model.graph);
+  if (!nativeSize) {
     const expected = 'expected [frames, height, width, 3], or [height, width, 3] for an image model';
     const found = `the model takes an input of shape [${inputShapeOf(model.graph)}]`;
     throw new ThawError('ModelInvalid', `spec.model.source: ${found}; ${expected}`);
   }
   return {
-    ...preparation(input, model, made),
-    frames: frames ?? made.frames ?? model.stated?.frames ?? usual.frames,
-    framesPerSecond: framesPerSecond ?? model.stated?.framesPerSecond ?? usual.framesPerSecond,
+    ...resolvePreprocessing(input, model, nativeSize),
+    frames: frames ?? nativeSize.frames ?? model.stated?.frames ?? clipDefaults.frames,
+    framesPerSecond: framesPerSecond ?? model.stated?.framesPerSecond ?? clipDefaults.framesPerSecond,
   };
 }
 
 /** Formats the settings for display. */
-export function clipSettingsText(settings: ClipSettings | StatedSettings): string {
+export function clipSettingsText(settings: ClipSettings | DeclaredSettings): string {
   if (!('frames' in settings)) return settingsText(settings);
   const { frames, framesPerSecond } = settings;
   return `${frames} frames at ${framesPerSecond} fps, ${settingsText(settings)}`;

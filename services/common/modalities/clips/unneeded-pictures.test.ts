@@ -6,15 +6,15 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { ffmpeg, writeVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { withoutUnneeded } from './unneeded-pictures.ts';
+import { skipFrameOptions } from './unneeded-pictures.ts';
 
 const h264 = (options: string): string[] => ['-c:v', 'libx264', '-x264-params', `scenecut=0:b-adapt=0:${options}`];
 
 async function unneeded(video: Uint8Array | string, first: number): Promise<number> {
-  return (await withoutUnneeded(video, first)).join().split('pos-').length - 1;
+  return (await skipFrameOptions(video, first)).join().split('pos-').length - 1;
 }
 
-for (const [what, options, pictures] of [
+for (const [what, options, images] of [
   ['every B-frame', 'bframes=1', 25],
   ['two of three, where the third one is needed by them', 'bframes=3:b-pyramid=normal', 24],
   ['nothing without B-frames', 'bframes=0', 0],
@@ -23,11 +23,11 @@ for (const [what, options, pictures] of [
   test(`leaves out ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = await writeVideo(folder, { name: 'a.mp4', seconds: 4, encoder: h264(options) });
-    assert.equal(await unneeded(file, 2.02), pictures);
-    assert.equal(await unneeded(await readFile(file), 2.02), pictures);
-    const said = (await withoutUnneeded(file, 2.02)).join(' ');
-    assert.match(said, pictures === 0 ? /^$/ : /^-bsf:V:0 noise=drop='lt\(pts\*tb,2\.018000\)\*\(/);
-    assert.equal(new Set(said.match(/pos-\d+/g)).size, pictures);
+    assert.equal(await unneeded(file, 2.02), images);
+    assert.equal(await unneeded(await readFile(file), 2.02), images);
+    const said = (await skipFrameOptions(file, 2.02)).join(' ');
+    assert.match(said, images === 0 ? /^$/ : /^-bsf:V:0 noise=drop='lt\(pts\*tb,2\.018000\)\*\(/);
+    assert.equal(new Set(said.match(/pos-\d+/g)).size, images);
   });
 }
 

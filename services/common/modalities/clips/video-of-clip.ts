@@ -4,7 +4,7 @@
 
 import path from 'node:path';
 
-const endings: readonly RegExp[] = [
+const clipSuffixes: readonly RegExp[] = [
   // UCF101 and UCF50 have names like v_Archery_g08_c01.
   /(?<=_g\d+)_c\d+$/i,
   // HMDB51 has names like April_09_brush_hair_u_nm_np1_ba_goo_0.
@@ -16,8 +16,8 @@ const endings: readonly RegExp[] = [
 /** Returns the source video's name, or null if the clip's name matches no known scheme. */
 export function videoOfClip(file: string): string | null {
   const name = path.posix.basename(file, path.posix.extname(file));
-  const ending = endings.find((one) => one.test(name));
-  return ending === undefined ? videoOfTimes(name) : name.replace(ending, '');
+  const ending = clipSuffixes.find((one) => one.test(name));
+  return ending === undefined ? kineticsVideoOf(name) : name.replace(ending, '');
 }
 
 const clipSecondsMax = 600;
@@ -26,7 +26,7 @@ const clipSecondsMax = 600;
  * Parses a Kinetics name, which contains the start and end second: 0wR5jVB-WPk_000010_000020. The duration check rules
  * out camera names with a date and time.
  */
-function videoOfTimes(name: string): string | null {
+function kineticsVideoOf(name: string): string | null {
   const [, video = '', start, end] = /^(.+)_(\d{6})_(\d{6})$/.exec(name) ?? [];
   const seconds = Number(end) - Number(start);
   return seconds > 0 && seconds <= clipSecondsMax ? video : null;

@@ -30,7 +30,7 @@ const copy = ['-fd', '3', '-i', 'fd:', '-f', 'rawvideo', 'pipe:1'];
 test('a full disk is not reported as a bad sample', async (context) => {
   const { shell, folder } = await shellIn(context, await ffmpegProgram());
   await symlink('/dev/full', path.join(folder, 'output'));
-  await shell.take(await smallVideo(folder, { name: 'a.mp4' }));
+  await shell.setInputs(await smallVideo(folder, { name: 'a.mp4' }));
   await assert.rejects(shell.run(copy), isNoBadSample);
 });
 
@@ -44,7 +44,7 @@ for (const [what, words, status] of [
     const says = words === '' ? '' : `echo '[out#0/rawvideo @ 0x5f] [error] ${words}' >&2`;
     await writeFile(program, `#!/bin/sh\n${says}\nexit ${status}\n`, { mode: 0o755 });
     const { shell } = await shellIn(context, program);
-    await shell.take(new Uint8Array(1));
+    await shell.setInputs(new Uint8Array(1));
     await assert.rejects(shell.run(copy), isNoBadSample);
   });
 }
@@ -59,7 +59,7 @@ for (const [what, status, expected, isOfFile] of [
 ] as const) {
   test(what, async (context) => {
     const { shell } = await shellIn(context, '/bin/sh');
-    await shell.take(new Uint8Array(1));
+    await shell.setInputs(new Uint8Array(1));
     await assert.rejects(shell.run(['-c', `echo words >&2; exit ${status}`]), (thrown: Error) => {
       assert.match(thrown.message, expected);
       return thrown instanceof BadSample === isOfFile;

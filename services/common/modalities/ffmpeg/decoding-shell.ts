@@ -11,12 +11,12 @@ import type { Readable, Writable } from 'node:stream';
 import { storageFailed } from '../../errors/storage-failed.ts';
 import { ThawError, toThawError } from '../../errors/thaw-error.ts';
 import { BadSample } from '../bad-sample.ts';
-import type { Content, FilePiece } from '../modality.ts';
-import { firstVideo, openingOptions, saidOf } from './ffmpeg-words.ts';
+import type { Content, FileRange } from '../modality.ts';
+import { firstErrorOf, firstVideoFd, inputOptions } from './ffmpeg-words.ts';
 
 export interface DecodingLimits {
   /** CPU time limit per run. On a busy machine, wall-clock time does not reflect the cost of a file. */
-  readonly processorSeconds: number;
+  readonly cpuSeconds: number;
   /** Wall-clock limit per run, for a deadlocked decoder. */
   readonly seconds: number;
   readonly memoryBytes: number;
@@ -25,15 +25,15 @@ export interface DecodingLimits {
 export interface Decoded {
   /** ffmpeg's stdout; complete if the run succeeded. */
   readonly output: Buffer;
-  readonly endedWell: boolean;
+  readonly succeeded: boolean;
   /** The beginning of ffmpeg's stderr. */
-  readonly said: string;
+  readonly stderr: string;
 }
 
 /**
  * Maximum length of the captured stderr. It is generous because file metadata, such as a title, precedes the errors.
  */
-const saidCharactersMax = 65_536;
+const stderrLengthMax = 65_536;
 
 /**
  * The shell script. For each input line it sources the file `run` and prints the exit status. ffmpeg receives the
@@ -53,7 +53,7 @@ cd / && rm -rf "$2"`;
 /** Exit statuses of ffmpeg, and those that the shell reports for a program killed by a signal. */
 const statuses = { interrupted: 255, notRun: 126, notFound: 127, abort: 134, killed: 137, segmentation: 139 } as const;
 /** Errors caused by the machine rather than the file: ffmpeg's message and the errno name. */
-const lacks: readonly (readonly [said: RegExp, code: string])[] = [
+const systemErrors: readonly (readonly [said: RegExp, code: string])[] = [
   [/No space left on device/, 'ENOSPC'],
   [/Disk quota exceeded/, 'EDQUOT'],
   [/Read-only file system/, 'EROFS'],
@@ -66,16 +66,16 @@ export class DecodingShell {
   readonly #limits: DecodingLimits;
   readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
   /** Locations of the videos: temporary copies, or read-only files or byte ranges of files. */
-  #videos: readonly (string | FilePiece)[] = [];
+  #videos: readonly (string | FileRange)[] = [];
   #hasEnded = false;
   /** Receives the run's exit status, or null if the shell has exited. */
-  #answer: (status: number | null) => void = () => undefined;
+  #onExit: (status: number | null) => void = () => undefined;
 
   private constructor(ffmpeg: string, folder: string, limits: DecodingLimits) {
     this.#folder = folder;
     this.#limits = limits;
-    const { processorSeconds, memoryBytes } = limits;
-    const given = [ffmpeg, folder, String(processorSeconds), String(Math.floor(memoryBytes / 1024))];
+    const { cpuSeconds, memoryBytes } = limits;
+    const given = [ffmpeg, folder, String(cpuSeconds), String(Math.floor(memoryBytes / 1024))];
     // The shell leads its own process group, so its children are killed with it and Ctrl-C reaches only the command.
     this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...given], {
       stdio: ['pipe', 'pipe', 'ignore'],
@@ -84,11 +84,11 @@ export class DecodingShell {
     });
     const ended = (): void => {
       this.#hasEnded = true;
-      this.#answer(null);
+      this.#onExit(null);
     };
     this.#shell.on('error', ended).on('close', ended);
     this.#shell.stdin.on('error', ended);
-    this.#shell.stdout.on('data', (status: Buffer) => this.#answer(Number(status.toString())));
+    this.#shell.stdout.on('data', (status: Buffer) => this.#onExit(Number(status.toString())));
     this.#hold(false);
   }
 
@@ -105,7 +105,7 @@ export class DecodingShell {
   }
 
   /** Sets the input videos for subsequent runs, as bytes or absolute paths. */
-  async take(...videos: readonly Content[]): Promise<void> {
+  async setInputs(...videos: readonly Content[]): Promise<void> {
     this.#videos = await Promise.all(
       videos.map(async (video, i) => {
         if (!(video instanceof Uint8Array)) return video;
@@ -121,11 +121,11 @@ export class DecodingShell {
    */
   async run(options: readonly string[], seconds = this.#limits.seconds): Promise<Decoded> {
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
-    const opened = files.map((file, i) => `${firstVideo + i}<${quoted(file)}`);
+    const opened = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
     const words = options.flatMap((option) => {
       const [, number] = /^video:(\d)$/.exec(option) ?? [];
       const video = this.#videos[Number(number)];
-      return video === undefined ? option : openingOptions(Number(number), typeof video === 'string' ? null : video);
+      return video === undefined ? option : inputOptions(Number(number), typeof video === 'string' ? null : video);
     });
     // Pass the command in a file, because shells read a pipe one character at a time.
     await writeFile(
@@ -140,7 +140,7 @@ export class DecodingShell {
     }, seconds * 1000);
     try {
       const status = await new Promise<number | null>((resolve) => {
-        this.#answer = resolve;
+        this.#onExit = resolve;
         if (this.#hasEnded) resolve(null);
         else this.#shell.stdin.write('\n');
       });
@@ -148,9 +148,9 @@ export class DecodingShell {
         if (isLate) throw new BadSample(`the decoder timed out after ${seconds} s`);
         throw new Error('the shell that starts ffmpeg has exited');
       }
-      const said = (await this.#read('said')).toString('utf8', 0, saidCharactersMax);
-      this.#requireDecoder(status, said);
-      return { output: await this.#read('output'), endedWell: status === 0, said };
+      const stderr = (await this.#read('said')).toString('utf8', 0, stderrLengthMax);
+      this.#requireDecoder(status, stderr);
+      return { output: await this.#read('output'), succeeded: status === 0, stderr };
     } finally {
       clearTimeout(timer);
       this.#hold(false);
@@ -169,21 +169,21 @@ export class DecodingShell {
   }
 
   /** Throws for a run that failed: BadSample, or another error where the machine was at fault. */
-  #requireDecoder(status: number, said: string): void {
+  #requireDecoder(status: number, stderr: string): void {
     if (status === 0) return;
     // Check for system errors first. ffmpeg exits with the low byte of the error code, which for an exceeded quota
     // equals the status of a crash. On a full disk, stderr cannot be written either.
-    const [, lack = said === '' && status !== statuses.killed ? 'ENOSPC' : null] =
-      lacks.find(([words]) => words.test(said)) ?? [];
-    if (lack !== null) throw storageFailed({ code: lack }, this.#folder, 'decoding a video');
+    const [, errorCode = stderr === '' && status !== statuses.killed ? 'ENOSPC' : null] =
+      systemErrors.find(([words]) => words.test(stderr)) ?? [];
+    if (errorCode !== null) throw storageFailed({ code: errorCode }, this.#folder, 'decoding a video');
     if (status === statuses.killed) {
       throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
     }
-    if (status === statuses.notFound || status === statuses.notRun || isBusy.test(said)) {
-      throw new Error(`ffmpeg exited with status ${status}: ${saidOf(said) || said.trim()}`);
+    if (status === statuses.notFound || status === statuses.notRun || isBusy.test(stderr)) {
+      throw new Error(`ffmpeg exited with status ${status}: ${firstErrorOf(stderr) || stderr.trim()}`);
     }
     if (status === statuses.interrupted) {
-      throw new BadSample(`decoding takes more than ${this.#limits.processorSeconds} s of CPU time`);
+      throw new BadSample(`decoding takes more than ${this.#limits.cpuSeconds} s of CPU time`);
     }
     if (status === statuses.segmentation || status === statuses.abort) throw new BadSample('the decoder crashed');
   }

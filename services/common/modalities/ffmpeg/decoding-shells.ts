@@ -6,11 +6,11 @@ import { type DecodingLimits, DecodingShell } from './decoding-shell.ts';
 
 /** Maximum number of concurrent decodes. More would cost memory and cause disk seeks. */
 const decodingMax = 16;
-export const decodesAtOnce = Math.min(availableParallelism(), decodingMax);
+export const decodeConcurrency = Math.min(availableParallelism(), decodingMax);
 
 export const decodingLimits: DecodingLimits = {
   // Enough to decode a one-hour file from the start if its index is unusable.
-  processorSeconds: 120,
+  cpuSeconds: 120,
   seconds: 600,
   // Enough for ffmpeg itself and twenty 8K frames.
   memoryBytes: 3 * 2 ** 30,
@@ -24,7 +24,7 @@ export class DecodingShells {
   readonly #waiting: (() => void)[] = [];
   #free: number;
 
-  constructor(limits: DecodingLimits, atOnce = decodesAtOnce) {
+  constructor(limits: DecodingLimits, atOnce = decodeConcurrency) {
     this.#limits = limits;
     this.atOnce = atOnce;
     this.#free = atOnce;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { faultIn, saidOf } from './ffmpeg-words.ts';
+import { explainFailure, firstErrorOf } from './ffmpeg-words.ts';
 
 test('returns the first informative error, without memory addresses', () => {
   const said = [
@@ -9,7 +9,7 @@ test('returns the first informative error, without memory addresses', () => {
     '[in#0 @ 0x5f] [mov @ 0x6a] [fatal] Error opening input: End of file \r',
     '[error] later',
   ];
-  assert.equal(saidOf(said.join('\n')), 'End of file');
+  assert.equal(firstErrorOf(said.join('\n')), 'End of file');
 });
 
 test('explains an error, with the time of the corruption if known', () => {
@@ -20,9 +20,9 @@ test('explains an error, with the time of the corruption if known', () => {
     ['Invalid NAL unit size', undefined, 'corrupt:'],
     ['Invalid NAL unit size', 75, 'corrupt near 1:15:'],
   ] as const) {
-    assert.match(faultIn(`[error] ${words}`, second), new RegExp(`${meaning}.* \\(${words}\\)$`));
+    assert.match(explainFailure(`[error] ${words}`, second), new RegExp(`${meaning}.* \\(${words}\\)$`));
   }
-  assert.equal(faultIn('[info] all is well', 3), '');
+  assert.equal(explainFailure('[info] all is well', 3), '');
 });
 
 test('decoder limitations are not reported as corruption', () => {
@@ -30,6 +30,6 @@ test('decoder limitations are not reported as corruption', () => {
     ...['Could not allocate a frame', 'Out of memory', 'get_buffer() failed', 'Unsupported profile'],
     ...['Unknown codec', 'Not yet implemented', 'Encrypted stream'],
   ]) {
-    assert.equal(faultIn(`[error] ${words}`, 3), words);
+    assert.equal(explainFailure(`[error] ${words}`, 3), words);
   }
 });

@@ -3,19 +3,19 @@
 
 import { durationText } from '../../text/number-text.ts';
 import { BadSample } from '../bad-sample.ts';
-import type { FilePiece } from '../modality.ts';
+import type { FileRange } from '../modality.ts';
 
 /**
  * The file descriptor of a run's first video, and the maximum number of videos: a shell supports descriptors up to 9.
  */
-export const firstVideo = 3;
+export const firstVideoFd = 3;
 export const videosMax = 7;
 
 /** Options that select this log format. */
-export const talkative = ['-nostdin', '-hide_banner', '-nostats', '-v', 'level+info'];
+export const logOptions = ['-nostdin', '-hide_banner', '-nostats', '-v', 'level+info'];
 
 /** Returns a placeholder argument that the shell expands to the input options of one video. */
-export function opened(video = 0): readonly string[] {
+export function inputPlaceholder(video = 0): readonly string[] {
   return [`video:${video}`];
 }
 
@@ -23,42 +23,43 @@ export function opened(video = 0): readonly string[] {
  * Expands such a placeholder. The input is a file descriptor or a byte range of one. The protocol whitelist prevents a
  * playlist from opening other files.
  */
-export function openingOptions(video: number, piece: Pick<FilePiece, 'offset' | 'bytes'> | null): readonly string[] {
-  const file = ['-fd', String(firstVideo + video)];
+export function inputOptions(video: number, piece: Pick<FileRange, 'offset' | 'bytes'> | null): readonly string[] {
+  const file = ['-fd', String(firstVideoFd + video)];
   if (piece === null) return ['-protocol_whitelist', 'fd', ...file, '-i', 'fd:'];
   const { offset, bytes } = piece;
   return ['-protocol_whitelist', 'fd,subfile', ...file, '-i', `subfile,,start,${offset},end,${offset + bytes},,:fd:`];
 }
 
 /** Options that make a corrupt frame an error and the output bitwise identical on every CPU. */
-export const careful = ['-xerror', '-threads', '1', '-flags', 'bitexact'];
+export const strictOptions = ['-xerror', '-threads', '1', '-flags', 'bitexact'];
 
 /** Parses the duration in seconds; null if the header has none. Throws BadSample if there is no video stream. */
-export function videoSeconds(said: string): number | null {
-  if (filmsOf(said).length === 0) throw new BadSample(faultIn(said) || 'the file has no video stream');
-  const [, hours, minutes, seconds] = /^\[info\] +Duration: (\d+):(\d+):([\d.]+)/m.exec(said) ?? [];
+export function videoSeconds(stderr: string): number | null {
+  if (videoStreamsOf(stderr).length === 0)
+    throw new BadSample(explainFailure(stderr) || 'the file has no video stream');
+  const [, hours, minutes, seconds] = /^\[info\] +Duration: (\d+):(\d+):([\d.]+)/m.exec(stderr) ?? [];
   return hours === undefined ? null : Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
 }
 
 /** Returns ffmpeg's descriptions of a file's video streams, excluding cover art and thumbnails. */
-export function filmsOf(said: string): string[] {
-  const [input = ''] = said.split('[info] Stream mapping:');
+export function videoStreamsOf(stderr: string): string[] {
+  const [input = ''] = stderr.split('[info] Stream mapping:');
   const streams = input.match(/^\[info\] +Stream #.*: Video: .*$/gm) ?? [];
   return streams.filter((stream) => !/\((attached pic|timed thumbnails)\)/.test(stream));
 }
 
 /** Returns ffmpeg's first error message, without memory addresses. */
-export function saidOf(said: string): string {
-  const complaints = said.split('\n').filter((line) => /^(\[[^\]]* @ [^\]]*\] )*\[(error|fatal|panic)\] /.test(line));
-  const words = complaints.map((line) => line.replace(/^((\[[^\]]*\]|Error opening input:) *)+/, '').trim());
+export function firstErrorOf(stderr: string): string {
+  const errors = stderr.split('\n').filter((line) => /^(\[[^\]]* @ [^\]]*\] )*\[(error|fatal|panic)\] /.test(line));
+  const words = errors.map((line) => line.replace(/^((\[[^\]]*\]|Error opening input:) *)+/, '').trim());
   return words.find((line) => line !== '' && !/^At least one output/.test(line)) ?? '';
 }
 
 /** Errors that indicate a limitation of the machine or decoder, which copying the file again would not fix. */
-const isNoDamage = /alloc|memory|buffer|support|codec|implemented|encrypt/i;
+const notCorruption = /alloc|memory|buffer|support|codec|implemented|encrypt/i;
 
 /** User-facing explanations of ffmpeg errors. Nearly all other errors indicate corruption. */
-const meanings: readonly (readonly [said: RegExp, means: string])[] = [
+const explanations: readonly (readonly [said: RegExp, means: string])[] = [
   [/^moov atom not found/, 'the file is truncated: copy it again'],
   [/^Invalid data found when processing input/, 'the file is not a video, or its header is corrupt'],
 ];
@@ -67,12 +68,12 @@ const meanings: readonly (readonly [said: RegExp, means: string])[] = [
  * Explains a decoding failure and appends ffmpeg's message. Returns an empty string if ffmpeg logged no error. `second`
  * is the requested time in the video.
  */
-export function faultIn(said: string, second?: number): string {
-  const words = saidOf(said);
-  if (words === '' || isNoDamage.test(words)) return words;
-  const place = second === undefined ? '' : ` near ${durationText(second)}`;
+export function explainFailure(stderr: string, second?: number): string {
+  const words = firstErrorOf(stderr);
+  if (words === '' || notCorruption.test(words)) return words;
+  const location = second === undefined ? '' : ` near ${durationText(second)}`;
   const meaning =
-    meanings.find(([pattern]) => pattern.test(words))?.[1] ?? `the file is corrupt${place}: copy it again`;
+    explanations.find(([pattern]) => pattern.test(words))?.[1] ?? `the file is corrupt${location}: copy it again`;
   return `${meaning} (${words})`;
 }
 
@@ -80,14 +81,14 @@ export function faultIn(said: string, second?: number): string {
 const videoSpan = 1e7;
 
 /** Returns a filter that logs the timestamp of the first frame that it receives. */
-export function tellFirst(video = 0): string {
+export function logFirstTimestamp(video = 0): string {
   return `select='if(n,1,1+0*print(t+${video * videoSpan}))'`;
 }
 
 /** Returns the timestamps in seconds that such filters logged for a video, in order. */
-export function toldTimes(said: string, video = 0): number[] {
-  const told = [...said.matchAll(/^\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$/gm)].map(([, time]) => Number(time));
-  return told.flatMap((time) =>
+export function loggedTimestamps(stderr: string, video = 0): number[] {
+  const logged = [...stderr.matchAll(/^\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$/gm)].map(([, time]) => Number(time));
+  return logged.flatMap((time) =>
     Math.round(time / videoSpan) === video ? [Number((time - video * videoSpan).toFixed(6))] : [],
   );
 }

@@ -6,7 +6,7 @@ import type { DecodingShells } from './decoding-shells.ts';
 import { videosMax } from './ffmpeg-words.ts';
 
 /** How long the first request waits for more, in milliseconds. */
-const gatherMilliseconds = 4;
+const batchDelayMilliseconds = 4;
 
 /** Processes a batch. A null result, or a failure, means that the request must be retried individually. */
 type Work<Request, Result> = (
@@ -14,15 +14,15 @@ type Work<Request, Result> = (
   requests: readonly Request[],
 ) => Promise<readonly (Result | null)[]>;
 
-interface Asked<Request, Result> {
+interface PendingRequest<Request, Result> {
   readonly request: Request;
-  readonly answer: (result: Result | null) => void;
+  readonly resolve: (result: Result | null) => void;
 }
 
-export class GatheredWork<Request, Result> {
+export class RequestBatcher<Request, Result> {
   readonly #shells: DecodingShells;
   readonly #work: Work<Request, Result>;
-  readonly #waiting: Asked<Request, Result>[] = [];
+  readonly #waiting: PendingRequest<Request, Result>[] = [];
   #isGathering = false;
   #runs = 0;
 
@@ -35,15 +35,15 @@ export class GatheredWork<Request, Result> {
    * Queues a request. Returns null if the caller must retry it individually, to diagnose a failure or because no shell
    * started.
    */
-  ask(request: Request): Promise<Result | null> {
-    return new Promise((answer) => {
-      this.#waiting.push({ request, answer });
+  submit(request: Request): Promise<Result | null> {
+    return new Promise((resolve) => {
+      this.#waiting.push({ request, resolve });
       if (this.#isGathering) return;
       this.#isGathering = true;
       setTimeout(() => {
         this.#isGathering = false;
         this.#start();
-      }, gatherMilliseconds);
+      }, batchDelayMilliseconds);
     });
   }
 
@@ -55,7 +55,7 @@ export class GatheredWork<Request, Result> {
   }
 
   async #run(): Promise<void> {
-    let taken: Asked<Request, Result>[] = [];
+    let taken: PendingRequest<Request, Result>[] = [];
     let results: readonly (Result | null)[] = [];
     try {
       results = await this.#shells.use((shell) => {
@@ -68,7 +68,7 @@ export class GatheredWork<Request, Result> {
       // No shell could be started, so release all waiting requests.
       if (taken.length === 0) taken = this.#waiting.splice(0);
     }
-    for (const [i, { answer }] of taken.entries()) answer(results[i] ?? null);
+    for (const [i, { resolve }] of taken.entries()) resolve(results[i] ?? null);
     this.#runs -= 1;
     this.#start();
   }

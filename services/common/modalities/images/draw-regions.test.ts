@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import { outlineWithin } from '../../data/outline.ts';
-import type { Regions } from '../../data/regions.ts';
-import { type LabelledBox, unlabelled } from '../../objectives/label.ts';
+import { maskWithinBox } from '../../data/outline.ts';
+import type { Annotations } from '../../data/regions.ts';
+import { ignoreIndex, type LabeledBox } from '../../objectives/label.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { Marked } from '../modality.ts';
-import { colourOf, drawnPicture } from './draw-regions.ts';
+import type { Overlay } from '../modality.ts';
+import { colorOf, drawAnnotations } from './draw-regions.ts';
 
 const [black, white] = ['#000000', '#ffffff'];
 /** In an image of this size lines are four pixels wide. */
 const size = { width: 1000, height: 60 };
 
 /** Draws on a black image and returns its pixel colors. */
-async function drawn(marked: Marked, { width, height } = size) {
-  const picture = await sharp({ create: { width, height, channels: 3, background: black } })
+async function drawn(marked: Overlay, { width, height } = size) {
+  const image = await sharp({ create: { width, height, channels: 3, background: black } })
     .png()
     .toBuffer();
-  const pixels = await sharp(await drawnPicture(picture, [marked], []))
+  const pixels = await sharp(await drawAnnotations(image, [marked], []))
     .removeAlpha()
     .raw()
     .toBuffer();
@@ -30,17 +30,17 @@ const levelsOf = (colour: string): number[] => [...Buffer.from(colour.slice(1), 
 const assertTinted = (found: string, label: number): void =>
   assertNear(
     levelsOf(found),
-    levelsOf(colourOf(label)).map((level) => 0.55 * level),
+    levelsOf(colorOf(label)).map((level) => 0.55 * level),
     0.1,
   );
 
-const box: LabelledBox = { label: 3, edges: [20, 10, 100, 50], isIgnored: false };
-const ofBoxes = (...boxes: LabelledBox[]): Regions => ({ kind: 'boxes', ...size, boxes });
+const box: LabeledBox = { label: 3, edges: [20, 10, 100, 50], isIgnored: false };
+const ofBoxes = (...boxes: LabeledBox[]): Annotations => ({ kind: 'boxes', ...size, boxes });
 
 test('classes have hues a golden angle apart', () => {
   // These are hsl(0, 100 %, 55 %), hsl(137.5, …) and hsl(275, …), but for the rounding of 25.5.
   assertNear(
-    [0, 1, 2].flatMap((label) => levelsOf(colourOf(label))),
+    [0, 1, 2].flatMap((label) => levelsOf(colorOf(label))),
     [255, 26, 26, 26, 255, 92, 159, 26, 255],
     0.04,
   );
@@ -48,7 +48,7 @@ test('classes have hues a golden angle apart', () => {
 
 test('a box has its four edges in the color of its class, and hides nothing within', async () => {
   const at = await drawn({ regions: ofBoxes(box) });
-  assert.deepEqual([at(20, 30), at(99, 30), at(60, 10), at(60, 49)], Array(4).fill(colourOf(3)));
+  assert.deepEqual([at(20, 30), at(99, 30), at(60, 10), at(60, 49)], Array(4).fill(colorOf(3)));
   assert.deepEqual([at(17, 30), at(22, 30), at(102, 30), at(60, 52)], Array(4).fill(black));
 });
 
@@ -60,14 +60,14 @@ test('a ground-truth box is white and dashed', async () => {
 
 test('a caption may contain any characters', async () => {
   const at = await drawn({ regions: ofBoxes(box), captions: ['<b> & "c\u0000'] });
-  assert.equal(at(60, 49), colourOf(3));
+  assert.equal(at(60, 49), colorOf(3));
 });
 
 test('a box is named by its caption, else by its class, in at most 40 characters', async () => {
   const blank = sharp({ create: { width: 500, height: 24, channels: 3, background: black } });
-  const picture = await blank.png().toBuffer();
-  const named = (name: string, more: Partial<Marked> = {}) =>
-    drawnPicture(picture, [{ regions: ofBoxes(box), ...more }], ['', '', '', name]);
+  const image = await blank.png().toBuffer();
+  const named = (name: string, more: Partial<Overlay> = {}) =>
+    drawAnnotations(image, [{ regions: ofBoxes(box), ...more }], ['', '', '', name]);
   const forty = 'i'.repeat(40);
   assert.equal(Buffer.compare(await named(forty), await named('dog', { captions: [`${forty}WW`] })), 0);
 });
@@ -93,16 +93,16 @@ test('confident keypoints are colored by side and connected by lines', async () 
 });
 
 test('instance masks of one class have different colors', async () => {
-  const outlined = (edges: LabelledBox['edges']) => ({ ...box, edges, outline: outlineWithin(edges, 60, () => true) });
+  const outlined = (edges: LabeledBox['edges']) => ({ ...box, edges, outline: maskWithinBox(edges, 60, () => true) });
   const at = await drawn({ regions: ofBoxes(outlined([20, 10, 100, 50]), outlined([200, 10, 300, 50])) });
   assertTinted(at(60, 30), 1);
   assertTinted(at(250, 30), 2);
-  assert.deepEqual([at(200, 30), at(150, 30)], [colourOf(2), black]);
+  assert.deepEqual([at(200, 30), at(150, 30)], [colorOf(2), black]);
 });
 
 test('a mask is scaled to its image, and a ground-truth mask is drawn as contours', async () => {
   const small = { width: 12, height: 4 };
-  const classes = Uint8Array.of(0, 2, 2, unlabelled, 0, 2);
+  const classes = Uint8Array.of(0, 2, 2, ignoreIndex, 0, 2);
   const regions = { kind: 'mask', ...small, mask: { kind: 'mask', width: 3, height: 2, classes } } as const;
   const at = await drawn({ regions }, small);
   for (const found of [at(4, 0), at(11, 1), at(8, 3)]) assertTinted(found, 2);

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import { type Fingerprint, pictureFingerprints } from './fingerprint.ts';
+import { type Fingerprint, imageFingerprints } from './fingerprint.ts';
 
 /** The fingerprint of a gray image that has the size of fingerprints, so that it is not scaled. */
 async function printOf(levelAt: (x: number, y: number) => number): Promise<Fingerprint | null> {
   const levels = Uint8Array.from({ length: 18 * 16 }, (_, i) => levelAt(i % 18, Math.floor(i / 18)));
-  const picture = sharp(levels, { raw: { width: 18, height: 16, channels: 1 } });
-  return pictureFingerprints.of(await picture.png().toBuffer());
+  const image = sharp(levels, { raw: { width: 18, height: 16, channels: 1 } });
+  return imageFingerprints.of(await image.png().toBuffer());
 }
 
 test('the hash has a bit for each cell that is darker than its right neighbor, row by row', async () => {
@@ -31,6 +31,6 @@ test('near-duplicates differ in at most six bits, and their colors correlate by 
     [[0, 0], 0.989, false],
   ] as const) {
     const other = { hash, colours: Float32Array.of(correlation, Math.sqrt(1 - correlation ** 2)) };
-    assert.equal(pictureFingerprints.likeness(one, other), isAlike ? Math.fround(correlation) : null);
+    assert.equal(imageFingerprints.likeness(one, other), isAlike ? Math.fround(correlation) : null);
   }
 });

@@ -4,7 +4,7 @@
 // flag 428 of 500 handwritten digits as duplicates.
 
 import type { Fingerprints } from '../modality.ts';
-import { openPicture } from './decoding/open-picture.ts';
+import { openImage } from './decoding/open-picture.ts';
 
 export interface Fingerprint {
   /** A hash of 64 bits, in two halves. */
@@ -28,26 +28,26 @@ const distanceMax = 6;
  * Minimum similarity of near-duplicates. Digits written by two people reach 0.985; a quality-20 JPEG of the same image
  * stays above the threshold.
  */
-const likenessMin = 0.99;
+const similarityMin = 0.99;
 
-export const pictureFingerprints: Fingerprints<Fingerprint> = {
+export const imageFingerprints: Fingerprints<Fingerprint> = {
   of: fingerprintOf,
   likeness(a, b) {
     if (hashDistance(a, b) > distanceMax) return null;
-    const found = likeness(a, b);
-    return found >= likenessMin ? found : null;
+    const found = correlation(a, b);
+    return found >= similarityMin ? found : null;
   },
 };
 
 /** Returns an image's fingerprint, or null for a blank image. Throws if the bytes are not an image. */
 async function fingerprintOf(bytes: Uint8Array): Promise<Fingerprint | null> {
-  const picture = await openPicture(bytes);
-  const levels = await picture.resize(width, height, { fit: 'fill' }).raw().toBuffer();
+  const image = await openImage(bytes);
+  const levels = await image.resize(width, height, { fit: 'fill' }).raw().toBuffer();
   const means = Array.from({ length: channels }, (_, channel) => meanOf(levels, channel));
-  const centred = Float64Array.from(levels, (level, i) => level - (means[i % channels] as number));
-  const length = Math.sqrt(centred.reduce((sum, value) => sum + value * value, 0));
+  const centered = Float64Array.from(levels, (level, i) => level - (means[i % channels] as number));
+  const length = Math.sqrt(centered.reduce((sum, value) => sum + value * value, 0));
   if (length < deviationMin * Math.sqrt(levels.length)) return null;
-  return { hash: hashOf(levels), colours: Float32Array.from(centred, (value) => value / length) };
+  return { hash: hashOf(levels), colours: Float32Array.from(centered, (value) => value / length) };
 }
 
 function meanOf(levels: Uint8Array, channel: number): number {
@@ -57,7 +57,7 @@ function meanOf(levels: Uint8Array, channel: number): number {
 
 function hashOf(levels: Uint8Array): [number, number] {
   const half = (x: number, y: number): number => {
-    const [at, below] = [2 * y * width + 2 * x, (2 * y + 1) * width + 2 * x].map((place) => place * channels) as [
+    const [at, below] = [2 * y * width + 2 * x, (2 * y + 1) * width + 2 * x].map((pixel) => pixel * channels) as [
       number,
       number,
     ];
@@ -78,16 +78,16 @@ function hashOf(levels: Uint8Array): [number, number] {
 
 /** Returns the Hamming distance between two hashes. */
 function hashDistance(a: Fingerprint, b: Fingerprint): number {
-  return bitsOf(a.hash[0] ^ b.hash[0]) + bitsOf(a.hash[1] ^ b.hash[1]);
+  return popcount(a.hash[0] ^ b.hash[0]) + popcount(a.hash[1] ^ b.hash[1]);
 }
 
 /** Returns the correlation of the thumbnails: 1 for images that differ only in brightness and contrast. */
-function likeness(a: Fingerprint, b: Fingerprint): number {
+function correlation(a: Fingerprint, b: Fingerprint): number {
   return a.colours.reduce((sum, value, i) => sum + value * (b.colours[i] as number), 0);
 }
 
 /** Counts the set bits of a word (Warren, Hacker's Delight, 5-1). */
-function bitsOf(word: number): number {
+function popcount(word: number): number {
   let n = word - ((word >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;

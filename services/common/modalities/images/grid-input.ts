@@ -2,17 +2,17 @@
 // median aspect ratio, and is not cropped, because a crop could remove objects.
 
 import type { SampleSize } from '../placement.ts';
-import type { PictureInput } from './input-fields.ts';
+import type { ImageInput } from './input-fields.ts';
 
 const [longer, shorter] = [448, 336] as const;
 /** Minimum aspect ratio for a rectangular input, halfway between 1:1 and 4:3. Below it the input is square. */
 const aspectMin = 7 / 6;
 
-export function gridInput(said: PictureInput, sizes: Iterable<SampleSize>): PictureInput {
-  const input = { resize: 'squash', ...said } as const;
-  if (said.size !== undefined || said.height !== undefined) return input;
+export function gridInput(requested: ImageInput, sizes: Iterable<SampleSize>): ImageInput {
+  const input = { resize: 'squash', ...requested } as const;
+  if (requested.size !== undefined || requested.height !== undefined) return input;
   const aspects = Array.from(sizes, ({ width, height }) => width / height).sort((a, b) => a - b);
-  const usual = aspects[Math.floor(aspects.length / 2)] ?? 1;
-  if (usual >= aspectMin) return { ...input, width: longer, height: shorter };
-  return usual <= 1 / aspectMin ? { ...input, width: shorter, height: longer } : { ...input, size: longer };
+  const median = aspects[Math.floor(aspects.length / 2)] ?? 1;
+  if (median >= aspectMin) return { ...input, width: longer, height: shorter };
+  return median <= 1 / aspectMin ? { ...input, width: shorter, height: longer } : { ...input, size: longer };
 }

@@ -8,9 +8,9 @@ const channels = (number: z.ZodNumber, meaning: string) => z.array(number).lengt
 const pair = (size: z.ZodNumber, meaning: string) => z.array(size).length(2).describe(meaning);
 const positiveNumber = z.number().gt(0);
 
-export type PictureInput = z.infer<typeof pictureInputSchema>;
+export type ImageInput = z.infer<typeof imageInputSchema>;
 
-export const pictureInputSchema = z
+export const imageInputSchema = z
   .strictObject({
     size: side
       .optional()
@@ -50,7 +50,7 @@ export const pictureInputSchema = z
       'for other model files it is required.',
   );
 
-export const pictureAugmentations = {
+export const imageAugmentations = {
   flip: z
     .strictObject({
       axis: z.enum(['horizontal', 'vertical']).default('horizontal').describe('Flip direction.'),
@@ -87,4 +87,4 @@ export const pictureAugmentations = {
 };
 
 /** An object with one of these keys. */
-export type ChosenAugmentation = z.infer<ReturnType<typeof oneOf<typeof pictureAugmentations>>>;
+export type ChosenAugmentation = z.infer<ReturnType<typeof oneOf<typeof imageAugmentations>>>;

@@ -1,17 +1,17 @@
 // Validates constraints between the image fields of a job file.
 
-import { smallestPicture } from '../../job/builtin-networks.ts';
+import { smallestImage } from '../../job/builtin-networks.ts';
 import type { Problem } from '../../job/problem.ts';
-import type { SaidOfSamples } from '../modality.ts';
-import type { ChosenAugmentation, PictureInput } from './input-fields.ts';
+import type { SampleSpec } from '../modality.ts';
+import type { ChosenAugmentation, ImageInput } from './input-fields.ts';
 
-type Said = SaidOfSamples<PictureInput, ChosenAugmentation>;
+type ImageSpec = SampleSpec<ImageInput, ChosenAugmentation>;
 
-export function pictureProblems({ source, input, augment }: Said): Problem[] {
+export function imageProblems({ source, input, augment }: ImageSpec): Problem[] {
   return [...augmentProblems(augment), ...valueProblems(input), ...sizeProblems(input, source)];
 }
 
-function augmentProblems(augment: Said['augment']): Problem[] {
+function augmentProblems(augment: ImageSpec['augment']): Problem[] {
   const path = ['spec', 'data', 'augment'];
   const problems: Problem[] = [];
   const crops = [...augment.entries()].filter(([, { crop }]) => crop !== undefined);
@@ -33,7 +33,7 @@ function augmentProblems(augment: Said['augment']): Problem[] {
 
 const inputPath = ['spec', 'model', 'input'];
 
-function valueProblems({ preset, range, mean, std, channels }: PictureInput): Problem[] {
+function valueProblems({ preset, range, mean, std, channels }: ImageInput): Problem[] {
   const problems: Problem[] = [];
   if (preset && (range ?? mean ?? std ?? channels)) {
     problems.push({
@@ -49,7 +49,7 @@ function valueProblems({ preset, range, mean, std, channels }: PictureInput): Pr
   return problems;
 }
 
-function sizeProblems(input: PictureInput, source: string): Problem[] {
+function sizeProblems(input: ImageInput, source: string): Problem[] {
   const problems: Problem[] = [];
   if (input.size && (input.height ?? input.width)) {
     problems.push({
@@ -60,7 +60,7 @@ function sizeProblems(input: PictureInput, source: string): Problem[] {
   if ((input.height === undefined) !== (input.width === undefined)) {
     problems.push({ path: inputPath, message: 'found only one of height and width; expected both' });
   }
-  const sizeMin = smallestPicture(source);
+  const sizeMin = smallestImage(source);
   for (const key of ['size', 'height', 'width'] as const) {
     const size = input[key];
     if (sizeMin === undefined || size === undefined || size >= sizeMin) continue;

@@ -1,22 +1,22 @@
 // Reads images as [height, width, 3] RGB bytes, with optional augmentation.
 
-import type { RowReader, Sample, SettledSamples } from '../modality.ts';
-import { augmentedPicture } from './augmentation/augment.ts';
+import type { ResolvedSamples, RowReader, Sample } from '../modality.ts';
+import { augmentedImage } from './augmentation/augment.ts';
 import type { Augmentation } from './augmentation/augmentation.ts';
-import { decodePicture, decoderVersion } from './decoding/decode-picture.ts';
-import type { PictureSettings } from './settings.ts';
+import { decodeImage, decoderVersion } from './decoding/decode-picture.ts';
+import type { ImageSettings } from './settings.ts';
 
-type Settled = Omit<SettledSamples<PictureSettings, Augmentation>, 'warnings'>;
+type ResolvedImages = Omit<ResolvedSamples<ImageSettings, Augmentation>, 'warnings'>;
 
-export function openPictureReader({ settings, augment }: Settled): RowReader {
+export function openImageReader({ settings, augment }: ResolvedImages): RowReader {
   const { height, width, resize, cropFraction } = settings;
   return {
     // The key identifies bytes. Scale, mean and channel order apply later, in the conversion to floats.
     key: JSON.stringify([decoderVersion(), height, width, resize, cropFraction ?? 1]),
     rowBytes: height * width * 3,
     read({ bytes, framing }: Sample<Uint8Array>, vary) {
-      if (vary === null || augment.length === 0) return decodePicture(bytes, settings, framing?.crop);
-      return augmentedPicture(bytes, { geometry: settings, augment, stream: vary });
+      if (vary === null || augment.length === 0) return decodeImage(bytes, settings, framing?.crop);
+      return augmentedImage(bytes, { geometry: settings, augment, stream: vary });
     },
   };
 }
@@ -24,7 +24,7 @@ export function openPictureReader({ settings, augment }: Settled): RowReader {
 /** Image height and width for the data check, in pixels. */
 const checkedSide = 32;
 
-export const pictureCheck: Pick<RowReader, 'read'> = {
+export const imageCheck: Pick<RowReader, 'read'> = {
   read: ({ bytes }: Sample<Uint8Array>) =>
-    decodePicture(bytes, { height: checkedSide, width: checkedSide, resize: 'squash' }),
+    decodeImage(bytes, { height: checkedSide, width: checkedSide, resize: 'squash' }),
 };

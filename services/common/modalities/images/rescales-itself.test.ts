@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { network } from '@thaw/models/builtin/network.ts';
+import { layerBuilder } from '@thaw/models/builtin/network.ts';
 import type { Graph } from '../../model/graph.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { rescaledTwice, rescalesItself } from './rescales-itself.ts';
@@ -8,7 +8,7 @@ import { pixelPresets } from './settings.ts';
 
 /** A layer after padding, which changes no value. */
 function aNetwork(kind: string, config: Readonly<Record<string, unknown>>): Graph {
-  const net = network({ height: 8, width: 8 });
+  const net = layerBuilder({ height: 8, width: 8 });
   const padded = net.add('ZeroPadding2D', net.input, { padding: 1 });
   return net.graph(net.add(kind, padded, { ...config, name: 'first' }));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictureCalls, resizingText } from './resizing-text.ts';
+import { resizeSnippets, resizingText } from './resizing-text.ts';
 import { pixelPresets } from './settings.ts';
 
 const size = { ...pixelPresets.unit, height: 90, width: 120 };
@@ -26,7 +26,7 @@ for (const [resize, cropFraction, pil, keras] of [
 
 test('the sharp snippet passes the width first, and extracts only for a fractional crop', () => {
   const callsOf = (resize: 'squash' | 'crop' | 'pad', cropFraction?: number) =>
-    pictureCalls({ ...size, resize, cropFraction });
+    resizeSnippets({ ...size, resize, cropFraction });
   assert.equal(callsOf('squash', 0.87).sharp, ".resize(120, 90, { fit: 'fill', kernel: 'cubic' })");
   assert.equal(callsOf('pad').sharp, ".resize(120, 90, { fit: 'contain', kernel: 'cubic' })");
   assert.equal(callsOf('crop').sharp, ".resize(120, 90, { fit: 'cover', kernel: 'cubic' })");

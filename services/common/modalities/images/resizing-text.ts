@@ -1,17 +1,17 @@
 // Generates PIL, Keras and sharp snippets that reproduce Thaw's resizing to within one or two levels of 255.
 
-import type { PictureSettings } from './settings.ts';
+import type { ImageSettings } from './settings.ts';
 
-type Geometry = Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
+type Geometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
 
-interface PictureCalls {
+interface ResizeSnippets {
   /** A Python expression that resizes `image`. */
   readonly pil: string;
   /** Method calls to chain onto a sharp image. */
   readonly sharp: string;
 }
 
-export function pictureCalls({ height, width, resize, cropFraction = 1 }: Geometry): PictureCalls {
+export function resizeSnippets({ height, width, resize, cropFraction = 1 }: Geometry): ResizeSnippets {
   const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
   const [left, top] = [Math.round((wider - width) / 2), Math.round((higher - height) / 2)];
   const isWhole = cropFraction === 1 || resize !== 'crop';
@@ -31,10 +31,10 @@ export function pictureCalls({ height, width, resize, cropFraction = 1 }: Geomet
 }
 
 /** Describes the resizing in one Markdown sentence. */
-export function resizingText(settings: PictureSettings): string {
+export function resizingText(settings: ImageSettings): string {
   const { height, width, resize, cropFraction = 1 } = settings;
   const fitted = resize === 'crop' ? ', keep_aspect_ratio=True' : '';
   const keras = `load_img(file, target_size=(${height}, ${width}), interpolation="bicubic"${fitted})`;
   const inKeras = resize === 'pad' || cropFraction !== 1 ? '' : `, in Keras \`${keras}\``;
-  return `Images are resized with antialiased bicubic interpolation: in PIL \`${pictureCalls(settings).pil}\`${inKeras}.`;
+  return `Images are resized with antialiased bicubic interpolation: in PIL \`${resizeSnippets(settings).pil}\`${inKeras}.`;
 }

@@ -4,7 +4,7 @@ import sharp from 'sharp';
 import type { SampleSize } from '../placement.ts';
 
 /** Returns a PNG of the frames, each [height, width, 3], side by side. */
-export async function rowPicture(frames: readonly Uint8Array[], { width, height }: SampleSize): Promise<Uint8Array> {
+export async function inputPreview(frames: readonly Uint8Array[], { width, height }: SampleSize): Promise<Uint8Array> {
   const size = { width, height, channels: 3 as const };
   const sheet = { ...size, width: width * frames.length, background: '#000000' };
   const placed = frames.map((frame, i) => ({ input: Buffer.from(frame), raw: size, left: i * width, top: 0 }));

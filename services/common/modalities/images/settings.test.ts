@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { network } from '@thaw/models/builtin/network.ts';
+import { layerBuilder } from '@thaw/models/builtin/network.ts';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import type { ModelFacts } from '../modality.ts';
-import type { PictureInput } from './input-fields.ts';
+import type { ImageInput } from './input-fields.ts';
 import {
-  type PictureSettings,
-  type PixelValues,
-  pictureSettings,
-  type StatedSettings,
+  type DeclaredSettings,
+  type ImageSettings,
+  imageSettings,
+  type PixelNormalization,
   settingsText,
 } from './settings.ts';
 
@@ -20,12 +20,12 @@ const golden = goldenFile(import.meta.url);
 const own = { channelOrder: 'rgb', scale: 1 / 255, mean: [0, 0, 0], std: [1, 1, 1] } as const;
 
 /** Settings for a model that sees 24 x 24 pixels. */
-function settingsOf(input: PictureInput, model: Partial<ModelFacts<StatedSettings>> = {}): PictureSettings {
-  return pictureSettings(input, { source: 'file:model', graph: tinyGraph(), ...model });
+function settingsOf(input: ImageInput, model: Partial<ModelFacts<DeclaredSettings>> = {}): ImageSettings {
+  return imageSettings(input, { source: 'file:model', graph: tinyGraph(), ...model });
 }
 
 /** Returns a byte's normalized value per channel, in the model's order. */
-function valuesOf({ scale, mean, std }: PixelValues, byte: number): number[] {
+function valuesOf({ scale, mean, std }: PixelNormalization, byte: number): number[] {
   return mean.map((shift, channel) => (byte * scale - shift) / (std[channel] as number));
 }
 
@@ -62,7 +62,7 @@ test('each of range, mean, deviation and channels alone replaces all that the mo
     [{ mean: [1, 2, 3] }, { mean: [1, 2, 3] }],
     [{ std: [4, 5, 6] }, { std: [4, 5, 6] }],
     [{ channels: 'bgr' }, { channelOrder: 'bgr' }],
-  ] satisfies [PictureInput, object][]) {
+  ] satisfies [ImageInput, object][]) {
     assert.deepEqual(settingsOf(input, { stated: own }), { ...bytes, ...changed });
   }
 });
@@ -93,7 +93,7 @@ test("the model's crop fraction applies unless the job sets resize", () => {
 });
 
 test("size, or height and width, override the model's native size", () => {
-  const sizeOf = (input: PictureInput): number[] => {
+  const sizeOf = (input: ImageInput): number[] => {
     const { height, width } = settingsOf({ preset: 'unit', ...input });
     return [height, width];
   };
@@ -103,7 +103,7 @@ test("size, or height and width, override the model's native size", () => {
 });
 
 test('a model that takes no images is rejected', () => {
-  const net = network({ height: 8, width: 8 });
+  const net = layerBuilder({ height: 8, width: 8 });
   const [input] = net.graph(net.input).layers;
   const graph = { ...net.graph(net.input), layers: [{ ...input, outputShape: [128] }] } as ModelFacts['graph'];
   assert.throws(() => settingsOf({ preset: 'unit' }, { graph }), {
@@ -113,7 +113,7 @@ test('a model that takes no images is rejected', () => {
 });
 
 test("the model's layers and name take precedence over its file name", () => {
-  const net = network({ height: 24, width: 24 });
+  const net = layerBuilder({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';
   const name = 'mobilenetv2_1.00_224';

@@ -4,14 +4,14 @@ import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph } from '../../model/graph.ts';
 import { inputShapeOf } from '../../model/grid.ts';
 import type { ModelFacts } from '../modality.ts';
-import type { PictureInput } from './input-fields.ts';
+import type { ImageInput } from './input-fields.ts';
 import { rescalesItself } from './rescales-itself.ts';
 
 /**
  * Image preprocessing: value = (byte[channel] * scale - mean[c]) / std[c], where c follows `channelOrder`. Bytes are
  * 0..255.
  */
-export interface PictureSettings {
+export interface ImageSettings {
   readonly height: number;
   readonly width: number;
   readonly resize: 'squash' | 'crop' | 'pad';
@@ -23,16 +23,16 @@ export interface PictureSettings {
   readonly std: readonly [number, number, number];
 }
 
-export type PixelValues = Pick<PictureSettings, 'channelOrder' | 'scale' | 'mean' | 'std'>;
+export type PixelNormalization = Pick<ImageSettings, 'channelOrder' | 'scale' | 'mean' | 'std'>;
 
 /** The preprocessing that a model source may declare. The size comes from the model's input shape. */
-export type StatedSettings = PixelValues & Partial<Pick<PictureSettings, 'resize' | 'cropFraction'>>;
+export type DeclaredSettings = PixelNormalization & Partial<Pick<ImageSettings, 'resize' | 'cropFraction'>>;
 
 const none = [0, 0, 0] as const;
 const unit = [1, 1, 1] as const;
 
 /** Normalization presets, as in keras.applications.imagenet_utils.preprocess_input. */
-export const pixelPresets: Readonly<Record<'caffe' | 'torch' | 'tf' | 'unit', PixelValues>> = {
+export const pixelPresets: Readonly<Record<'caffe' | 'torch' | 'tf' | 'unit', PixelNormalization>> = {
   caffe: { channelOrder: 'bgr', scale: 1, mean: [103.939, 116.779, 123.68], std: unit },
   torch: { channelOrder: 'rgb', scale: 1 / 255, mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] },
   tf: { channelOrder: 'rgb', scale: 1 / 127.5, mean: [1, 1, 1], std: unit },
@@ -43,22 +43,22 @@ export const pixelPresets: Readonly<Record<'caffe' | 'torch' | 'tf' | 'unit', Pi
  * Resolves the settings. Throws ModelInvalid if the model does not take images, or JobInvalid if its preprocessing is
  * unknown.
  */
-export function pictureSettings(input: PictureInput, model: ModelFacts<StatedSettings>): PictureSettings {
-  const made = pictureSizeOf(model.graph);
-  if (made) return preparation(input, model, made);
+export function imageSettings(input: ImageInput, model: ModelFacts<DeclaredSettings>): ImageSettings {
+  const nativeSize = imageSizeOf(model.graph);
+  if (nativeSize) return resolvePreprocessing(input, model, nativeSize);
   const found = `the model takes an input of shape [${inputShapeOf(model.graph)}]`;
   throw new ThawError('ModelInvalid', `spec.model.source: ${found}; expected [height, width, 3]`);
 }
 
 /**
- * Merges the job's settings with the model's. `made` is the model's native input size. Throws JobInvalid if neither
+ * Merges the job's settings with the model's. `nativeSize` is the model's native input size. Throws JobInvalid if neither
  * defines the normalization.
  */
-export function preparation(
-  input: PictureInput,
-  model: ModelFacts<StatedSettings>,
-  made: Pick<PictureSettings, 'height' | 'width'>,
-): PictureSettings {
+export function resolvePreprocessing(
+  input: ImageInput,
+  model: ModelFacts<DeclaredSettings>,
+  nativeSize: Pick<ImageSettings, 'height' | 'width'>,
+): ImageSettings {
   const { stated } = model;
   const values = valuesOf(input) ?? stated;
   if (!values) throw missing(model);
@@ -66,8 +66,8 @@ export function preparation(
   // An explicit `resize` also overrides the model's crop fraction.
   const cropFraction = input.resize === undefined ? stated?.cropFraction : undefined;
   return {
-    height: input.height ?? input.size ?? made.height,
-    width: input.width ?? input.size ?? made.width,
+    height: input.height ?? input.size ?? nativeSize.height,
+    width: input.width ?? input.size ?? nativeSize.width,
     resize: input.resize ?? stated?.resize ?? 'squash',
     ...(cropFraction !== undefined && { cropFraction }),
     channelOrder,
@@ -78,11 +78,11 @@ export function preparation(
 }
 
 /** Formats the settings for display. */
-export function settingsText(settings: PictureSettings | StatedSettings): string {
+export function settingsText(settings: ImageSettings | DeclaredSettings): string {
   const { resize, cropFraction, channelOrder, scale, mean, std } = settings;
   const size = 'height' in settings ? [`${settings.height} x ${settings.width} pixels`] : [];
-  const kept = cropFraction === undefined ? '' : ` to the center ${short(100 * cropFraction)} %`;
-  const fit = resize === undefined ? [] : [`${resize}${kept}`];
+  const cropText = cropFraction === undefined ? '' : ` to the center ${short(100 * cropFraction)} %`;
+  const fit = resize === undefined ? [] : [`${resize}${cropText}`];
   const values = `scale ${short(scale)}, mean [${mean.map(short).join(', ')}], std [${std.map(short).join(', ')}]`;
   return [...size, ...fit, channelOrder, values].join(', ');
 }
@@ -93,13 +93,13 @@ function short(value: number): string {
 }
 
 /** Returns the model's native image size, or null if it does not take images. */
-export function pictureSizeOf(graph: Graph): Pick<PictureSettings, 'height' | 'width'> | null {
+export function imageSizeOf(graph: Graph): Pick<ImageSettings, 'height' | 'width'> | null {
   const shape = inputShapeOf(graph);
   const [height, width, channels] = shape;
   return shape.length === 3 && height && width && channels === 3 ? { height, width } : null;
 }
 
-function valuesOf(input: PictureInput): PixelValues | null {
+function valuesOf(input: ImageInput): PixelNormalization | null {
   if (input.preset) return pixelPresets[input.preset];
   if (!(input.range ?? input.mean ?? input.std ?? input.channels)) return null;
   const [low = 0, high = 255] = input.range ?? [];

@@ -1,7 +1,7 @@
 // Creates JPEG thumbnails for embedding in HTML pages.
 
 import type { Thumbnail } from '../modality.ts';
-import { openPicture } from './decoding/open-picture.ts';
+import { openImage } from './decoding/open-picture.ts';
 
 /** The longer side in pixels: enough for a device pixel ratio of 1.5 at the largest displayed size. */
 const sideMax = 192;
@@ -9,10 +9,10 @@ const thumbnailBytesMax = 24 * 1024;
 const qualities = [85, 60, 30] as const;
 
 /** Returns a thumbnail without EXIF metadata, never larger than the image. Throws if none can be created. */
-export async function pictureThumbnail(bytes: Uint8Array): Promise<Thumbnail> {
+export async function imageThumbnail(bytes: Uint8Array): Promise<Thumbnail> {
   for (const quality of qualities) {
-    const picture = await openPicture(bytes);
-    const { data, info } = await picture
+    const image = await openImage(bytes);
+    const { data, info } = await image
       .resize(sideMax, sideMax, { fit: 'inside', withoutEnlargement: true })
       .jpeg({ quality, chromaSubsampling: '4:4:4' })
       .toBuffer({ resolveWithObject: true });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pixelPresets } from './settings.ts';
-import { pixelValues } from './to-input.ts';
+import { pixelNormalizer } from './to-input.ts';
 
 type Pixel = readonly [number, number, number];
 
@@ -20,7 +20,7 @@ const definitions: Readonly<Record<keyof typeof pixelPresets, (rgb: Pixel) => Pi
 
 for (const [name, values] of Object.entries(pixelPresets)) {
   test(`${name}: every channel by its definition`, () => {
-    const found = pixelValues(values)(Uint8Array.from(pixels.flat()));
+    const found = pixelNormalizer(values)(Uint8Array.from(pixels.flat()));
     const define = definitions[name as keyof typeof definitions];
     for (const [i, expected] of pixels.flatMap(define).entries()) {
       assert.ok(Math.abs((found[i] as number) - expected) <= 1e-6 * Math.max(1, Math.abs(expected)), `value ${i}`);

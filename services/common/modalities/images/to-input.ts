@@ -2,17 +2,22 @@
 // engine the same float32 values.
 
 import type { ToInput } from '../modality.ts';
-import type { PictureSettings, PixelValues } from './settings.ts';
+import type { ImageSettings, PixelNormalization } from './settings.ts';
 
 /** Builds the model's input from samples of [height, width, 3] RGB bytes. */
-export function pictureInput(settings: PictureSettings): ToInput {
+export function imageInput(settings: ImageSettings): ToInput {
   const { height, width } = settings;
-  const floatsOf = pixelValues(settings);
+  const floatsOf = pixelNormalizer(settings);
   return (ops, rows) => ops.tensor4d(floatsOf(rows), [rows.length / (height * width * 3), height, width, 3]);
 }
 
 /** Returns a function that converts interleaved RGB bytes to normalized floats in the model's channel order. */
-export function pixelValues({ channelOrder, scale, mean, std }: PixelValues): (pixels: Uint8Array) => Float32Array {
+export function pixelNormalizer({
+  channelOrder,
+  scale,
+  mean,
+  std,
+}: PixelNormalization): (pixels: Uint8Array) => Float32Array {
   const tables = [0, 1, 2].map((channel) =>
     Float32Array.from({ length: 256 }, (_, byte) => (byte * scale - (mean[channel] ?? 0)) / (std[channel] ?? 1)),
   );

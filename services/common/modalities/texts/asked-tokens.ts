@@ -3,9 +3,9 @@
 import { ThawError } from '../../errors/thaw-error.ts';
 import { BadSample } from '../bad-sample.ts';
 import type { Turn } from './conversation.ts';
-import type { Speaker } from './speak-tokens.ts';
+import type { ChatTokenizer } from './speak-tokens.ts';
 
-export interface Asking extends Omit<Speaker, 'end'> {
+export interface ChatPromptOptions extends Omit<ChatTokenizer, 'end'> {
   /** The context length in tokens. */
   readonly places: number;
   /** Maximum number of new tokens. */
@@ -14,7 +14,7 @@ export interface Asking extends Omit<Speaker, 'end'> {
   readonly mayForget?: boolean | undefined;
 }
 
-export interface AskedTokens {
+export interface ChatPrompt {
   readonly ids: readonly number[];
   /** The number of turns dropped after the system prompt. */
   readonly forgotten: number;
@@ -23,19 +23,23 @@ export interface AskedTokens {
 const tooLong = 'found a conversation that leaves no room for an answer';
 
 /** Throws DataInvalid if the chat template rejects the turns or they are too long. */
-export function askedTokens(turns: readonly Turn[], asking: Asking): AskedTokens {
-  const { places, tokens, mayForget } = asking;
+export function chatPromptTokens(turns: readonly Turn[], options: ChatPromptOptions): ChatPrompt {
+  const { places: contextLength, tokens, mayForget } = options;
   const first = turns[0]?.role === 'system' ? 1 : 0;
-  let asked = { ids: tokensOf(turns, asking), forgotten: 0 };
-  const isFull = asked.ids.length + Math.min(tokens, places / 4) > places;
+  let prompt = { ids: tokensOf(turns, options), forgotten: 0 };
+  const isFull = prompt.ids.length + Math.min(tokens, contextLength / 4) > contextLength;
   // Dropping turns invalidates the KV cache, so drop many at once to make that rare.
-  for (let from = first + 1; mayForget && isFull && from < turns.length && asked.ids.length > places / 2; from++) {
+  for (
+    let from = first + 1;
+    mayForget && isFull && from < turns.length && prompt.ids.length > contextLength / 2;
+    from++
+  ) {
     if (turns[from]?.role !== 'user') continue;
-    asked = { ids: tokensOf([...turns.slice(0, first), ...turns.slice(from)], asking), forgotten: from - first };
+    prompt = { ids: tokensOf([...turns.slice(0, first), ...turns.slice(from)], options), forgotten: from - first };
   }
-  if (asked.ids.length < places) return asked;
-  const expected = `expected fewer than the context length of ${places}`;
-  throw new ThawError('DataInvalid', `${tooLong}, with ${asked.ids.length} tokens; ${expected}`);
+  if (prompt.ids.length < contextLength) return prompt;
+  const expected = `expected fewer than the context length of ${contextLength}`;
+  throw new ThawError('DataInvalid', `${tooLong}, with ${prompt.ids.length} tokens; ${expected}`);
 }
 
 /**
@@ -46,7 +50,7 @@ export function isTooLong({ code, message }: ThawError): boolean {
   return code === 'DataInvalid' && message.startsWith(tooLong);
 }
 
-function tokensOf(turns: readonly Turn[], { template, encodePart }: Asking): readonly number[] {
+function tokensOf(turns: readonly Turn[], { template, encodePart }: ChatPromptOptions): readonly number[] {
   try {
     return encodePart(template(turns, true));
   } catch (cause) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Tokenizer } from '@huggingface/tokenizers';
-import { keepToBertSigns } from './bert-signs.ts';
+import { patchBertTokenizer } from './bert-signs.ts';
 import { wordTokenizer } from './testing/written-tokenizer.ts';
 
 function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
@@ -14,7 +14,7 @@ function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
     model: { type: 'WordPiece', unk_token: '?', continuing_subword_prefix: '##', vocab: { '?': 0 } },
   };
   const tokenizer = new Tokenizer(json, {});
-  assert.equal(keepToBertSigns(tokenizer, json, dataRules), dataRules === undefined);
+  assert.equal(patchBertTokenizer(tokenizer, json, dataRules), dataRules === undefined);
   return (text) => tokenizer.pre_tokenizer?.(tokenizer.normalizer?.(text) ?? '') ?? [];
 }
 
@@ -48,7 +48,7 @@ test('cleaning and accent stripping follow the tokenizer config', () => {
   ] as const) {
     const json = { ...wordTokenizer('?'), normalizer: { type: 'BertNormalizer', ...settings } };
     const tokenizer = new Tokenizer(json, {});
-    assert.equal(keepToBertSigns(tokenizer, json), true);
+    assert.equal(patchBertTokenizer(tokenizer, json), true);
     assert.equal(tokenizer.normalizer?.('É\t北\u200bx'), expected);
   }
 });
@@ -60,7 +60,7 @@ test('non-BERT steps are unchanged', () => {
   ] as const) {
     const json = { ...wordTokenizer('?'), normalizer: { type: 'Lowercase' }, pre_tokenizer: { type } };
     const tokenizer = new Tokenizer(json, {});
-    assert.equal(keepToBertSigns(tokenizer, json), isChanged);
+    assert.equal(patchBertTokenizer(tokenizer, json), isChanged);
     assert.deepEqual(tokenizer.pre_tokenizer?.(tokenizer.normalizer?.('É!') ?? ''), words);
   }
 });

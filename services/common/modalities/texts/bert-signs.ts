@@ -19,7 +19,7 @@ const removed = /[\0\ufffd]|(?![\t\n\r])\p{Cc}|\p{Co}|\p{Cs}/gu;
 const chinese =
   /[\u3400-\u4dbf\u4e00-\u9fff\uf900-\ufaff\u{20000}-\u{2a6df}\u{2a700}-\u{2b81f}\u{2b920}-\u{2ceaf}\u{2f800}-\u{2fa1f}]/gu;
 /** Character classes: format characters to remove, accents to strip, and punctuation to split on. */
-interface Signs {
+interface CharacterClasses {
   readonly formats: RegExp;
   readonly accents: RegExp;
   readonly marks: RegExp;
@@ -27,7 +27,7 @@ interface Signs {
 
 const asciiMarks = '[!-/:-@[-`{-~]';
 // The Unicode package encodes astral characters as surrogate pairs, for patterns without the u flag.
-const ofUnicode: Signs = {
+const unicodeClasses: CharacterClasses = {
   formats: new RegExp(formats.source, 'g'),
   accents: new RegExp(accents.source, 'g'),
   marks: new RegExp(`${asciiMarks}|${punctuation.source}`, 'g'),
@@ -36,32 +36,36 @@ const ofUnicode: Signs = {
  * Character classes for runs started under earlier data rules, which had the literal word "undefined" instead of the
  * Unicode tables.
  */
-const ofEarlierRules: Signs = { formats: /(?:)/g, accents: /(?:)/g, marks: new RegExp(`${asciiMarks}|undefined`, 'g') };
+const legacyClasses: CharacterClasses = {
+  formats: /(?:)/g,
+  accents: /(?:)/g,
+  marks: new RegExp(`${asciiMarks}|undefined`, 'g'),
+};
 
 /**
  * Patches a BERT tokenizer, given its tokenizer.json as `json`. Other tokenizers are unchanged. Returns whether the
  * tokenizer now uses the Unicode tables.
  */
-export function keepToBertSigns(
+export function patchBertTokenizer(
   tokenizer: Tokenizer,
   json: Readonly<Record<'normalizer' | 'pre_tokenizer', { readonly type: string } | null | undefined>>,
   dataRules?: EarlierRules,
 ): boolean {
-  const signs = isReadBy(3, dataRules) ? ofEarlierRules : ofUnicode;
+  const classes = isReadBy(3, dataRules) ? legacyClasses : unicodeClasses;
   const normalizer = json.normalizer?.type === 'BertNormalizer' && tokenizer.normalizer;
   const splitter = json.pre_tokenizer?.type === 'BertPreTokenizer' && tokenizer.pre_tokenizer;
-  if (normalizer) normalizer.normalize = (text: string) => normalized(text, json.normalizer as BertNormalizer, signs);
+  if (normalizer) normalizer.normalize = (text: string) => normalized(text, json.normalizer as BertNormalizer, classes);
   if (splitter)
-    splitter.pre_tokenize_text = (text: string) => text.replace(signs.marks, ' $& ').split(/\s+/).filter(Boolean);
-  return Boolean(normalizer || splitter) && signs === ofUnicode;
+    splitter.pre_tokenize_text = (text: string) => text.replace(classes.marks, ' $& ').split(/\s+/).filter(Boolean);
+  return Boolean(normalizer || splitter) && classes === unicodeClasses;
 }
 
-function normalized(text: string, settings: BertNormalizer, signs: Signs): string {
+function normalized(text: string, settings: BertNormalizer, classes: CharacterClasses): string {
   const { clean_text: isCleaned = true, handle_chinese_chars: hasChinese = true, lowercase: isLower = true } = settings;
   let result = text;
-  if (isCleaned) result = result.replace(removed, '').replace(signs.formats, '').replace(/\s/g, ' ');
+  if (isCleaned) result = result.replace(removed, '').replace(classes.formats, '').replace(/\s/g, ' ');
   if (hasChinese) result = result.replace(chinese, ' $& ');
-  if (settings.strip_accents ?? isLower) result = result.normalize('NFD').replace(signs.accents, '');
+  if (settings.strip_accents ?? isLower) result = result.normalize('NFD').replace(classes.accents, '');
   // Sigma is the only letter whose lower case depends on its position in JavaScript but not in transformers.
   return isLower ? result.replaceAll('Σ', 'σ').toLowerCase() : result;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keepToCharsmap, openCharsmap } from './charsmap.ts';
+import { openCharsmap, patchCharsmap } from './charsmap.ts';
 
 /** Builds a charsmap that replaces one character of one or two bytes. The last trie node points to the replacement. */
 function tableOf(letter: string, text: string): string {
@@ -29,7 +29,7 @@ test('a short grapheme is replaced as a whole, and a long one character by chara
 test('the charsmap also applies inside a sequence of normalizers', () => {
   const normalize = (text: string): string => text;
   const [plain, mapping] = [{ normalize }, { normalize, charsmap: tableOf('a', 'æ') }];
-  assert.deepEqual([null, plain, { normalizers: [plain, mapping] }].map(keepToCharsmap), [false, false, true]);
+  assert.deepEqual([null, plain, { normalizers: [plain, mapping] }].map(patchCharsmap), [false, false, true]);
   assert.deepEqual([plain.normalize('ab'), mapping.normalize('ab')], ['ab', 'æb']);
 });
 

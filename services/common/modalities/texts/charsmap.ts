@@ -2,22 +2,22 @@
 // package substitutes a Unicode normalization form, which gives different tokens for some scripts.
 
 /** Matches a character with its combining marks, which approximates Unicode graphemes well for short ones. */
-const signs = /\r\n|[^\p{C}\p{Zl}\p{Zp}][\p{M}\u200c-\u200d\uff9e\uff9f]+|./gsu;
+const graphemes = /\r\n|[^\p{C}\p{Zl}\p{Zp}][\p{M}\u200c-\u200d\uff9e\uff9f]+|./gsu;
 /** Graphemes with more bytes than this are looked up one character at a time. */
-const signBytesMax = 5;
+const graphemeBytesMax = 5;
 
 /** A normalizer, or a sequence of normalizers. */
-interface Replacing {
+interface Normalizer {
   readonly charsmap?: string | null;
-  readonly normalizers?: readonly Replacing[];
+  readonly normalizers?: readonly Normalizer[];
   normalize(text: string): string;
 }
 
 /** Patches a tokenizer's normalizer to use its precompiled charsmap. Returns whether it has one. */
-export function keepToCharsmap(replacing: unknown): boolean {
-  const step = (replacing ?? {}) as Replacing;
-  const isKept = (step.normalizers ?? []).map(keepToCharsmap).includes(true);
-  if (!step.charsmap) return isKept;
+export function patchCharsmap(normalizer: unknown): boolean {
+  const step = (normalizer ?? {}) as Normalizer;
+  const isPatched = (step.normalizers ?? []).map(patchCharsmap).includes(true);
+  if (!step.charsmap) return isPatched;
   step.normalize = openCharsmap(step.charsmap);
   return true;
 }
@@ -33,15 +33,15 @@ export function openCharsmap(base64: string): (text: string) => string {
   const replacements = table.subarray(4 + length);
 
   /** Returns the replacement for the grapheme's shortest prefix in the trie, or null. */
-  function replacementOf(sign: Buffer): string | null {
-    let place = offsetOf(units[0]);
-    for (const byte of sign) {
-      place ^= byte;
-      const unit = units[place] ?? 0;
+  function replacementOf(grapheme: Buffer): string | null {
+    let node = offsetOf(units[0]);
+    for (const byte of grapheme) {
+      node ^= byte;
+      const unit = units[node] ?? 0;
       if ((unit & 0x800000ff) !== byte) return null;
-      place ^= offsetOf(unit);
+      node ^= offsetOf(unit);
       if ((unit & 0x100) === 0) continue;
-      const start = (units[place] ?? 0) & 0x7fffffff;
+      const start = (units[node] ?? 0) & 0x7fffffff;
       return replacements.toString('utf8', start, replacements.indexOf(0, start));
     }
     return null;
@@ -49,10 +49,10 @@ export function openCharsmap(base64: string): (text: string) => string {
 
   const replaced = (letters: string): string => replacementOf(Buffer.from(letters)) ?? letters;
   return (text) =>
-    text.replace(signs, (sign) => {
+    text.replace(graphemes, (grapheme) => {
       // The rest of the grapheme after that prefix is dropped, because the models were trained that way.
-      const whole = Buffer.byteLength(sign) <= signBytesMax ? replacementOf(Buffer.from(sign)) : null;
-      return whole ?? Array.from(sign, replaced).join('');
+      const whole = Buffer.byteLength(grapheme) <= graphemeBytesMax ? replacementOf(Buffer.from(grapheme)) : null;
+      return whole ?? Array.from(grapheme, replaced).join('');
     });
 }
 

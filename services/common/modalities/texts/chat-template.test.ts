@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Template } from '@huggingface/jinja';
-import { askedTokens } from './asked-tokens.ts';
+import { chatPromptTokens } from './asked-tokens.ts';
 import { openTemplate, portableTemplate } from './chat-template.ts';
-import { spokenTokens } from './speak-tokens.ts';
+import { encodeConversation } from './speak-tokens.ts';
 
 const tools = { name: 'tool_use', template: 'tools' };
 const turns = [
@@ -33,7 +33,7 @@ test('an exported template that uses the date has it pinned', () => {
 
 test('a prompt that the template rejects is reported with its roles and the reason', () => {
   const asking = { ...speakerOf("{{ raise_exception('Roles must alternate') }}"), places: 9, tokens: 1 };
-  assert.throws(() => askedTokens(turns, asking), {
+  assert.throws(() => chatPromptTokens(turns, asking), {
     code: 'DataInvalid',
     message: / user, assistant, .*template.*: Roles must alternate$/,
   });
@@ -41,7 +41,7 @@ test('a prompt that the template rejects is reported with its roles and the reas
 
 test('rejects a template whose answer does not follow its generation prompt', () => {
   const speaker = speakerOf('{% if add_generation_prompt %}asked{% else %}said{% endif %}');
-  assert.throws(() => spokenTokens(turns, speaker), /generation prompt/);
+  assert.throws(() => encodeConversation(turns, speaker), /generation prompt/);
 });
 
 test('a template gets the BOS and EOS tokens in either form, or an empty string if undefined', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ChatTemplate } from './chat-template.ts';
-import { conversationDoubts } from './conversation-doubts.ts';
+import { conversationIssues } from './conversation-doubts.ts';
 
 /** Each turn is four tokens. The last two tokens of an answer are targets. */
 const plain: ChatTemplate = (turns, isAsking) =>
@@ -9,7 +9,7 @@ const plain: ChatTemplate = (turns, isAsking) =>
 
 function doubtsOf(roles: string, tokens = 100, template = plain): string[] {
   const turns = roles.split(' ').map((role) => ({ role, content: 'x' }));
-  return conversationDoubts(turns, { template, encodePart: (text) => [...Buffer.from(text)], end: undefined, tokens });
+  return conversationIssues(turns, { template, encodePart: (text) => [...Buffer.from(text)], end: undefined, tokens });
 }
 
 test('expects the system prompt first, alternating roles, and an answer last', () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { packRegions, unpackRegions } from '../../data/regions.ts';
-import type { RightAnswer } from '../../objectives/label.ts';
-import { questionCutter, questionWords } from './cut-questions.ts';
-import { joinQuestion, partQuestion } from './question-text.ts';
+import { packAnnotations, unpackAnnotations } from '../../data/regions.ts';
+import type { AnswerSpan } from '../../objectives/label.ts';
+import { questionChunker, questionWarnings } from './cut-questions.ts';
+import { joinQuestion, splitQuestion } from './question-text.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -22,12 +22,12 @@ function cut(context: string, answer: string, tokens: number, areJudged = true) 
   const text = joinQuestion('Who?', context);
   const start = answer === '' ? 0 : text.indexOf(answer);
   const box = { label: 0, edges: [start, 0, start + answer.length, 1], isIgnored: false } as const;
-  const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes: [box] });
-  const rows = questionCutter({ ...cutting, tokens, areJudged })('a', Buffer.from(text), regions);
+  const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes: [box] });
+  const rows = questionChunker({ ...cutting, tokens, areJudged })('a', Buffer.from(text), regions);
   return rows.map(({ id, bytes, regions: label }) => ({
     id,
     ids: [...new Int32Array(Uint8Array.from(bytes).buffer)],
-    label: unpackRegions(label as Uint8Array) as RightAnswer,
+    label: unpackAnnotations(label as Uint8Array) as AnswerSpan,
   }));
 }
 
@@ -88,7 +88,7 @@ test('line endings do not change the tokens', () => {
     read.push(text);
     return [3];
   };
-  const cutter = questionCutter({ ...cutting, encodePart, tokens: 32, areJudged: true });
+  const cutter = questionChunker({ ...cutting, encodePart, tokens: 32, areJudged: true });
   cutter('a', Buffer.from(joinQuestion('Who?', 'He came.\r\nShe\rsaw.')));
   assert.deepEqual(read, ['Who?', 'He', ' came', '.', '\nShe', '\nsaw', '.']);
 });
@@ -125,14 +125,14 @@ test('every window that contains the whole answer is labeled, excluding adjacent
 });
 
 test('reports the number of windowed and truncated questions', () => {
-  golden('windowed and truncated questions', questionWords({ all: 9, inWindows: 2, cutOff: 3 }, 21));
+  golden('windowed and truncated questions', questionWarnings({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
 test('a question is one line, and its text stays as it is', () => {
-  assert.deepEqual(partQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
+  assert.deepEqual(splitQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
     question: 'Who came?',
     text: ' Ada\ndid.',
     start: 10,
   });
-  assert.deepEqual(partQuestion('Who?'), { question: 'Who?', text: '', start: 4 });
+  assert.deepEqual(splitQuestion('Who?'), { question: 'Who?', text: '', start: 4 });
 });

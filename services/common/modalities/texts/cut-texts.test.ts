@@ -4,9 +4,9 @@ import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyChat, writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
 import type { Graph } from '../../model/graph.ts';
-import type { Cutter, CutWishes } from '../modality.ts';
-import { turnsBefore } from './conversation.ts';
-import { openTextCutter } from './cut-texts.ts';
+import type { Chunker, ChunkerOptions } from '../modality.ts';
+import { promptTurns } from './conversation.ts';
+import { openTextChunker } from './cut-texts.ts';
 import type { TextSettings } from './text-settings.ts';
 
 const places = { kind: 'Positions', config: { input_dim: 100 } };
@@ -15,11 +15,11 @@ const places = { kind: 'Positions', config: { input_dim: 100 } };
 async function aCutter(
   context: TestContext,
   texts: readonly string[],
-  wishes: Partial<CutWishes<TextSettings, { tokens?: number }>> = {},
-): Promise<Cutter<TextSettings>> {
+  wishes: Partial<ChunkerOptions<TextSettings, { tokens?: number }>> = {},
+): Promise<Chunker<TextSettings>> {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
-  return openTextCutter({
+  return openTextChunker({
     settings: { tokens: 48 },
     input: {},
     graph: { layers: [places] } as unknown as Graph,
@@ -46,7 +46,7 @@ test('the classification sequence length fits 95% of the texts, and truncation i
   assert.equal(cutter.settings.tokens, 32);
   const cut = cutter.begin('train');
   for (const [i, text] of texts.entries()) assert.equal(cut(`${i}`, Buffer.from(text)).length, 1);
-  assert.match(cutter.said().join(), /^5 of 100 texts .*truncated to 32 tokens/);
+  assert.match(cutter.warnings().join(), /^5 of 100 texts .*truncated to 32 tokens/);
   assert.equal((await aCutter(context, ['x'.repeat(500)])).settings.tokens, 100);
   assert.equal((await aCutter(context, texts, { input: { tokens: 24 } })).settings.tokens, 24);
 });
@@ -68,8 +68,8 @@ test('a chat model is prompted with the system prompt that all conversations sha
   const { tokens, chat } = await settingsOf(['Be kind.', 'Be kind.']);
   assert.deepEqual([tokens, chat], [100, { system: 'Be kind.', end: 256 }]);
   assert.equal((await settingsOf(['Be kind.', 'Be short.'])).chat?.system, undefined);
-  assert.deepEqual(turnsBefore('Who?', chat).map(({ role }) => role), ['system', 'user']); // biome-ignore format: one line
-  assert.throws(() => turnsBefore(' ', chat), /empty question/);
+  assert.deepEqual(promptTurns('Who?', chat).map(({ role }) => role), ['system', 'user']); // biome-ignore format: one line
+  assert.throws(() => promptTurns(' ', chat), /empty question/);
 });
 
 test('language modeling concatenates texts, but never across splits', async (context) => {
@@ -115,7 +115,7 @@ test('parts of one document get no EOS token, and different rules give a differe
 
 test('document separators act like the end of a file, except under earlier data rules', async (context) => {
   const marked = 'ab<|endoftext|>\ncd\n<|endoftext|><|endoftext|>\n';
-  const rowsOf = async (wishes: Partial<CutWishes<TextSettings>>): Promise<number[]> => {
+  const rowsOf = async (wishes: Partial<ChunkerOptions<TextSettings>>): Promise<number[]> => {
     const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 1 }, ...wishes });
     return cutter
       .begin('train')('a', Buffer.from(marked))
@@ -126,7 +126,7 @@ test('document separators act like the end of a file, except under earlier data 
   assert.deepEqual(await rowsOf({}), expected);
   assert.deepEqual(await rowsOf({ areParts: true }), expected);
   assert.deepEqual(await rowsOf({ dataRules: 3 }), [a, b, end, line, c, d, line, end, end, line]);
-  const keyOf = async (wishes: Partial<CutWishes<TextSettings>>) =>
+  const keyOf = async (wishes: Partial<ChunkerOptions<TextSettings>>) =>
     (await aCutter(context, [], { labels: 'none' as const, ...wishes })).key;
   assert.notEqual(await keyOf({}), await keyOf({ dataRules: 3 }));
 });

@@ -6,9 +6,9 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
 import type { Graph } from '../../model/graph.ts';
 import type { TokenizerFiles } from '../modality.ts';
-import { openTextCutter } from './cut-texts.ts';
+import { openTextChunker } from './cut-texts.ts';
 import { encodedWords } from './encode-words.ts';
-import { rowsOfWords, seenWords } from './tag-words.ts';
+import { visibleWords, wordSequences } from './tag-words.ts';
 import type { TextSettings } from './text-settings.ts';
 
 /** Pre-tokenization as in GPT-2 and RoBERTa. Each piece is one token here. */
@@ -73,7 +73,7 @@ test('a long run of punctuation takes linear time', () => {
 
 test('models from earlier releases tokenize each word separately', () => {
   const encoder = { encodePart: encoderOf(joining), ends: [[1], [2]] as const };
-  const tokensOf = (keepsTokens?: true) => rowsOfWords("don't", 8, { ...encoder, keepsTokens })[0]?.words.length;
+  const tokensOf = (keepsTokens?: true) => wordSequences("don't", 8, { ...encoder, keepsTokens })[0]?.words.length;
   assert.deepEqual([tokensOf(), tokensOf(true)], [3, 2]);
 });
 
@@ -84,7 +84,7 @@ test('new runs tokenize in context, and runs and models from earlier releases do
     path.join(folder, 'bert', name),
   );
   const opened = (settings: Omit<TextSettings, 'tokens'>, dataRules?: 3) =>
-    openTextCutter({
+    openTextChunker({
       ...{ settings: { tokens: 16, ...settings }, input: { tokens: 16 }, graph: { layers: [] } as unknown as Graph },
       ...{ tokenizer: { tokenizer, config } as TokenizerFiles, labels: 'entities', classes: [], areParts: false },
       dataRules,
@@ -100,7 +100,7 @@ test('new runs tokenize in context, and runs and models from earlier releases do
 test('word offsets refer to the original text', () => {
   const text = 'Hi 🙂🙂 there\r\nAnn is here';
   const encoder = { encodePart: encoderOf(joining), ends: [[], []] as const };
-  const words = seenWords(text, { tokens: 20, keepsTokens: true }, encoder);
+  const words = visibleWords(text, { tokens: 20, keepsTokens: true }, encoder);
   const characters = [...text];
   for (const word of words) assert.equal(characters.slice(word.start, word.end).join(''), word.text);
   assert.deepEqual([words.length, words.at(-3)?.text], [6, 'Ann']);

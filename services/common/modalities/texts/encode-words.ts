@@ -50,7 +50,7 @@ function wordsOfGroup(text: string, { before, words, encodePart: encode, unknown
   if (others.length === 0) return whole.length > 0 ? [{ ...only, ids: whole }] : [];
   const single = words.map((word, i) => ({ ...word, ids: encode(text.slice(words[i - 1]?.end ?? before, word.end)) }));
   const joined = single.flatMap(({ ids }) => ids);
-  const isSame = joined.length === whole.length && doesBegin(whole, joined);
+  const isSame = joined.length === whole.length && startsWith(whole, joined);
   // BERT maps a word with a trailing emoji to the unknown token, which would hide an entity.
   const known = (ids: readonly number[]): number => ids.filter((id) => id !== unknown).length;
   const isLost = whole.includes(unknown ?? Number.NaN) && known(joined) > known(whole);
@@ -60,7 +60,7 @@ function wordsOfGroup(text: string, { before, words, encodePart: encode, unknown
   let used = 0;
   for (const word of words) {
     start ??= word.start;
-    const { length } = word.end === text.length ? whole : beginning(whole, encode(text.slice(before, word.end)));
+    const { length } = word.end === text.length ? whole : prefixTokens(whole, encode(text.slice(before, word.end)));
     if (length <= used) continue;
     found.push({ start, end: word.end, ids: whole.slice(used, length) });
     [start, used] = [undefined, length];
@@ -71,10 +71,10 @@ function wordsOfGroup(text: string, { before, words, encodePart: encode, unknown
 }
 
 /** Returns the tokens of a prefix, or none if the prefix ends inside a token of the whole text. */
-function beginning(whole: readonly number[], ids: readonly number[]): readonly number[] {
-  return doesBegin(whole, ids) ? ids : [];
+function prefixTokens(whole: readonly number[], ids: readonly number[]): readonly number[] {
+  return startsWith(whole, ids) ? ids : [];
 }
 
-function doesBegin(whole: readonly number[], ids: readonly number[]): boolean {
+function startsWith(whole: readonly number[], ids: readonly number[]): boolean {
   return ids.every((id, i) => id === whole[i]);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { endMarks, endOfText } from './end-of-text.ts';
+import { documentSeparators, endOfText } from './end-of-text.ts';
 
 const tokens = ['a', '<|endoftext|>', '</s>'];
 const tokenizer = {
@@ -19,8 +19,8 @@ it('finds the EOS token by name, by its ID in config.json, or as <|endoftext|>',
 });
 
 it("splits at <|endoftext|> and at the tokenizer's EOS token", () => {
-  assert.deepEqual('a</s>\n b<|endoftext|>c'.split(endMarks('</s>')), ['a', 'b', 'c']);
-  assert.deepEqual('a</s>b'.split(endMarks()), ['a</s>b']);
+  assert.deepEqual('a</s>\n b<|endoftext|>c'.split(documentSeparators('</s>')), ['a', 'b', 'c']);
+  assert.deepEqual('a</s>b'.split(documentSeparators()), ['a</s>b']);
 });
 
 it('reports whether the token was named, and has no fallback for an unknown name', () => {

@@ -4,7 +4,7 @@
 import type { Tokenizer } from '@huggingface/tokenizers';
 
 /** GPT-2's EOS token, which is also a common document separator in datasets for other models. */
-export const usualEndMark = '<|endoftext|>';
+export const defaultEosToken = '<|endoftext|>';
 
 export interface EndOfText {
   readonly id: number;
@@ -25,13 +25,13 @@ export function endOfText(
     const id = tokenizer.token_to_id(name);
     return id === undefined ? undefined : { id, name, isNamed: true };
   }
-  const name = (endId === undefined ? undefined : tokenizer.id_to_token(endId)) ?? usualEndMark;
+  const name = (endId === undefined ? undefined : tokenizer.id_to_token(endId)) ?? defaultEosToken;
   const id = tokenizer.token_to_id(name);
   return id === undefined ? undefined : { id, name, isNamed: false };
 }
 
 /** Returns a pattern for document separators and their trailing whitespace. `name` is the tokenizer's EOS token. */
-export function endMarks(name: string = usualEndMark): RegExp {
-  const marks = [...new Set([usualEndMark, name])].map((mark) => mark.replace(/[^\w\s]/g, '\\$&'));
+export function documentSeparators(name: string = defaultEosToken): RegExp {
+  const marks = [...new Set([defaultEosToken, name])].map((mark) => mark.replace(/[^\w\s]/g, '\\$&'));
   return new RegExp(`(?:${marks.join('|')})\\s*`, 'g');
 }

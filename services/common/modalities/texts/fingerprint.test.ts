@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { textFingerprints, wordRow } from './fingerprint.ts';
+import { hashedWords, textFingerprints } from './fingerprint.ts';
 
 const rowOf = (tokens: readonly number[]): Uint8Array => new Uint8Array(Int32Array.from(tokens).buffer);
 const some = (seed: number): number[] => Array.from({ length: 120 }, (_, i) => ((i + 1) * seed) % 4093);
@@ -44,7 +44,7 @@ test('sequences match if they share seven of their ten smallest hashes', () => {
 });
 
 test('without a tokenizer, each word is one token regardless of whitespace', () => {
-  const tokens = [...new Int32Array(wordRow('to be,\n or  to be').buffer)];
+  const tokens = [...new Int32Array(hashedWords('to be,\n or  to be').buffer)];
   assert.deepEqual(
     tokens.map((token) => tokens.indexOf(token)),
     [0, 1, 2, 3, 0, 1],

@@ -6,23 +6,23 @@ import type { Fingerprints } from '../modality.ts';
 import { wordsIn } from './words-in.ts';
 
 /** Tokens per shingle. Shorter shingles also occur in unrelated texts. */
-const runTokens = 5;
+const shingleTokens = 5;
 /** Minimum number of shingles for a fingerprint. Shorter texts are phrases, many of which are similar. */
-const runsMin = 16;
-const hashesKept = 64;
+const shinglesMin = 16;
+const sketchSize = 64;
 /** Minimum Jaccard similarity of near-duplicates. Licenses derived from one another reach 0.5. */
-const likenessMin = 0.7;
+const similarityMin = 0.7;
 
 /** Compares texts. A fingerprint is a sorted array of distinct hashes. */
 export const textFingerprints: Fingerprints<Uint32Array> = {
   async of(bytes) {
     const tokens = new Int32Array(Uint8Array.from(bytes).buffer).filter((token) => token >= 0);
     const hashes = new Set<number>();
-    for (let start = 0; start + runTokens <= tokens.length; start++) hashes.add(hashOf(tokens, start));
-    return hashes.size < runsMin ? null : Uint32Array.from(hashes).sort().slice(0, hashesKept);
+    for (let start = 0; start + shingleTokens <= tokens.length; start++) hashes.add(hashOf(tokens, start));
+    return hashes.size < shinglesMin ? null : Uint32Array.from(hashes).sort().slice(0, sketchSize);
   },
   likeness(one, other) {
-    const wanted = Math.min(hashesKept, one.length, other.length);
+    const wanted = Math.min(sketchSize, one.length, other.length);
     let [shared, seen, i, j] = [0, 0, 0, 0];
     for (; seen < wanted; seen++) {
       const [a, b] = [one[i] ?? Number.POSITIVE_INFINITY, other[j] ?? Number.POSITIVE_INFINITY];
@@ -30,13 +30,13 @@ export const textFingerprints: Fingerprints<Uint32Array> = {
       if (a <= b) i += 1;
       if (b <= a) j += 1;
     }
-    const likeness = shared / wanted;
-    return likeness >= likenessMin ? likeness : null;
+    const similarity = shared / wanted;
+    return similarity >= similarityMin ? similarity : null;
   },
 };
 
 /** Hashes each word to a token ID, so that texts can be compared without a tokenizer. */
-export function wordRow(text: string): Uint8Array {
+export function hashedWords(text: string): Uint8Array {
   const words = wordsIn(text).map(({ start, end }) => textKey(text.slice(start, end)) % tokensMax);
   return new Uint8Array(Int32Array.from(words).buffer);
 }
@@ -49,7 +49,7 @@ const tokensMax = 2 ** 31;
  */
 function hashOf(tokens: Int32Array, start: number): number {
   let hash = 0x811c9dc5;
-  for (let i = start; i < start + runTokens; i++) hash = Math.imul(hash ^ (tokens[i] as number), 0x01000193);
+  for (let i = start; i < start + shingleTokens; i++) hash = Math.imul(hash ^ (tokens[i] as number), 0x01000193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return (hash ^ (hash >>> 16)) >>> 0;

@@ -1,27 +1,30 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { endMarks } from './end-of-text.ts';
-import { endsBy, promptOf, windows } from './join-texts.ts';
+import { documentSeparators } from './end-of-text.ts';
+import { concatenatingChunker, documentEnds, promptOf } from './join-texts.ts';
 
 test('documents end with the EOS token and at separators; under earlier rules, only with a named token', () => {
   const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
   for (const [dataRules, endToken, end, marks] of [
-    [undefined, unnamed, 7, endMarks('</s>')],
+    [undefined, unnamed, 7, documentSeparators('</s>')],
     [undefined, undefined, undefined, null],
     [3, named, 7, null],
     [3, unnamed, undefined, null],
   ] as const) {
-    const found = endsBy(dataRules, { endToken });
+    const found = documentEnds(dataRules, { endToken });
     assert.deepEqual([found.end, found.marks], [end, marks]);
   }
-  const keyOf = (id: number) => endsBy(undefined, { endToken: { id, name: '</s>', isNamed: false } }).key;
+  const keyOf = (id: number) => documentEnds(undefined, { endToken: { id, name: '</s>', isNamed: false } }).key;
   assert.notDeepEqual(keyOf(7), keyOf(8));
 });
 
 test('a very long text is tokenized in parts, split at line breaks', () => {
   const text = `a\n${'b'.repeat(2 ** 20)}\nc\nd`;
   const reading = { read: () => text, encode: (part: string) => [part.length] };
-  const rows = windows({ ...reading, tokens: 1, end: undefined, marks: null, areParts: false })('a', new Uint8Array());
+  const rows = concatenatingChunker({ ...reading, tokens: 1, end: undefined, marks: null, areParts: false })(
+    'a',
+    new Uint8Array(),
+  );
   assert.deepEqual(
     rows.map(({ bytes }) => Buffer.from(bytes).readInt32LE()),
     [2 + 2 ** 20, 4],
@@ -35,6 +38,6 @@ test('a prompt is at most 32 tokens and half of the first document', () => {
     ['<|endoftext|>\nabcde<|endoftext|>fghijklm', 'abc'],
     ['x'.repeat(100), 'x'.repeat(32)],
   ] as const) {
-    assert.equal(decode(promptOf(text, { tokens: 128, marks: endMarks(), encode, decode })), prompt);
+    assert.equal(decode(promptOf(text, { tokens: 128, marks: documentSeparators(), encode, decode })), prompt);
   }
 });

@@ -2,28 +2,28 @@
 
 import { type EarlierRules, isReadBy } from '../../data/earlier-rules.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
-import type { CutRow, CutSample } from '../modality.ts';
-import { type EndOfText, endMarks } from './end-of-text.ts';
+import type { ChunkedRow, ChunkSample } from '../modality.ts';
+import { documentSeparators, type EndOfText } from './end-of-text.ts';
 
 /** The number of characters tokenized at once. Longer texts are split at the next line break. */
 const charactersAtOnce = 2 ** 20;
 
 /** How documents end. `key` extends the cache key, and is empty under earlier data rules. */
-interface Ends extends Pick<Joining, 'end' | 'marks'> {
+interface DocumentEnds extends Pick<ConcatenationOptions, 'end' | 'marks'> {
   readonly key: readonly unknown[];
 }
 
 /** Earlier data rules use only an EOS token named in tokenizer_config.json, and no document separators. */
-export function endsBy(
+export function documentEnds(
   dataRules: EarlierRules | undefined,
   { endToken }: { readonly endToken: EndOfText | undefined },
-): Ends {
+): DocumentEnds {
   if (isReadBy(3, dataRules)) return { end: endToken?.isNamed ? endToken.id : undefined, marks: null, key: [] };
-  const marks = endToken ? endMarks(endToken.name) : null;
+  const marks = endToken ? documentSeparators(endToken.name) : null;
   return { end: endToken?.id, marks, key: ['ends 1', endToken?.id] };
 }
 
-interface Joining {
+interface ConcatenationOptions {
   readonly tokens: number;
   /** The EOS token ID, if any. */
   readonly end: number | undefined;
@@ -39,11 +39,18 @@ interface Joining {
  * Concatenates and chunks texts. A sequence's ID is the ID of the sample that it starts in, plus an index. The final
  * partial sequence is dropped.
  */
-export function windows({ tokens, end, marks, areParts, read, encode }: Joining): CutSample {
+export function concatenatingChunker({
+  tokens,
+  end,
+  marks,
+  areParts,
+  read,
+  encode,
+}: ConcatenationOptions): ChunkSample {
   let open = new Int32Array(tokens);
   let [filled, begun] = [0, ''];
   return (id, bytes) => {
-    const rows: CutRow[] = [];
+    const rows: ChunkedRow[] = [];
     let count = 0;
     const add = (token: number): void => {
       if (filled === 0) begun = `${id}#${count++}`;
@@ -54,11 +61,11 @@ export function windows({ tokens, end, marks, areParts, read, encode }: Joining)
     };
     const text = read(bytes);
     const texts = marks ? text.split(marks) : [text];
-    for (const [place, one] of texts.entries()) {
+    for (const [index, one] of texts.entries()) {
       // Consecutive or trailing separators do not create empty documents.
       if (texts.length > 1 && one.trim() === '') continue;
       for (const part of partsOf(one)) for (const token of encode(part)) add(token);
-      const isEnded = place < texts.length - 1 || !areParts;
+      const isEnded = index < texts.length - 1 || !areParts;
       if (isEnded && end !== undefined) add(end);
     }
     return rows;
@@ -79,7 +86,7 @@ const promptTokensMax = 32;
 /** The number of characters tokenized for a prompt, which is more than enough for its tokens. */
 const promptCharacters = 1000;
 
-interface Beginning extends Pick<Joining, 'marks'> {
+interface PromptOptions extends Pick<ConcatenationOptions, 'marks'> {
   /** The sequence length, which must fit the prompt and its continuation. */
   readonly tokens: number;
   readonly encode: (text: string) => readonly number[];
@@ -87,7 +94,7 @@ interface Beginning extends Pick<Joining, 'marks'> {
 }
 
 /** Returns a prompt from the start of a text, ending at a word boundary if possible. */
-export function promptOf(text: string, { tokens, marks, encode, decode }: Beginning): readonly number[] {
+export function promptOf(text: string, { tokens, marks, encode, decode }: PromptOptions): readonly number[] {
   const begun = text.slice(0, promptCharacters);
   const ids = encode((marks && begun.split(marks).find((one) => one.trim() !== '')) ?? begun);
   const most = Math.min(promptTokensMax, tokens >> 1, Math.ceil(ids.length / 2));

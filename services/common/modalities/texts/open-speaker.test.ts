@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { openTemplate } from './chat-template.ts';
-import { openSpeaker, openTokenizer } from './tokenize.ts';
+import { openChatTokenizer, openTokenizer } from './tokenize.ts';
 
 it('takes the end-of-turn token from the template, regardless of the EOS token', async (context) => {
   const folder = await temporaryFolder(context);
@@ -14,7 +14,7 @@ it('takes the end-of-turn token from the template, regardless of the EOS token',
     path.join(folder, 'llama', name),
   ) as [string, string];
   const endOfText = (await openTokenizer({ tokenizer, config })).end;
-  assert.equal((await openSpeaker({ tokenizer, config })).end, endOfText);
+  assert.equal((await openChatTokenizer({ tokenizer, config })).end, endOfText);
   const changed = async (file: string, change: (json: Record<string, unknown>) => object): Promise<void> => {
     const json = JSON.parse(await readFile(file, 'utf8'));
     await writeFile(file, JSON.stringify({ ...json, ...change(json) }));
@@ -27,9 +27,13 @@ it('takes the end-of-turn token from the template, regardless of the EOS token',
   await changed(config, ({ chat_template: template }) => ({
     chat_template: String(template).replace('eos_token', `'${done.content}'`),
   }));
-  assert.equal((await openSpeaker({ tokenizer, config })).end, done.id);
+  assert.equal((await openChatTokenizer({ tokenizer, config })).end, done.id);
   await changed(config, () => ({ chat_template: "{{ raise_exception('no') }}" }));
-  assert.equal((await openSpeaker({ tokenizer, config })).end, endOfText, 'a template may refuse every conversation');
+  assert.equal(
+    (await openChatTokenizer({ tokenizer, config })).end,
+    endOfText,
+    'a template may refuse every conversation',
+  );
 });
 
 it('gives a template the same date on every day', () => {
@@ -45,7 +49,7 @@ it('tokenizes a special token inside a turn as plain text', async (context) => {
     path.join(folder, 'llama/tokenizer.json'),
     path.join(folder, 'llama/tokenizer_config.json'),
   ];
-  const { template, encodePart, decode, end } = await openSpeaker({ tokenizer, config });
+  const { template, encodePart, decode, end } = await openChatTokenizer({ tokenizer, config });
   for (const content of ['a<|endoftext|>b', '<<|endoftext|><|endoftext|>', '<|endoftext|', 'é 🗼']) {
     const ids = encodePart(
       template(

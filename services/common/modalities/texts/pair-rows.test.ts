@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pairRow, quotePair } from './pair-rows.ts';
+import { encodePair, quotePair } from './pair-rows.ts';
 
 /** One token per letter; 1 starts a sequence, 2 ends it, and 2 3 is the separator. */
 const encodePart = (text: string): number[] => [...text].map((letter) => letter.charCodeAt(0));
 const encoder = { encodePart, ends: [[1], [2]] as const, between: [2, 3] };
 
 const rowOf = (sample: string, tokens: number): string => {
-  const { ids, isCutOff } = pairRow(sample, tokens, encoder);
+  const { ids, isCutOff } = encodePair(sample, tokens, encoder);
   const shown = Array.from(ids, (id) => ({ [-1]: '_', 1: '<', 2: '>', 3: '|' })[id] ?? String.fromCharCode(id)).join(
     '',
   );
@@ -33,7 +33,7 @@ test('a sample with one text alone cannot be read', () => {
 });
 
 test('the decoded pair shows where the second text starts', () => {
-  const ids = [...pairRow('ab\ncd', 8, encoder).ids];
+  const ids = [...encodePair('ab\ncd', 8, encoder).ids];
   const decode = (some: readonly number[]): string => String.fromCharCode(...some.filter((id) => id > 3));
   assert.equal(quotePair(ids, { ...encoder, decode }), 'ab / cd');
   assert.equal(quotePair([1, 97, 98, 2], { ...encoder, decode }), 'ab');
@@ -43,7 +43,7 @@ test('the decoded pair shows where the second text starts', () => {
 
 test('reports the untruncated length, including special tokens', () => {
   assert.deepEqual(
-    [8, 20].map((tokens) => pairRow('abcdef\nuv', tokens, encoder).all),
+    [8, 20].map((tokens) => encodePair('abcdef\nuv', tokens, encoder).all),
     [12, 12],
   );
 });

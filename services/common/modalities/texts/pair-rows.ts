@@ -1,7 +1,7 @@
 // Encodes a text pair, such as a premise and a hypothesis, as one sequence with the tokenizer's separator. Truncation
 // follows the `longest_first` strategy of transformers.
 
-import { partPair } from './question-text.ts';
+import { splitPair } from './question-text.ts';
 import type { WordEncoder } from './tag-words.ts';
 
 export interface PairEncoder extends WordEncoder {
@@ -9,7 +9,7 @@ export interface PairEncoder extends WordEncoder {
   readonly between: readonly number[];
 }
 
-export interface PairRow {
+export interface EncodedPair {
   /** Token IDs, padded with -1. */
   readonly ids: Int32Array;
   /** The token count before truncation. */
@@ -18,12 +18,12 @@ export interface PairRow {
 }
 
 /** Encodes a sample whose first line is the first text. Throws BadSample if either text is missing. */
-export function pairRow(sample: string, tokens: number, { encodePart, ends, between }: PairEncoder): PairRow {
-  const [first, second] = partPair(sample);
+export function encodePair(sample: string, tokens: number, { encodePart, ends, between }: PairEncoder): EncodedPair {
+  const [first, second] = splitPair(sample);
   const [begin, end] = ends;
   const parts = [encodePart(first), encodePart(second)] as const;
   const room = tokens - begin.length - between.length - end.length;
-  const [ofFirst, ofSecond] = sharesOf(room, [parts[0].length, parts[1].length]);
+  const [ofFirst, ofSecond] = truncatedLengths(room, [parts[0].length, parts[1].length]);
   const ids = new Int32Array(tokens).fill(-1);
   ids.set([...begin, ...parts[0].slice(0, ofFirst), ...between, ...parts[1].slice(0, ofSecond), ...end]);
   const whole = parts[0].length + parts[1].length;
@@ -31,7 +31,7 @@ export function pairRow(sample: string, tokens: number, { encodePart, ends, betw
 }
 
 /** Returns the number of tokens to keep of each text. The shorter is truncated only if it exceeds half the budget. */
-function sharesOf(room: number, [first, second]: readonly [number, number]): readonly [number, number] {
+function truncatedLengths(room: number, [first, second]: readonly [number, number]): readonly [number, number] {
   if (first + second <= room) return [first, second];
   const half = Math.floor(room / 2);
   const shorter = Math.min(first, second, half);
@@ -43,8 +43,8 @@ export function quotePair(
   ids: readonly number[],
   { between, decode }: Pick<PairEncoder, 'between'> & { readonly decode: (ids: readonly number[]) => string },
 ): string {
-  const isBetween = (place: number): boolean => between.every((token, i) => ids[place + i] === token);
-  const place = ids.findIndex((_, at) => at > 0 && isBetween(at));
-  if (place < 0) return decode(ids);
-  return [ids.slice(0, place), ids.slice(place)].map((part) => decode(part).trim()).join(' / ');
+  const isBetween = (position: number): boolean => between.every((token, i) => ids[position + i] === token);
+  const position = ids.findIndex((_, at) => at > 0 && isBetween(at));
+  if (position < 0) return decode(ids);
+  return [ids.slice(0, position), ids.slice(position)].map((part) => decode(part).trim()).join(' / ');
 }

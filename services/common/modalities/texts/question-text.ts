@@ -6,7 +6,7 @@ import { BadSample } from '../bad-sample.ts';
 /** The class names of an answer span and of an unanswerable question. */
 export const [answer, noAnswer] = ['answer', 'no answer'] as const;
 
-export interface AskedText {
+export interface QuestionWithContext {
   readonly question: string;
   readonly text: string;
   /** The character offset of the context in the sample. */
@@ -17,15 +17,15 @@ export function joinQuestion(question: string, text: string): string {
   return `${question.replace(/\s+/g, ' ').trim()}\n${text}`;
 }
 
-export function partQuestion(sample: string): AskedText {
+export function splitQuestion(sample: string): QuestionWithContext {
   const end = sample.indexOf('\n');
   const start = end < 0 ? sample.length : end + 1;
   return { question: sample.slice(0, end < 0 ? undefined : end), text: sample.slice(start), start };
 }
 
 /** Splits a sample into a text pair. Throws BadSample if either text is missing. */
-export function partPair(sample: string): readonly [first: string, second: string] {
-  const { question: first, text: second } = partQuestion(sample);
+export function splitPair(sample: string): readonly [first: string, second: string] {
+  const { question: first, text: second } = splitQuestion(sample);
   if (first.trim() !== '' && second.trim() !== '') return [first, second];
   throw new BadSample('found one text; expected two, with the first on a line of its own');
 }

@@ -5,7 +5,7 @@
 import type { Tokenizer } from '@huggingface/tokenizers';
 
 /** Two noncharacters, which Unicode reserves for internal use. */
-const mark = '\ufdd0\ufdd1';
+const marker = '\ufdd0\ufdd1';
 
 export interface AddedToken {
   readonly content: string;
@@ -13,17 +13,19 @@ export interface AddedToken {
 }
 
 /** Patches the tokenizer to strip the marker. Returns a function that escapes special tokens in message content. */
-export function quoteSigns(tokenizer: Tokenizer, added: readonly AddedToken[]): (words: string) => string {
+export function specialTokenEscaper(tokenizer: Tokenizer, added: readonly AddedToken[]): (words: string) => string {
   const steps = tokenizer as unknown as { pre_tokenizer: ((text: string, options: unknown) => string[]) | null };
-  const divide = steps.pre_tokenizer ?? ((text: string) => [text]);
-  steps.pre_tokenizer = (text, options) => divide(text.replaceAll(mark, ''), options);
-  const signs = added.filter(({ special }) => special).map(({ content }) => content.replace(/[^\w\s]/g, '\\$&'));
-  if (signs.length === 0) return (words) => words;
-  const firstLetters = new RegExp(`(?=${signs.join('|')})(?:[\\ud800-\\udbff].|.)`, 'gs');
-  return (words) => words.replace(firstLetters, `$&${mark}`);
+  const preTokenize = steps.pre_tokenizer ?? ((text: string) => [text]);
+  steps.pre_tokenizer = (text, options) => preTokenize(text.replaceAll(marker, ''), options);
+  const specialTokens = added
+    .filter(({ special }) => special)
+    .map(({ content }) => content.replace(/[^\w\s]/g, '\\$&'));
+  if (specialTokens.length === 0) return (words) => words;
+  const firstLetters = new RegExp(`(?=${specialTokens.join('|')})(?:[\\ud800-\\udbff].|.)`, 'gs');
+  return (words) => words.replace(firstLetters, `$&${marker}`);
 }
 
 /** Returns whether a text contains an escaped special token. */
-export function hasQuotedSigns(text: string): boolean {
-  return text.includes(mark);
+export function hasEscapedSpecialTokens(text: string): boolean {
+  return text.includes(marker);
 }

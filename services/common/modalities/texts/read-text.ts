@@ -8,11 +8,11 @@ import { BadSample } from '../bad-sample.ts';
  * is not text.
  */
 export function readText(bytes: Uint8Array, encoding?: string): string {
-  return plainLines(readGivenText(bytes, encoding));
+  return normalizeNewlines(readOriginalText(bytes, encoding));
 }
 
 /** Like readText, but preserves line endings, so that reported offsets match the original text. */
-export function readGivenText(bytes: Uint8Array, encoding?: string): string {
+export function readOriginalText(bytes: Uint8Array, encoding?: string): string {
   let text = decodeText(bytes);
   // A folder may mix encodings, so `encoding` applies only to files that are not valid Unicode.
   if (typeof text !== 'string' && encoding !== undefined) text = decodeText(bytes, encoding);
@@ -30,6 +30,6 @@ export function readGivenText(bytes: Uint8Array, encoding?: string): string {
 }
 
 /** Normalizes line endings to \n, as models read them. */
-export function plainLines(text: string): string {
+export function normalizeNewlines(text: string): string {
   return text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text;
 }

@@ -1,12 +1,12 @@
 // Splits a text into words and aligns span labels with their tokens. A word's label is predicted at its first subword
 // token, as in the transformers examples.
 
-import { type LabelledBox, type Mask, unlabelled, type WordTokens } from '../../objectives/label.ts';
+import { ignoreIndex, type LabeledBox, type Mask, type WordTokens } from '../../objectives/label.ts';
 import type { Word } from '../../objectives/token-classification/found-entities.ts';
 import { tagOf } from '../../objectives/token-classification/tags.ts';
 import { charactersIn } from '../../text/characters.ts';
 import { type EncodedWord, encodedWords, type PartEncoder } from './encode-words.ts';
-import { plainLines } from './read-text.ts';
+import { normalizeNewlines } from './read-text.ts';
 import type { TextSettings } from './text-settings.ts';
 
 export interface WordEncoder extends PartEncoder {
@@ -16,7 +16,7 @@ export interface WordEncoder extends PartEncoder {
   readonly keepsTokens?: boolean | undefined;
 }
 
-export interface TokenRow {
+export interface TokenSequence {
   /** Token IDs, padded with -1. */
   readonly ids: Int32Array;
   readonly words: readonly WordTokens[];
@@ -26,36 +26,36 @@ export interface TokenRow {
  * Splits a text into sequences at word boundaries instead of truncating it. `overlap` is the number of tokens that each
  * sequence repeats from the previous one.
  */
-export function rowsOfWords(
+export function wordSequences(
   text: string,
   tokens: number,
   { encodePart, unknown, ends: [begin, end], keepsTokens, overlap = 0 }: WordEncoder & { readonly overlap?: number },
-): TokenRow[] {
+): TokenSequence[] {
   const room = tokens - begin.length - end.length;
-  const encoded = keepsTokens ? encodedWords(text, { encodePart, unknown }) : wordsByThemselves(text, encodePart);
+  const encoded = keepsTokens ? encodedWords(text, { encodePart, unknown }) : encodeWordsSeparately(text, encodePart);
   const words = encoded.map(({ ids, ...word }) => ({ ...word, ids: ids.slice(0, room) }));
-  const sizeOf = (place: number): number => words[place]?.ids.length ?? 0;
-  const rows: TokenRow[] = [];
+  const sizeOf = (position: number): number => words[position]?.ids.length ?? 0;
+  const sequences: TokenSequence[] = [];
   let next = 0;
-  for (let first = 0; next < words.length || rows.length === 0; ) {
+  for (let first = 0; next < words.length || sequences.length === 0; ) {
     let used = 0;
     for (next = first; next < words.length && used + sizeOf(next) <= room; next++) used += sizeOf(next);
-    rows.push(rowOfWords(words.slice(first, next), { tokens, begin, end }));
+    sequences.push(sequenceOfWords(words.slice(first, next), { tokens, begin, end }));
     // Leave room for at least one new word.
     const sharedMax = Math.min(overlap, room - sizeOf(next));
     let shared = 0;
     for (first = next; first > 0 && shared + sizeOf(first - 1) <= sharedMax; first--) shared += sizeOf(first - 1);
   }
-  return rows;
+  return sequences;
 }
 
 /** Matches a run of letters and digits, or any other single non-space character. */
-const earlierWords = /[\p{L}\p{M}\p{N}]+|[^\s\p{L}\p{M}\p{N}]/gu;
+const legacyWordPattern = /[\p{L}\p{M}\p{N}]+|[^\s\p{L}\p{M}\p{N}]/gu;
 
 /** Tokenizes each word separately, as earlier releases did. */
-function wordsByThemselves(text: string, encodePart: WordEncoder['encodePart']): EncodedWord[] {
+function encodeWordsSeparately(text: string, encodePart: WordEncoder['encodePart']): EncodedWord[] {
   let before = 0;
-  return Array.from(text.matchAll(earlierWords)).flatMap(({ 0: word, index }) => {
+  return Array.from(text.matchAll(legacyWordPattern)).flatMap(({ 0: word, index }) => {
     // Include the leading space, which is part of the token in the GPT-2 and RoBERTa vocabularies.
     const end = index + word.length;
     const ids = encodePart(text.slice(before, end));
@@ -65,48 +65,48 @@ function wordsByThemselves(text: string, encodePart: WordEncoder['encodePart']):
 }
 
 /** Returns the words of the first sequence, which the model reads, with character offsets into the original text. */
-export function seenWords(
+export function visibleWords(
   text: string,
   { tokens, keepsTokens }: Pick<TextSettings, 'tokens' | 'keepsTokens'>,
   { encodePart, ...others }: WordEncoder,
 ): Word[] {
-  const encoder = { ...others, encodePart: (part: string) => encodePart(plainLines(part)), keepsTokens };
-  const [first] = rowsOfWords(text, tokens, encoder);
+  const encoder = { ...others, encodePart: (part: string) => encodePart(normalizeNewlines(part)), keepsTokens };
+  const [first] = wordSequences(text, tokens, encoder);
   let [at, before] = [0, 0];
   return (first?.words ?? []).map(({ start, end, token }) => {
     const word = text.slice(start, end);
-    const place = before + charactersIn(text.slice(at, start));
-    [at, before] = [end, place + charactersIn(word)];
-    return { text: word, start: place, end: before, token };
+    const position = before + charactersIn(text.slice(at, start));
+    [at, before] = [end, position + charactersIn(word)];
+    return { text: word, start: position, end: before, token };
   });
 }
 
-interface Around {
+interface SequenceLayout {
   readonly tokens: number;
   readonly begin: readonly number[];
   readonly end: readonly number[];
 }
 
-function rowOfWords(words: readonly EncodedWord[], { tokens, begin, end }: Around): TokenRow {
-  const row = new Int32Array(tokens).fill(-1);
-  row.set([...begin, ...words.flatMap(({ ids }) => ids), ...end]);
+function sequenceOfWords(words: readonly EncodedWord[], { tokens, begin, end }: SequenceLayout): TokenSequence {
+  const sequence = new Int32Array(tokens).fill(-1);
+  sequence.set([...begin, ...words.flatMap(({ ids }) => ids), ...end]);
   let token = begin.length;
-  const placed = words.map(({ ids, ...word }) => {
+  const aligned = words.map(({ ids, ...word }) => {
     token += ids.length;
     return { ...word, token: token - ids.length, tokens: ids.length };
   });
-  return { ids: row, words: placed };
+  return { ids: sequence, words: aligned };
 }
 
 /**
  * Returns the BIO tag of each token. `spans` are entities, stored as boxes with character offsets. Only the first token
  * of a word is labeled.
  */
-export function tagsOfRow({ ids, words }: TokenRow, spans: readonly LabelledBox[]): Mask {
-  const classes = new Uint8Array(ids.length).fill(unlabelled);
-  let last: LabelledBox | undefined;
+export function tagsOfSequence({ ids, words }: TokenSequence, spans: readonly LabeledBox[]): Mask {
+  const classes = new Uint8Array(ids.length).fill(ignoreIndex);
+  let last: LabeledBox | undefined;
   for (const { start, end, token } of words) {
-    const span = spans.find(({ edges: [first, , behind] }) => start < behind && end > first);
+    const span = spans.find(({ edges: [first, , spanEnd] }) => start < spanEnd && end > first);
     classes[token] = span ? tagOf(span.label, span !== last) : 0;
     last = span;
   }

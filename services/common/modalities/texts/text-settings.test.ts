@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answerEnds, quotedTokens } from './text-settings.ts';
+import { quotedTokens, stopTokensOf } from './text-settings.ts';
 
 test('the end-of-turn token is the first stop token', () => {
   const chats = [{ end: 0, otherEnds: [7, 5] }, { end: 3 }, { end: null, otherEnds: [7] }];
-  assert.deepEqual(chats.map(answerEnds), [[0, 7, 5], [3], [7]]);
+  assert.deepEqual(chats.map(stopTokensOf), [[0, 7, 5], [3], [7]]);
 });
 
 test('a quoted answer is limited to the sequence length, and to 256 tokens', () => {

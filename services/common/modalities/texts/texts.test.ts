@@ -3,15 +3,15 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer, pairTokenizer } from '../../../../test/support/fixtures/tiny-texts.ts';
-import { packRegions, unpackRegions } from '../../data/regions.ts';
-import { unlabelled } from '../../objectives/label.ts';
+import { packAnnotations, unpackAnnotations } from '../../data/regions.ts';
+import { ignoreIndex } from '../../objectives/label.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
-import type { CutRow, CutWishes, TokenizerFiles } from '../modality.ts';
-import { unmovedPlaces } from '../placement.ts';
-import { openTextCutter } from './cut-texts.ts';
+import type { ChunkedRow, ChunkerOptions, TokenizerFiles } from '../modality.ts';
+import { identityAffine } from '../placement.ts';
+import { openTextChunker } from './cut-texts.ts';
 import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
 import type { TextSettings } from './text-settings.ts';
-import { texts } from './texts.ts';
+import { textModality } from './texts.ts';
 
 const template =
   '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{% endfor %}{% if add_generation_prompt %}a:{% endif %}';
@@ -39,7 +39,7 @@ const graph = layerChain(
 );
 
 /** Renders a sequence as letters, with | for the special token and _ for padding. */
-const spelled = ({ bytes }: Pick<CutRow, 'bytes'>): string =>
+const spelled = ({ bytes }: Pick<ChunkedRow, 'bytes'>): string =>
   Array.from(new Int32Array(Uint8Array.from(bytes).buffer), (id) =>
     id < 0 ? '_' : id > 255 ? '|' : String.fromCharCode(id),
   ).join('');
@@ -47,7 +47,7 @@ const spelled = ({ bytes }: Pick<CutRow, 'bytes'>): string =>
 const spoken = (...contents: string[]): Buffer =>
   Buffer.from(JSON.stringify(contents.map((content, i) => ({ role: i % 2 === 0 ? 'user' : 'assistant', content }))));
 
-function aCutter(wishes: Partial<CutWishes<TextSettings, { tokens?: number }>>) {
+function aCutter(wishes: Partial<ChunkerOptions<TextSettings, { tokens?: number }>>) {
   const some = async function* () {
     yield wishes.labels === 'replies' ? spoken('A', 'B') : Buffer.from('short');
   };
@@ -58,23 +58,23 @@ function aCutter(wishes: Partial<CutWishes<TextSettings, { tokens?: number }>>) 
     classes: [],
     areParts: false,
   } as const;
-  return openTextCutter({ ...usual, graph, tokenizer: filesOf('pairs'), some, ...wishes });
+  return openTextChunker({ ...usual, graph, tokenizer: filesOf('pairs'), some, ...wishes });
 }
 
 test('a pair shares one sequence, is truncated longest first, and is quoted as two texts', async () => {
   const cutter = await aCutter({ arePairs: true });
   const rows = ['a\nbc', 'abcdefg\nhi', 'ab\ncde'].flatMap((pair) => cutter.begin('train')('x', Buffer.from(pair)));
   assert.deepEqual(rows.map(spelled), ['|a|bc|__', '|abc|hi|', '|ab|cde|']);
-  assert.match(cutter.said().join('\n'), /^1 of 3 texts is truncated to 8 .*model\.input\.tokens$/);
+  assert.match(cutter.warnings().join('\n'), /^1 of 3 texts is truncated to 8 .*model\.input\.tokens$/);
   const settings = { ...cutter.settings, tokenizer: filesOf('pairs') };
-  assert.equal(await texts.quote?.(rows[0]?.bytes as Uint8Array, settings), 'a / bc');
+  assert.equal(await textModality.quote?.(rows[0]?.bytes as Uint8Array, settings), 'a / bc');
   await assert.rejects(aCutter({ arePairs: true, tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
 });
 
 test('a truncated text keeps its end token, and the sequence length is reported', async () => {
   const said = async (input: object, text: string) => {
     const cutter = await aCutter({ input });
-    return [...cutter.begin('train')('x', Buffer.from(text)).map(spelled), ...cutter.said()];
+    return [...cutter.begin('train')('x', Buffer.from(text)).map(spelled), ...cutter.warnings()];
   };
   assert.deepEqual(await said({ tokens: 8 }, 'abcdef'), ['|abcdef|']);
   assert.match((await said({}, 'abc')).join('\n'), /^\|abc\|_{11}\n.* 16 tokens.*no text.*$/);
@@ -83,12 +83,12 @@ test('a truncated text keeps its end token, and the sequence length is reported'
 
 test('a text with entities becomes sequences of whole words, tagged at their first tokens', async () => {
   const name = { label: 1, edges: [3, 0, 8, 1], isIgnored: false } as const;
-  const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes: [name] });
+  const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes: [name] });
   const cutter = await aCutter({ labels: 'entities', input: { tokens: 10 } });
   const rows = cutter.begin('train')('x', Buffer.from('to Al Bo go'), regions);
   assert.deepEqual(rows.map((row) => [row.id, spelled(row)]), [['x#0', '|to Al Bo|'], ['x#1', '| go|_____']]); // biome-ignore format: a table
-  const tags = unpackRegions(rows[0]?.regions as Uint8Array);
-  const no = unlabelled;
+  const tags = unpackAnnotations(rows[0]?.regions as Uint8Array);
+  const no = ignoreIndex;
   assert.deepEqual(tags.kind === 'mask' && [...tags.mask.classes], [no, 0, no, 3, no, no, 4, no, no, no]);
   assert.deepEqual([tags.width, tags.height], [10, 1]);
   assert.deepEqual(cutter.classesOf?.(['a', 'b']), ['O', 'B-a', 'I-a', 'B-b', 'I-b']);
@@ -97,10 +97,13 @@ test('a text with entities becomes sequences of whole words, tagged at their fir
 test('counts questions that need windows or exceed half the sequence length', async () => {
   const cutter = await aCutter({ labels: 'answers', input: { tokens: 16 } });
   const cut = (sample: string) => cutter.begin('train')('x', Buffer.from(sample)).map(spelled);
-  assert.deepEqual([cut('Eight on\nAda'), cutter.said()], [['|Eight on|Ada|__'], []]);
+  assert.deepEqual([cut('Eight on\nAda'), cutter.warnings()], [['|Eight on|Ada|__'], []]);
   assert.deepEqual(cut('Nine ones\nAda'), ['|Nine one|Ada|__']);
   assert.equal(cut('Who?\nIt was Ada, they say').length > 1, true);
-  assert.match(cutter.said().join('\n'), /^1 of 3 questions .*windows of 16 tokens\n1 question is truncated to 8 .*$/);
+  assert.match(
+    cutter.warnings().join('\n'),
+    /^1 of 3 questions .*windows of 16 tokens\n1 question is truncated to 8 .*$/,
+  );
   assert.throws(() => cut('\nAda'), /found no question/);
   assert.throws(() => cut('Who?\n '), /without a context/);
 });
@@ -126,12 +129,12 @@ test('long conversations are truncated, or skipped if no answer starts within th
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain') });
   const all = [spoken('A', 'B'), spoken('AA', 'B'), spoken('AAA', 'B')];
   assert.deepEqual(all.flatMap((one) => cutter.begin('train')('x', one)).map(spelled), ['u:A;a:B;', 'u:AA;a:B']);
-  assert.match(cutter.said().join('\n'), /^1 conversation is truncated to 8 .*\n1 conversation is skipped.*$/);
+  assert.match(cutter.warnings().join('\n'), /^1 conversation is truncated to 8 .*\n1 conversation is skipped.*$/);
 });
 
 test("inference reads up to the model's context length, for texts and pairs", async () => {
   const read = async (text: string, more: Partial<TextSettings> = {}) => {
-    const whole = await texts.openWhole?.({ tokens: 8, tokenizer: filesOf('pairs'), ...more }, graph);
+    const whole = await textModality.openFullLength?.({ tokens: 8, tokenizer: filesOf('pairs'), ...more }, graph);
     const row = await whole?.read({ bytes: Buffer.from(text) });
     return row && [spelled(row), row.cut];
   };
@@ -143,16 +146,16 @@ test("inference reads up to the model's context length, for texts and pairs", as
     { tokens: 35, read: 20 },
   ]);
   assert.deepEqual(await read('x'.repeat(30), { tokensMax: 12 }), [`|${'x'.repeat(10)}|`, { tokens: 32, read: 12 }]);
-  assert.equal(await texts.openWhole?.({ tokens: 8 }, graph), null);
+  assert.equal(await textModality.openFullLength?.({ tokens: 8 }, graph), null);
 });
 
 test('a model takes text if its input has rank 1', () => {
   const said = { source: 'file:a', input: {}, augment: [] };
-  const ofPictures = { source: 'file:a', graph: layerChain([8, 8, 3]) };
-  assert.deepEqual(texts.settle(said, { source: 'file:a', graph }).settings, { tokens: 8 });
-  assert.throws(() => texts.settle(said, ofPictures), { code: 'ModelInvalid', message: /file:a .*text model/ });
+  const ofImages = { source: 'file:a', graph: layerChain([8, 8, 3]) };
+  assert.deepEqual(textModality.resolve(said, { source: 'file:a', graph }).settings, { tokens: 8 });
+  assert.throws(() => textModality.resolve(said, ofImages), { code: 'ModelInvalid', message: /file:a .*text model/ });
   assert.deepEqual(
-    [texts.likely(ofPictures), texts.wantedShape({}), texts.wantedShape({ tokens: 9 })],
+    [textModality.likely(ofImages), textModality.wantedShape({}), textModality.wantedShape({ tokens: 9 })],
     [null, undefined, [9]],
   );
 });
@@ -211,12 +214,12 @@ test('a trained model stores its text settings, and each variant has its own cac
   for (const [wishes, more] of ways) {
     const { settings, key } = await aCutter(wishes);
     assert.deepEqual(settings, { tokens: 8, ...more });
-    assert.deepEqual(texts.stored.parse(settings), settings);
+    assert.deepEqual(textModality.stored.parse(settings), settings);
     keys.add(key);
   }
   assert.equal(keys.size, ways.length);
   const chat = { tokens: 8, chat: { end: 0, system: 'Be kind.' } };
-  assert.deepEqual(texts.stored.parse(chat), chat);
+  assert.deepEqual(textModality.stored.parse(chat), chat);
 });
 
 test('questions need a tokenizer for pairs, and store their words only for evaluation', async () => {
@@ -224,7 +227,7 @@ test('questions need a tokenizer for pairs, and store their words only for evalu
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
     const [row] = cutter.begin(set)('x', Buffer.from('Q\nAda'));
-    return 'window' in unpackRegions(row?.regions as Uint8Array);
+    return 'window' in unpackAnnotations(row?.regions as Uint8Array);
   });
   assert.deepEqual([hasWindow, cutter.classesOf?.(['answer'])], [[false, true, true], []]);
 });
@@ -252,7 +255,7 @@ test("an export's chat prompt neither ends with an answer nor contains an escape
 
 test('the data check applies the code page, and requires both texts of a pair', async () => {
   const read = async (bytes: Uint8Array, options: object) =>
-    String(await (await texts.openCheck({}, options)).read({ bytes }, null));
+    String(await (await textModality.openCheck({}, options)).read({ bytes }, null));
   assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
   assert.equal(await read(Buffer.from('one'), {}), 'one');
   await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);
@@ -261,22 +264,25 @@ test('the data check applies the code page, and requires both texts of a pair', 
 test('a sequence is quoted without padding, at any byte alignment', async (context) => {
   const tokenizer = await writtenTokenizer(context, wordTokenizer('zero', 'one', '?'));
   const row = Buffer.concat([Buffer.of(9), new Uint8Array(Int32Array.of(1, 0, -1).buffer)]).subarray(1);
-  assert.equal(await texts.quote?.(row, { tokens: 3, tokenizer }), 'one zero');
+  assert.equal(await textModality.quote?.(row, { tokens: 3, tokenizer }), 'one zero');
 });
 
 test('the sequence length is 8 to 4096 tokens, stored in four bytes each', async () => {
-  const isTaken = (tokens: number): boolean => texts.fields.input.safeParse({ tokens }).success;
+  const isTaken = (tokens: number): boolean => textModality.fields.input.safeParse({ tokens }).success;
   assert.deepEqual([7, 8, 8.5, 4096, 4097].filter(isTaken), [8, 4096]);
   const settings = { tokens: 9 };
-  const { rowBytes } = await texts.open({ settings, augment: [] });
-  assert.deepEqual([rowBytes, texts.inputShape(settings), texts.describe(settings)], [36, [9], '9 tokens']);
-  assert.deepEqual(texts.pace?.(settings), { unit: 'tokens', ofSample: 9 });
-  const placement = texts.placing?.({ settings, augment: [] })({ width: 70, height: 1 }, null);
-  assert.deepEqual(placement, { width: 9, height: 1, map: unmovedPlaces });
+  const { rowBytes } = await textModality.open({ settings, augment: [] });
+  assert.deepEqual(
+    [rowBytes, textModality.inputShape(settings), textModality.describe(settings)],
+    [36, [9], '9 tokens'],
+  );
+  assert.deepEqual(textModality.pace?.(settings), { unit: 'tokens', ofSample: 9 });
+  const placement = textModality.coordinateTransformer?.({ settings, augment: [] })({ width: 70, height: 1 }, null);
+  assert.deepEqual(placement, { width: 9, height: 1, map: identityAffine });
 });
 
 test('a multi-label text or pair keeps its labels', async () => {
-  const regions = packRegions({ kind: 'tags', width: 0, height: 0, tags: [1, 4] });
+  const regions = packAnnotations({ kind: 'tags', width: 0, height: 0, tags: [1, 4] });
   for (const wishes of [{}, { arePairs: true }] as const) {
     const [row] = (await aCutter({ labels: 'tags', ...wishes })).begin('train')('x', Buffer.from('a\nb'), regions);
     assert.deepEqual([row?.id, row?.regions], ['x', regions]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
-import { rowReader, tokensInput } from './token-rows.ts';
+import { sequenceReader, tokensInput } from './token-rows.ts';
 
 test('token IDs become the input, one sequence per row', async () => {
   await tf.setBackend('cpu');
@@ -13,5 +13,5 @@ test('token IDs become the input, one sequence per row', async () => {
 });
 
 test('a different sequence length has a different cache key', () => {
-  assert.notEqual(rowReader({ tokens: 8 }).key, rowReader({ tokens: 9 }).key);
+  assert.notEqual(sequenceReader({ tokens: 8 }).key, sequenceReader({ tokens: 9 }).key);
 });

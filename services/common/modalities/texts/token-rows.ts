@@ -13,7 +13,7 @@ export function tokensInput({ tokens }: Length): ToInput {
   };
 }
 
-export function rowReader({ tokens }: Length): RowReader {
+export function sequenceReader({ tokens }: Length): RowReader {
   return {
     key: JSON.stringify(['rows', tokens]),
     rowBytes: 4 * tokens,

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { byteTokenizer, pairTokenizer } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { digestOfJson } from '../../data/digest.ts';
 import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
-import { openOwnTokenizer, openSpeaker, openTokenizer, rowOf } from './tokenize.ts';
+import { openChatTokenizer, openTokenizer, openUnsharedTokenizer, padOrTruncate } from './tokenize.ts';
 
 const bytes = byteTokenizer();
 /** The tokenizer of bytes with one more token, 257. */
@@ -71,7 +71,7 @@ test('the end-of-turn token comes from the template or else the named EOS token;
   ] as const) {
     const chat_template = `{% for one in messages %}{% if one.role == 'assistant' %}{{ one.content }}${behind}{% endif %}{% endfor %}`;
     const files = await writtenTokenizer(context, withAdded('<|done|>', true), { ...config, chat_template });
-    const speaker = await openSpeaker({ ...files, answerEnds });
+    const speaker = await openChatTokenizer({ ...files, answerEnds });
     assert.deepEqual([speaker.end, speaker.otherEnds], [end, otherEnds], behind);
   }
 });
@@ -82,18 +82,18 @@ test('special tokens in message content stay text, and other added tokens are un
     [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],
     [withAdded('[x]', false), [120, 257]],
   ] as const) {
-    const { escapeSpecialTokens, encodePart } = await openOwnTokenizer(await writtenTokenizer(context, json));
+    const { escapeSpecialTokens, encodePart } = await openUnsharedTokenizer(await writtenTokenizer(context, json));
     const quoted = escapeSpecialTokens();
     assert.deepEqual([encodePart(quoted('x[x]')), quoted('x endoftext')], [ids, 'x endoftext']);
   }
-  const signless = await openOwnTokenizer(await writtenTokenizer(context, wordTokenizer('?')));
+  const signless = await openUnsharedTokenizer(await writtenTokenizer(context, wordTokenizer('?')));
   assert.equal(signless.escapeSpecialTokens()('ab'), 'ab');
 });
 
 test('a reopened tokenizer is rebuilt only if its files, EOS token or rules differ', async (context) => {
   const files = await writtenTokenizer(context, wordTokenizer('a', 'b', '?'));
   assert.equal(await openTokenizer(files), await openTokenizer({ ...files }));
-  assert.notEqual((await openOwnTokenizer(files)).encode, (await openTokenizer(files)).encode);
+  assert.notEqual((await openUnsharedTokenizer(files)).encode, (await openTokenizer(files)).encode);
   assert.notEqual(await openTokenizer(files), await openTokenizer(files, 3));
   assert.notEqual(await openTokenizer(files), await openTokenizer({ ...files, endId: 0 }));
   await openTokenizer(files);
@@ -103,7 +103,7 @@ test('a reopened tokenizer is rebuilt only if its files, EOS token or rules diff
 
 test('a sequence is padded, or truncated before its last token', () => {
   assert.deepEqual(
-    [5, 4, 3].map((tokens) => rowOf([1, 2, 3, 4], tokens).join(' ')),
+    [5, 4, 3].map((tokens) => padOrTruncate([1, 2, 3, 4], tokens).join(' ')),
     ['1 2 3 4 -1', '1 2 3 4', '1 2 4'],
   );
 });

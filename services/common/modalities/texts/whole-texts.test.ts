@@ -6,10 +6,10 @@ import { writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts'
 import { type Graph, graphVersion, type Layer } from '../../model/graph.ts';
 import { addLayer } from '../../model/infer.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
-import type { WholeReader } from '../modality.ts';
+import type { FullLengthReader } from '../modality.ts';
 import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
-import { texts } from './texts.ts';
-import { openWholeTexts, tokensSeen } from './whole-texts.ts';
+import { textModality } from './texts.ts';
+import { inferenceLengthMax, openFullLengthTexts } from './whole-texts.ts';
 
 /** A model trained with a sequence length of 16, whose context length is 40. */
 function aGraph(): Graph {
@@ -29,7 +29,7 @@ async function aReader(context: TestContext, settings: { readonly hasWords?: tru
     path.join(folder, 'bert', name),
   );
   const known = { tokens: 16, tokenizer: { tokenizer, config }, ...settings };
-  return { known, reader: (await openWholeTexts(known, aGraph())) as WholeReader };
+  return { known, reader: (await openFullLengthTexts(known, aGraph())) as FullLengthReader };
 }
 
 test('a text gets the bucket that it needs, and truncation at the context length is reported', async (context) => {
@@ -54,7 +54,7 @@ test('token classification truncates at a word boundary, and returns the words t
   const text = Buffer.from('seven letters '.repeat(4).trim());
   const { cut } = await reader.read({ bytes: text });
   assert.deepEqual(cut, { tokens: 55, read: 33 });
-  const words = await texts.wordsOf?.(text, known, aGraph());
+  const words = await textModality.wordsOf?.(text, known, aGraph());
   assert.deepEqual([words?.length, words?.at(-1)?.end], [5, 33]);
 });
 
@@ -62,10 +62,10 @@ test('inference uses the training length if the context is no longer or the weig
   const fixed = layerChain([16], ['end', 'Dense', { units: 2 }]);
   const free = layerChain([16], ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }]);
   assert.deepEqual(
-    [aGraph(), fixed, free].map((graph) => tokensSeen(16, graph)),
+    [aGraph(), fixed, free].map((graph) => inferenceLengthMax(16, graph)),
     [40, 16, 4096],
   );
-  assert.equal(tokensSeen(48, aGraph()), 48);
+  assert.equal(inferenceLengthMax(48, aGraph()), 48);
 });
 
 test('token 0 is an ordinary token, and special tokens count once', async (context) => {
@@ -75,8 +75,8 @@ test('token 0 is an ordinary token, and special tokens count once', async (conte
     post_processor: signs,
   });
   const read = async (text: string, settings: object) => {
-    const reader = await openWholeTexts({ tokens: 6, tokensMax: 6, tokenizer, ...settings }, aGraph());
-    const { bytes, cut } = await (reader as WholeReader).read({ bytes: Buffer.from(text) });
+    const reader = await openFullLengthTexts({ tokens: 6, tokensMax: 6, tokenizer, ...settings }, aGraph());
+    const { bytes, cut } = await (reader as FullLengthReader).read({ bytes: Buffer.from(text) });
     return [new Int32Array(bytes.buffer).join(' '), cut];
   };
   assert.deepEqual(await read('a\nb', { hasPairs: true }), ['0 2 1 1 3 1', undefined]);

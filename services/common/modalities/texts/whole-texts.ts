@@ -2,19 +2,19 @@
 // length; longer ones use doubling buckets up to the model's maximum, because padding costs as much as real tokens.
 
 import type { Graph } from '../../model/graph.ts';
-import { textPlaces, withTokens } from '../../model/text-places.ts';
-import type { Sample, WholeReader, WholeRow } from '../modality.ts';
-import { pairRow } from './pair-rows.ts';
+import { contextLengthOf, withSequenceLength } from '../../model/text-places.ts';
+import type { FullLengthReader, FullLengthRow, Sample } from '../modality.ts';
+import { encodePair } from './pair-rows.ts';
 import { readText } from './read-text.ts';
-import { rowsOfWords, type WordEncoder } from './tag-words.ts';
-import { longestRow, type TextSettings } from './text-settings.ts';
-import { rowReader, tokensInput } from './token-rows.ts';
-import { openTokenizer, rowOf } from './tokenize.ts';
+import { type WordEncoder, wordSequences } from './tag-words.ts';
+import { sequenceLengthMax, type TextSettings } from './text-settings.ts';
+import { sequenceReader, tokensInput } from './token-rows.ts';
+import { openTokenizer, padOrTruncate } from './tokenize.ts';
 
 /** Returns the maximum sequence length for inference. `tokens` is the training sequence length. */
-export function tokensSeen(tokens: number, graph: Graph): number {
-  const most = Math.min(textPlaces(graph), longestRow);
-  return most > tokens && withTokens(graph, most) ? most : tokens;
+export function inferenceLengthMax(tokens: number, graph: Graph): number {
+  const most = Math.min(contextLengthOf(graph), sequenceLengthMax);
+  return most > tokens && withSequenceLength(graph, most) ? most : tokens;
 }
 
 interface Encoded {
@@ -24,26 +24,26 @@ interface Encoded {
   readonly tokens: number;
 }
 
-export async function openWholeTexts(settings: TextSettings, graph: Graph): Promise<WholeReader | null> {
-  const { tokens, tokenizer: files, hasWords, hasPairs, keepsTokens, tokensMax = longestRow } = settings;
-  const seen = Math.min(tokensSeen(tokens, graph), tokensMax);
+export async function openFullLengthTexts(settings: TextSettings, graph: Graph): Promise<FullLengthReader | null> {
+  const { tokens, tokenizer: files, hasWords, hasPairs, keepsTokens, tokensMax = sequenceLengthMax } = settings;
+  const maxLength = Math.min(inferenceLengthMax(tokens, graph), tokensMax);
   if (!files) return null;
   const tokenizer = await openTokenizer(files);
   const encoded = (text: string): Encoded => {
-    if (hasWords) return wordsSeen(text, seen, { ...tokenizer, keepsTokens });
+    if (hasWords) return truncateAtWord(text, maxLength, { ...tokenizer, keepsTokens });
     if (hasPairs) {
-      const { ids, all } = pairRow(text, seen, tokenizer);
+      const { ids, all } = encodePair(text, maxLength, tokenizer);
       return { ids: [...ids].filter((id) => id >= 0), tokens: all };
     }
     const ids = tokenizer.encode(text);
-    return { ids: cutTo(seen, ids, tokenizer.ends[1]), tokens: ids.length };
+    return { ids: truncateTo(maxLength, ids, tokenizer.ends[1]), tokens: ids.length };
   };
   const lengths = [tokens];
-  for (let length = tokens; length < seen; lengths.push(length)) length = Math.min(2 * length, seen);
-  const read = async ({ bytes }: Sample): Promise<WholeRow> => {
+  for (let length = tokens; length < maxLength; lengths.push(length)) length = Math.min(2 * length, maxLength);
+  const read = async ({ bytes }: Sample): Promise<FullLengthRow> => {
     const { ids, tokens: all } = encoded(readText(bytes as Uint8Array));
-    const length = lengths.find((one) => one >= ids.length) ?? seen;
-    const row = new Uint8Array(rowOf(ids, length).buffer);
+    const length = lengths.find((one) => one >= ids.length) ?? maxLength;
+    const row = new Uint8Array(padOrTruncate(ids, length).buffer);
     return { bytes: row, ...(all > ids.length && { cut: { tokens: all, read: ids.length } }) };
   };
   return {
@@ -51,24 +51,24 @@ export async function openWholeTexts(settings: TextSettings, graph: Graph): Prom
     sized(rowBytes) {
       const length = { tokens: rowBytes / 4 };
       return {
-        graph: length.tokens === tokens ? graph : (withTokens(graph, length.tokens) as Graph),
+        graph: length.tokens === tokens ? graph : (withSequenceLength(graph, length.tokens) as Graph),
         toInput: tokensInput(length),
-        reader: { ...rowReader(length), read: async (sample) => (await read(sample)).bytes },
+        reader: { ...sequenceReader(length), read: async (sample) => (await read(sample)).bytes },
       };
     },
   };
 }
 
 /** Truncates like transformers, preserving any trailing special tokens. */
-function cutTo(seen: number, ids: readonly number[], end: readonly number[]): readonly number[] {
-  if (ids.length <= seen) return ids;
+function truncateTo(maxLength: number, ids: readonly number[], end: readonly number[]): readonly number[] {
+  if (ids.length <= maxLength) return ids;
   const isEnded = end.every((id, i) => id === ids[ids.length - end.length + i]);
-  return isEnded ? [...ids.slice(0, seen - end.length), ...end] : ids.slice(0, seen);
+  return isEnded ? [...ids.slice(0, maxLength - end.length), ...end] : ids.slice(0, maxLength);
 }
 
 /** Tokenizes by word, and truncates at a word boundary. */
-function wordsSeen(text: string, seen: number, encoder: WordEncoder): Encoded {
-  const rows = rowsOfWords(text, seen, encoder).map(({ ids }) => [...ids].filter((id) => id >= 0));
+function truncateAtWord(text: string, maxLength: number, encoder: WordEncoder): Encoded {
+  const rows = wordSequences(text, maxLength, encoder).map(({ ids }) => [...ids].filter((id) => id >= 0));
   const [ids = []] = rows;
   const around = encoder.ends.flat().length;
   return { ids, tokens: rows.reduce((sum, row) => sum + row.length - around, around) };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readGivenText, readText } from './read-text.ts';
-import { rowsOfWords, tagsOfRow } from './tag-words.ts';
+import { readOriginalText, readText } from './read-text.ts';
+import { tagsOfSequence, wordSequences } from './tag-words.ts';
 
 /** One token per letter: its index in the alphabet. */
 const encodePart = (text: string): number[] => [...text.trim()].map((letter) => letter.charCodeAt(0) - 96);
@@ -9,7 +9,7 @@ const encoder = { encodePart, ends: [[101], [102]] } as const;
 
 test('sequences contain whole words and overlap', () => {
   const rows = (tokens: number, overlap = 0) =>
-    rowsOfWords('ab c de f', tokens, { ...encoder, overlap }).map(({ ids }) => [...ids]);
+    wordSequences('ab c de f', tokens, { ...encoder, overlap }).map(({ ids }) => [...ids]);
   assert.deepEqual(rows(8), [[101, 1, 2, 3, 4, 5, 6, 102]]);
   assert.deepEqual(rows(6), [
     [101, 1, 2, 3, 102, -1],
@@ -21,20 +21,20 @@ test('sequences contain whole words and overlap', () => {
   ]);
   // A word longer than a sequence is truncated, and a text without words gives an empty sequence.
   assert.deepEqual(
-    rowsOfWords('abcdef', 4, encoder).map(({ ids }) => [...ids]),
+    wordSequences('abcdef', 4, encoder).map(({ ids }) => [...ids]),
     [[101, 1, 2, 102]],
   );
   assert.deepEqual(
-    rowsOfWords('', 4, encoder).map(({ ids }) => [...ids]),
+    wordSequences('', 4, encoder).map(({ ids }) => [...ids]),
     [[101, 102, -1, -1]],
   );
 });
 
 test("a word's first token is tagged, and later words of an entity continue it", () => {
-  const [row] = rowsOfWords('ab c de f', 8, encoder);
+  const [row] = wordSequences('ab c de f', 8, encoder);
   const span = (label: number, start: number, end: number) =>
     ({ label, edges: [start, 0, end, 1], isIgnored: false }) as const;
-  const { classes } = tagsOfRow(row as never, [span(0, 0, 4), span(1, 5, 7)]);
+  const { classes } = tagsOfSequence(row as never, [span(0, 0, 4), span(1, 5, 7)]);
   // B- tags are odd and I- tags are even; 255 is the ignore index.
   assert.deepEqual([...classes], [255, 1, 255, 2, 3, 255, 0, 255]);
 });
@@ -42,7 +42,7 @@ test("a word's first token is tagged, and later words of an entity continue it",
 test('a text is decoded in its own encoding, and a blank one is a bad sample', () => {
   const latin = Buffer.from('né\r\n', 'latin1');
   assert.equal(readText(latin, 'windows-1252'), 'né\n');
-  assert.equal(readGivenText(latin, 'windows-1252'), 'né\r\n');
+  assert.equal(readOriginalText(latin, 'windows-1252'), 'né\r\n');
   assert.equal(readText(Buffer.from('né\rb'), 'windows-1252'), 'né\nb');
   assert.throws(() => readText(latin), /found .* in line 1; .*UTF-8.* data\.encoding/);
   assert.throws(() => readText(Buffer.from('')), /the text is empty/);
@@ -51,7 +51,7 @@ test('a text is decoded in its own encoding, and a blank one is a bad sample', (
 
 test('the overlap leaves room for the next word', () => {
   assert.deepEqual(
-    rowsOfWords('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
+    wordSequences('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [
       [101, 1, 2, 102, -1, -1],
       [101, 2, 3, 4, 5, 102],
@@ -60,7 +60,7 @@ test('the overlap leaves room for the next word', () => {
 });
 
 test('a word that the tokenizer drops is omitted', () => {
-  const [row] = rowsOfWords('ab ~ c', 8, { ...encoder, encodePart: (text) => encodePart(text.replace('~', '')) });
+  const [row] = wordSequences('ab ~ c', 8, { ...encoder, encodePart: (text) => encodePart(text.replace('~', '')) });
   assert.deepEqual(row?.words, [
     { start: 0, end: 2, token: 1, tokens: 2 },
     { start: 5, end: 6, token: 3, tokens: 1 },

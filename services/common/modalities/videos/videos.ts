@@ -2,15 +2,15 @@
 // (windows); a sample is a chunk of a video with a fixed number of windows.
 
 import { z } from 'zod';
-import { type ClipKind, clips } from '../clips/clips.ts';
+import { type ClipTypes, clipModality } from '../clips/clips.ts';
 import { clipInputSchema } from '../clips/input-fields.ts';
 import type { ClipSettings } from '../clips/settings.ts';
 import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
-import { unmovedPlaces } from '../placement.ts';
+import { identityAffine } from '../placement.ts';
 
 /** The default number of windows per sample. */
-const usualWindows = 32;
+const defaultWindows = 32;
 const windowsMax = 1024;
 
 const videoInputSchema = clipInputSchema
@@ -22,7 +22,7 @@ const videoInputSchema = clipInputSchema
       .optional()
       .describe(
         'Long videos only: temporal context of the head, as a number of consecutive clips (windows). ' +
-          `The frozen backbone processes each clip separately, once. Default: ${usualWindows}.`,
+          `The frozen backbone processes each clip separately, once. Default: ${defaultWindows}.`,
       ),
   })
   .describe('Long videos are split into consecutive clips.');
@@ -31,18 +31,18 @@ export interface VideoSettings extends ClipSettings {
   readonly windows: number;
 }
 
-export interface VideoKind extends ClipKind {
+export interface VideoTypes extends ClipTypes {
   readonly input: z.infer<typeof videoInputSchema>;
   readonly settings: VideoSettings;
 }
 
-export const videos: Modality<VideoKind> = {
-  ...clips,
+export const videoModality: Modality<VideoTypes> = {
+  ...clipModality,
   noun: 'video',
-  fields: { input: videoInputSchema, augment: clips.fields.augment },
-  settle(said, model) {
-    const { settings, ...settled } = clips.settle(said, model);
-    return { ...settled, settings: { ...settings, windows: said.input.windows ?? usualWindows } };
+  fields: { input: videoInputSchema, augment: clipModality.fields.augment },
+  resolve(spec, model) {
+    const { settings, ...resolved } = clipModality.resolve(spec, model);
+    return { ...resolved, settings: { ...settings, windows: spec.input.windows ?? defaultWindows } };
   },
   stored: storedSettingsSchema.extend({
     frames: z.int().positive(),
@@ -50,12 +50,12 @@ export const videos: Modality<VideoKind> = {
     windows: z.int().positive(),
   }),
   describe(settings) {
-    const ofWindow = clips.describe(settings);
+    const ofWindow = clipModality.describe(settings);
     return 'windows' in settings ? `${settings.windows} windows, each ${ofWindow}` : ofWindow;
   },
   windows({ windows: count, ...settings }) {
     return { count, seconds: settings.frames / settings.framesPerSecond, settings };
   },
   // Spatial transforms do not move action segments.
-  placing: () => (size) => ({ ...size, map: unmovedPlaces }),
+  coordinateTransformer: () => (size) => ({ ...size, map: identityAffine }),
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ChainedLayer, layerChain } from '../../testing/layer-chain.ts';
 import type { Layer } from '../graph.ts';
-import { adaptersFor, canBeAdapted, usualAdaptedLayers } from './adapted-layers.ts';
+import { adaptersFor, canBeAdapted, defaultAdaptedLayers } from './adapted-layers.ts';
 
 const aLayer = (kind: string, config = {}, path = 'backbone/a'): Layer => {
   return { path, kind, config, inputs: [], weights: [], outputShape: [] };
@@ -12,7 +12,7 @@ test('the default targets are queries and values in transformers, and all eligib
   const ofTransformers = ['backbone/block_*_query', 'backbone/block_*_value'];
   assert.deepEqual(
     ['Attention', 'WindowAttention', 'Conv2D'].map((kind) =>
-      usualAdaptedLayers({ layers: [aLayer('Dense'), aLayer(kind)] }),
+      defaultAdaptedLayers({ layers: [aLayer('Dense'), aLayer(kind)] }),
     ),
     [ofTransformers, ofTransformers, ['backbone/**']],
   );

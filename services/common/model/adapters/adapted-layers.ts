@@ -20,7 +20,7 @@ const suggestionsMax = 3;
  * Returns the default targets: a transformer's query and value projections (Hu et al., 2021), or else every eligible
  * layer.
  */
-export function usualAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly string[] {
+export function defaultAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly string[] {
   const isTransformer = layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
   return isTransformer ? ['backbone/block_*_query', 'backbone/block_*_value'] : ['backbone/**'];
 }
@@ -30,16 +30,16 @@ export function usualAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly 
  * matches.
  */
 export function adaptersFor(graph: Graph, { rank, alpha, layers: patterns }: AdapterRules): Adapter[] {
-  const able = new Map(graph.layers.filter(canBeAdapted).map((layer) => [layer.path, layer]));
+  const eligible = new Map(graph.layers.filter(canBeAdapted).map((layer) => [layer.path, layer]));
   const chosen = new Set<string>();
   for (const pattern of patterns) {
-    const matched = pathsOf(graph, pattern).flatMap((path) => able.get(path) ?? []);
-    if (matched.length === 0) throw matchesNothing([...able.keys()], pattern);
+    const matched = pathsOf(graph, pattern).flatMap((path) => eligible.get(path) ?? []);
+    if (matched.length === 0) throw matchesNothing([...eligible.keys()], pattern);
     const fitting = matched.filter((layer) => rank <= rankMax(layer));
     if (fitting.length === 0) throw rankTooLarge(matched, rank);
     for (const { path } of fitting) chosen.add(path);
   }
-  return [...able.keys()].filter((path) => chosen.has(path)).map((layer) => ({ layer, rank, scale: alpha / rank }));
+  return [...eligible.keys()].filter((path) => chosen.has(path)).map((layer) => ({ layer, rank, scale: alpha / rank }));
 }
 
 /**
@@ -66,9 +66,12 @@ function pathsOf(graph: Graph, pattern: string): string[] {
   return paths.length > 0 ? paths : layersMatching(graph, `backbone/${pattern}`, 'layers');
 }
 
-function matchesNothing(able: readonly string[], pattern: string): ThawError {
-  const near = [...nearest(pattern, able, suggestionsMax), ...nearest(`backbone/${pattern}`, able, suggestionsMax)];
-  const names = [...new Set(near.length > 0 ? near : able.slice(-suggestionsMax))].slice(0, suggestionsMax);
+function matchesNothing(eligible: readonly string[], pattern: string): ThawError {
+  const near = [
+    ...nearest(pattern, eligible, suggestionsMax),
+    ...nearest(`backbone/${pattern}`, eligible, suggestionsMax),
+  ];
+  const names = [...new Set(near.length > 0 ? near : eligible.slice(-suggestionsMax))].slice(0, suggestionsMax);
   const expected =
     names.length > 0 ? `candidates include ${names.join(', ')}` : 'this model has none, so remove adapters';
   const found = `"${pattern}" matches no Dense or convolution layer of the backbone`;

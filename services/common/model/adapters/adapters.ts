@@ -21,18 +21,23 @@ export function adapterKernels(adapter: Pick<Adapter, 'layer'>): readonly [down:
 export function withAdapters(graph: Graph, adapters: readonly Adapter[]): Graph {
   const wanted = new Map(adapters.map((adapter) => [adapter.layer, adapter]));
   const layers = new Map<string, Layer>();
-  const instead = new Map<string, string>();
+  const replacements = new Map<string, string>();
   for (const { dropout, ...layer } of graph.layers) {
-    const inputs = layer.inputs.map((input) => instead.get(input) ?? input);
+    const inputs = layer.inputs.map((input) => replacements.get(input) ?? input);
     const adapter = wanted.get(layer.path);
     const last = adapter ? addAdapted(layers, { ...layer, inputs }, adapter) : layer.path;
-    if (adapter) instead.set(layer.path, last);
+    if (adapter) replacements.set(layer.path, last);
     else layers.set(layer.path, { ...layer, inputs });
     // Dropout applies to the sum of the layer and its adapter.
     if (dropout) layers.set(last, { ...(layers.get(last) as Layer), dropout });
   }
-  const found = adapters.filter(({ layer }) => instead.has(layer));
-  return { ...graph, layers: [...layers.values()], output: instead.get(graph.output) ?? graph.output, adapters: found };
+  const found = adapters.filter(({ layer }) => replacements.has(layer));
+  return {
+    ...graph,
+    layers: [...layers.values()],
+    output: replacements.get(graph.output) ?? graph.output,
+    adapters: found,
+  };
 }
 
 /** Adds the layers of one adapter. Returns the path of the layer whose output replaces the base layer's. */
@@ -41,10 +46,10 @@ function addAdapted(layers: Map<string, Layer>, layer: Layer, adapter: Adapter):
   const [down, up] = adapterLayers(adapter);
   const activation = activationOf(layer);
   addLayer(layers, activation === 'linear' ? layer : { ...layer, config: { ...config, activation: 'linear' } });
-  addLayer(layers, { ...narrow(layer, adapter.rank), path: down, inputs });
+  addLayer(layers, { ...downProjection(layer, adapter.rank), path: down, inputs });
   const scaled = { path: `${path}_adapter_scale`, kind: 'Rescaling', config: { scale: adapter.scale }, inputs: [down] };
   addLayer(layers, scaled);
-  addLayer(layers, { ...pointwise(layer), path: up, inputs: [scaled.path] });
+  addLayer(layers, { ...upProjection(layer), path: up, inputs: [scaled.path] });
   const sum = addLayer(layers, { path: `${path}_adapted`, kind: 'Add', config: {}, inputs: [path, up] }).path;
   if (activation === 'linear') return sum;
   const active = { path: `${path}_adapted_activation`, kind: 'Activation', config: { activation: config.activation } };
@@ -59,13 +64,13 @@ const initializer = {
 const plain = { use_bias: false, activation: 'linear', kernel_initializer: initializer };
 
 /** The down-projection, with the base layer's kernel size and `rank` outputs. */
-function narrow({ kind, config }: Layer, rank: number): Pick<Layer, 'kind' | 'config'> {
+function downProjection({ kind, config }: Layer, rank: number): Pick<Layer, 'kind' | 'config'> {
   if (kind === 'Dense') return { kind, config: { units: rank, ...plain } };
   return { kind, config: { ...config, filters: rank, ...plain } };
 }
 
 /** The pointwise up-projection from `rank` channels to the base layer's outputs. */
-function pointwise({ kind, outputShape }: Layer): Pick<Layer, 'kind' | 'config'> {
+function upProjection({ kind, outputShape }: Layer): Pick<Layer, 'kind' | 'config'> {
   const outputs = outputShape.at(-1);
   if (kind === 'Dense') return { kind, config: { units: outputs, ...plain } };
   return { kind, config: { filters: outputs, kernel_size: outputShape.slice(0, -1).map(() => 1), ...plain } };
@@ -76,30 +81,30 @@ export function withoutAdapters(graph: Graph): Graph {
   const { adapters, ...rest } = graph;
   if (!adapters) return graph;
   const byPath = new Map(graph.layers.map((layer) => [layer.path, layer]));
-  const instead = new Map<string, string>();
+  const replacements = new Map<string, string>();
   const added = new Set<string>();
   const activations = new Map<string, unknown>();
   for (const adapter of adapters) {
     const { layer } = adapter;
     const active = byPath.get(`${layer}_adapted_activation`);
     if (active) activations.set(layer, active.config.activation);
-    for (const path of [`${layer}_adapted`, `${layer}_adapted_activation`]) instead.set(path, layer);
+    for (const path of [`${layer}_adapted`, `${layer}_adapted_activation`]) replacements.set(path, layer);
     for (const path of [...adapterLayers(adapter), `${layer}_adapter_scale`]) added.add(path);
   }
   const layers = graph.layers
-    .filter(({ path }) => !added.has(path) && !instead.has(path))
+    .filter(({ path }) => !added.has(path) && !replacements.has(path))
     .map((layer) => {
       const { path, config } = layer;
       const own = activations.has(path) ? { ...config, activation: activations.get(path) } : config;
-      return { ...layer, config: own, inputs: layer.inputs.map((input) => instead.get(input) ?? input) };
+      return { ...layer, config: own, inputs: layer.inputs.map((input) => replacements.get(input) ?? input) };
     });
-  return { ...rest, layers, output: instead.get(graph.output) ?? graph.output };
+  return { ...rest, layers, output: replacements.get(graph.output) ?? graph.output };
 }
 
 /** Returns the adapters' initial weights. B starts at zero, so the model's output is initially unchanged. */
 export function initialAdapterWeights({ layers, adapters = [] }: Graph, seed: number): Weights {
   const [downs, ups] = [0, 1].map((part) => new Set(adapters.map((adapter) => adapterLayers(adapter)[part])));
-  const drawn = initialWeights(
+  const sampled = initialWeights(
     layers.filter(({ path }) => downs?.has(path)),
     seed,
   );
@@ -110,5 +115,5 @@ export function initialAdapterWeights({ layers, adapters = [] }: Graph, seed: nu
       const length = shape.reduce((product, size) => product * size, 1);
       return [name, { shape, data: new Float32Array(length) }] as const;
     });
-  return new Map([...drawn, ...zeros]);
+  return new Map([...sampled, ...zeros]);
 }

@@ -41,9 +41,9 @@ type StageRule = Pick<ResolvedStage, 'select' | 'batchNorm'>;
 export function stageStatistics(graph: Graph, stage: StageRule): StageStatistics {
   const { batchNorm } = stage;
   const all = graph.layers.filter(({ kind }) => kind === 'BatchNormalization');
-  const thawed = new Set(selectTrainable(graph, stage.select).normalizations);
-  const moved = batchNorm === 'train' ? all.filter(({ path }) => thawed.has(path)) : [];
-  const adapted = batchNorm === 'adapt' ? all.filter(({ path }) => !thawed.has(path)) : [];
+  const unfrozen = new Set(selectTrainable(graph, stage.select).normalizations);
+  const moved = batchNorm === 'train' ? all.filter(({ path }) => unfrozen.has(path)) : [];
+  const adapted = batchNorm === 'adapt' ? all.filter(({ path }) => !unfrozen.has(path)) : [];
   if (batchNorm !== 'frozen' && moved.length + adapted.length === 0) {
     const which = batchNorm === 'train' ? 'unfrozen layer' : 'frozen layer';
     throw new ThawError(

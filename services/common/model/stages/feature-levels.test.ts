@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import {
-  boundariesOfOthers,
-  boundariesToCome,
-  inputServesAgain,
-  isStoredBefore,
+  boundariesOfOtherJobs,
+  isCachedEarlier,
+  needsInputAgain,
   prefixComputes,
   stageCuts,
+  upcomingBoundaries,
 } from './feature-levels.ts';
 
 const graph = tinyGraph();
@@ -94,12 +94,12 @@ for (const { what, stages, toCome, pixels, stored } of cases) {
     for (const index of stages.keys()) {
       const wanted = toCome[index]?.map((later) => cuts[later]?.partition.boundary);
       assert.deepEqual(
-        boundariesToCome(cuts, index).map(({ boundary }) => boundary),
+        upcomingBoundaries(cuts, index).map(({ boundary }) => boundary),
         wanted,
         `stage ${index}`,
       );
-      assert.equal(isStoredBefore(cuts, index), stored[index], `stored before stage ${index}`);
-      assert.equal(inputServesAgain(cuts, index), pixels[index], `pixels after stage ${index}`);
+      assert.equal(isCachedEarlier(cuts, index), stored[index], `stored before stage ${index}`);
+      assert.equal(needsInputAgain(cuts, index), pixels[index], `pixels after stage ${index}`);
     }
   });
 }
@@ -107,8 +107,8 @@ for (const { what, stages, toCome, pixels, stored } of cases) {
 test('a stage that re-estimates statistics invalidates earlier cached features', () => {
   const stages = [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === 1 ? 'adapt' : 'frozen' }));
   const cuts = stageCuts(graph, stages as unknown as Parameters<typeof stageCuts>[1]);
-  assert.deepEqual(boundariesToCome(cuts, 0), []);
-  assert.equal(boundariesToCome(cuts, 1).length, 1);
+  assert.deepEqual(upcomingBoundaries(cuts, 0), []);
+  assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
 test("includes other jobs' boundaries within the prefix, and skips invalid selections", () => {
@@ -118,7 +118,7 @@ test("includes other jobs' boundaries within the prefix, and skips invalid selec
   ).map(({ partition }) => partition);
   assert.ok(ofHead && ofOne && ofTwo);
   const found = (own: typeof ofHead) =>
-    boundariesOfOthers(graph, own, [head, lastOne, ['last(99)'], lastTwo, lastTwo, whole]).map(
+    boundariesOfOtherJobs(graph, own, [head, lastOne, ['last(99)'], lastTwo, lastTwo, whole]).map(
       ({ boundary }) => boundary,
     );
   assert.deepEqual(found(ofHead), [ofOne.boundary, ofTwo.boundary]);
@@ -136,11 +136,11 @@ test('re-estimating statistics needs the samples again, except in the first stag
       [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === adapting ? 'adapt' : 'frozen' })),
     );
     assert.deepEqual(
-      cuts.map((_, index) => isStoredBefore(cuts, index)),
+      cuts.map((_, index) => isCachedEarlier(cuts, index)),
       stored,
     );
     assert.deepEqual(
-      cuts.map((_, index) => inputServesAgain(cuts, index)),
+      cuts.map((_, index) => needsInputAgain(cuts, index)),
       pixels,
     );
   }

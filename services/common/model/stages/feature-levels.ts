@@ -40,7 +40,7 @@ export function prefixComputes({ prefix, boundary }: Partition): boolean {
 }
 
 /** Returns whether the prefix of `inner` is contained in the prefix of `outer`. */
-export function isOnTheWay(inner: Partition, outer: Partition): boolean {
+export function isPrefixOf(inner: Partition, outer: Partition): boolean {
   const layers = new Set(outer.prefix);
   return inner.prefix.every((path) => layers.has(path));
 }
@@ -50,14 +50,14 @@ export function sameBoundary(a: Partition, b: Partition): boolean {
 }
 
 /** Returns the later stages' boundaries that stage `index` caches along with its own, in stage order. */
-export function boundariesToCome(cuts: readonly StageCut[], index: number): Partition[] {
+export function upcomingBoundaries(cuts: readonly StageCut[], index: number): Partition[] {
   const own = cuts[index]?.partition;
   const found: Partition[] = [];
   for (let later = index + 1; later < cuts.length && own; later++) {
     const { partition } = cuts[later] as StageCut;
     const known = [own, ...found].some((other) => sameBoundary(other, partition));
-    if (known || !prefixComputes(partition) || !isOnTheWay(partition, own)) continue;
-    if (lasts(partition, cuts, { from: index, to: later })) found.push(partition);
+    if (known || !prefixComputes(partition) || !isPrefixOf(partition, own)) continue;
+    if (staysUnchanged(partition, cuts, { from: index, to: later })) found.push(partition);
   }
   return found;
 }
@@ -66,7 +66,7 @@ export function boundariesToCome(cuts: readonly StageCut[], index: number): Part
  * Returns the boundaries within `own` that other jobs start from. `selections` are their trainable patterns; invalid
  * ones are ignored.
  */
-export function boundariesOfOthers(
+export function boundariesOfOtherJobs(
   graph: Graph,
   own: Partition,
   selections: readonly (readonly string[])[],
@@ -78,38 +78,44 @@ export function boundariesOfOthers(
     known.map((select) => ({ select, batchNorm: 'frozen' })),
   )) {
     const isKnown = [own, ...found].some((other) => sameBoundary(other, partition));
-    if (!isKnown && prefixComputes(partition) && isOnTheWay(partition, own)) found.push(partition);
+    if (!isKnown && prefixComputes(partition) && isPrefixOf(partition, own)) found.push(partition);
   }
   return found;
 }
 
 /** Returns whether an earlier stage has already cached or read valid features for the boundary of stage `index`. */
-export function isStoredBefore(cuts: readonly StageCut[], index: number): boolean {
+export function isCachedEarlier(cuts: readonly StageCut[], index: number): boolean {
   const own = cuts[index]?.partition;
   if (!own || !prefixComputes(own)) return false;
   return cuts
     .slice(0, index)
-    .some(({ partition }, from) => isOnTheWay(own, partition) && lasts(own, cuts, { from, to: index }));
+    .some(({ partition }, from) => isPrefixOf(own, partition) && staysUnchanged(own, cuts, { from, to: index }));
 }
 
 /**
  * Returns whether stage `index` or a later one needs the input samples again, because its prefix is empty or cannot be
  * computed from a boundary that stage `index` caches.
  */
-export function inputServesAgain(cuts: readonly StageCut[], index: number): boolean {
+export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
   const own = cuts[index]?.partition;
   if (!own || !prefixComputes(own)) return true;
-  const stored = [own, ...boundariesToCome(cuts, index)];
+  const stored = [own, ...upcomingBoundaries(cuts, index)];
   return cuts
     .slice(index + 1)
     .some(
       ({ partition }, i) =>
-        !stored.some((level) => isOnTheWay(level, partition) && lasts(level, cuts, { from: index, to: index + 1 + i })),
+        !stored.some(
+          (level) => isPrefixOf(level, partition) && staysUnchanged(level, cuts, { from: index, to: index + 1 + i }),
+        ),
     );
 }
 
 /** Returns whether the prefix stays unchanged from stage `from` until stage `to` starts. */
-function lasts({ prefix }: Partition, cuts: readonly StageCut[], { from, to }: { from: number; to: number }): boolean {
+function staysUnchanged(
+  { prefix }: Partition,
+  cuts: readonly StageCut[],
+  { from, to }: { from: number; to: number },
+): boolean {
   const touched = cuts.slice(from, to).some(({ trained }) => prefix.some((path) => trained.has(path)));
   return !touched && !cuts.slice(from + 1, to + 1).some(({ entersChanged }) => entersChanged);
 }

@@ -14,23 +14,23 @@ export function globPattern(glob: string): Glob {
 
 /** Matches by NFA simulation: reads the path once and tracks every reachable position in the glob. */
 function matches(tokens: readonly string[], path: string): boolean {
-  let places = afterStars(tokens, new Set([0]));
+  let positions = afterStars(tokens, new Set([0]));
   for (const character of path) {
     const next = new Set<number>();
-    for (const place of places) {
-      const token = tokens[place];
+    for (const position of positions) {
+      const token = tokens[position];
       if (token === undefined) continue;
-      if (token.startsWith('**') || (token === '*' && character !== '/')) next.add(place);
-      else if (token === character || (token === '?' && character !== '/')) next.add(place + 1);
+      if (token.startsWith('**') || (token === '*' && character !== '/')) next.add(position);
+      else if (token === character || (token === '?' && character !== '/')) next.add(position + 1);
     }
-    places = afterStars(tokens, next);
+    positions = afterStars(tokens, next);
   }
-  return places.has(tokens.length);
+  return positions.has(tokens.length);
 }
 
 /** Adds the positions after stars, because a star also matches the empty string. */
-function afterStars(tokens: readonly string[], places: Set<number>): Set<number> {
+function afterStars(tokens: readonly string[], positions: Set<number>): Set<number> {
   // The loop also visits positions that are added while it runs.
-  for (const place of places) if (tokens[place]?.startsWith('*')) places.add(place + 1);
-  return places;
+  for (const position of positions) if (tokens[position]?.startsWith('*')) positions.add(position + 1);
+  return positions;
 }

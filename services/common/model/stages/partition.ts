@@ -23,12 +23,12 @@ export function partitionFor(graph: Graph, trainable: readonly string[]): Partit
   const stored = graph.layers.find(storesFeatures)?.path;
   for (const layer of graph.layers) {
     const trains = layer.weights.some(({ name }) => names.has(name));
-    const isOfSuffix = trains || drawsRandomness(layer) || kindOf(layer).joinsSamples === true;
+    const isOfSuffix = trains || isStochastic(layer) || kindOf(layer).joinsSamples === true;
     if (isOfSuffix || layer.inputs.some((input) => input === stored || suffix.has(input))) suffix.add(layer.path);
   }
-  leaveEnlargingLayers(graph, suffix);
-  const beside = graph.adapters?.find((adapter) => adapterKernels(adapter).some((name) => names.has(name)));
-  if (beside) cutNarrowly(graph, suffix, beside.layer);
+  deferEnlargingLayers(graph, suffix);
+  const firstAdapter = graph.adapters?.find((adapter) => adapterKernels(adapter).some((name) => names.has(name)));
+  if (firstAdapter) narrowBoundary(graph, suffix, firstAdapter.layer);
   return partitionAt(graph, suffix);
 }
 
@@ -51,7 +51,7 @@ function partitionAt(graph: Graph, suffix: ReadonlySet<string>): Partition {
   };
 }
 
-function drawsRandomness(layer: Layer): boolean {
+function isStochastic(layer: Layer): boolean {
   return kindOf(layer).random === true && layer.config.rate !== 0 && !layer.path.startsWith('backbone/');
 }
 
@@ -67,7 +67,7 @@ function boundaryOf(graph: Graph, suffix: ReadonlySet<string>): Layer[] {
  * (such as the key projection) would all be cached. If the last single tensor before them is smaller, it is cached
  * instead and they run at every step. `adapted` is the first layer with a trainable adapter.
  */
-function cutNarrowly({ layers, ...graph }: Graph, suffix: Set<string>, adapted: string): void {
+function narrowBoundary({ layers, ...graph }: Graph, suffix: Set<string>, adapted: string): void {
   const first = layers.findIndex(({ path }) => suffix.has(path) || path === adapted);
   const cuts = new Set(cutPointsOf({ ...graph, layers }));
   const cut = layers.findLastIndex(({ path }, index) => index < first && cuts.has(path));
@@ -85,7 +85,7 @@ function cutNarrowly({ layers, ...graph }: Graph, suffix: Set<string>, adapted: 
 /**
  * Moves a weightless layer at the boundary, such as padding, to the suffix when its input is smaller than its output.
  */
-function leaveEnlargingLayers(graph: Graph, suffix: Set<string>): void {
+function deferEnlargingLayers(graph: Graph, suffix: Set<string>): void {
   const byPath = new Map(graph.layers.map((layer) => [layer.path, layer]));
   for (;;) {
     const moved = boundaryOf(graph, suffix).find((layer) => {

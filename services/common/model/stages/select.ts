@@ -32,7 +32,7 @@ export function selectTrainable(graph: Graph, patterns: readonly string[]): Sele
     if (!paths.some((path) => trainable.get(path)?.length)) throw matchesNothing(graph, pattern);
     for (const path of paths) matched.add(path);
   }
-  requireApart(graph, patterns, matched);
+  rejectLayerWithAdapter(graph, patterns, matched);
   const found = graph.layers.filter(({ path }) => matched.has(path));
   const learning = found.filter((layer) => trainableOf(layer).length > 0);
   return {
@@ -58,7 +58,7 @@ function trainableOf({ weights }: Layer): WeightSpec[] {
 }
 
 /** Throws if both a layer and its adapter are selected, because the adapter would then save nothing. */
-function requireApart(graph: Graph, patterns: readonly string[], matched: ReadonlySet<string>): void {
+function rejectLayerWithAdapter(graph: Graph, patterns: readonly string[], matched: ReadonlySet<string>): void {
   const both = graph.adapters?.find(
     (adapter) => matched.has(adapter.layer) && adapterLayers(adapter).some((path) => matched.has(path)),
   );

@@ -115,8 +115,8 @@ test('a permutation must list each channel once, and have a single path to an un
 test('only large weights of texts are fed at each call', () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
-  const picture = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };
-  assert.deepEqual([...fedWeights(chain(text, picture))], ['large']);
+  const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };
+  assert.deepEqual([...fedWeights(chain(text, image))], ['large']);
 });
 
 test('a non-finite weight is reported with its index', () => {

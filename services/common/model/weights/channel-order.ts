@@ -11,7 +11,7 @@ export interface ChannelOrder {
   readonly order: readonly number[] | 'reversed';
 }
 
-interface Network {
+interface Model {
   readonly graph: Graph;
   readonly weights: Weights;
 }
@@ -28,7 +28,7 @@ const passing = new Set([
 ]);
 
 /** Folds a channel permutation into the weights. Throws ModelInvalid if no convolution follows. */
-export function withChannelOrder({ graph, weights }: Network, { after, order: wanted }: ChannelOrder): Network {
+export function withChannelOrder({ graph, weights }: Model, { after, order: wanted }: ChannelOrder): Model {
   const channels = graph.layers.find(({ path }) => path === after)?.outputShape.at(-1) ?? 0;
   const order = wanted === 'reversed' ? Array.from({ length: channels }, (_, i) => channels - 1 - i) : wanted;
   const isOrder = order.length === channels && order.toSorted((a, b) => a - b).every((channel, i) => channel === i);
@@ -52,20 +52,20 @@ export function withChannelOrder({ graph, weights }: Network, { after, order: wa
 /** Permutes a kernel, [height, width, channels, filters]: the weights at position p move to channel order[p]. */
 function reordered({ shape, data }: Tensor, order: readonly number[]): Tensor {
   const filters = shape.at(-1) as number;
-  const turned = new Float32Array(data.length);
+  const permuted = new Float32Array(data.length);
   for (let start = 0; start < data.length; start += order.length * filters) {
-    for (const [place, channel] of order.entries()) {
-      const from = start + place * filters;
-      turned.set(data.subarray(from, from + filters), start + channel * filters);
+    for (const [position, channel] of order.entries()) {
+      const from = start + position * filters;
+      permuted.set(data.subarray(from, from + filters), start + channel * filters);
     }
   }
-  return { shape, data: turned };
+  return { shape, data: permuted };
 }
 
 function rescaledFor({ config }: Layer, order: readonly number[]): Layer['config'] {
-  const turned = (value: unknown): unknown =>
+  const permuted = (value: unknown): unknown =>
     Array.isArray(value) ? value.map((_, channel) => value[order.indexOf(channel)] as unknown) : value;
-  return { ...config, scale: turned(config.scale), offset: turned(config.offset) };
+  return { ...config, scale: permuted(config.scale), offset: permuted(config.offset) };
 }
 
 function noConvolution(path: string): ThawError {

@@ -8,6 +8,8 @@ import { elementsOf } from './parameters.ts';
 
 /** Returns the names of the fed weights: the large weights of layers that output a sequence. */
 export function fedWeights({ layers }: Pick<Graph, 'layers'>): ReadonlySet<string> {
-  const ofPlaces = layers.filter(({ outputShape }) => outputShape.length === 2).flatMap(({ weights }) => weights);
-  return new Set(ofPlaces.filter(({ shape }) => elementsOf(shape) > smallFloatsMax).map(({ name }) => name));
+  const sequenceWeights = layers
+    .filter(({ outputShape }) => outputShape.length === 2)
+    .flatMap(({ weights }) => weights);
+  return new Set(sequenceWeights.filter(({ shape }) => elementsOf(shape) > smallFloatsMax).map(({ name }) => name));
 }

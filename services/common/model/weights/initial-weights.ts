@@ -16,9 +16,9 @@ function initialTensor(layer: Layer, { name, shape, role }: WeightSpec, seed: nu
   const data = new Float32Array(shape.reduce((product, size) => product * size, 1));
   if (role === 'gamma' || role === 'movingVariance') data.fill(1);
   if (role === 'kernel') {
-    const draw = drawingOf(layer, name, shape);
+    const sample = samplerOf(layer, name, shape);
     const stream = keyedStream(seed, 'initialise', name);
-    for (let i = 0; i < data.length; i++) data[i] = draw(stream);
+    for (let i = 0; i < data.length; i++) data[i] = sample(stream);
   }
   return { shape, data };
 }
@@ -31,13 +31,13 @@ interface Scaling {
 
 const glorotUniform: Scaling = { scale: 1, mode: 'fan_avg', distribution: 'uniform' };
 
-type Drawing = (from: RandomStream) => number;
+type Sampler = (from: RandomStream) => number;
 
 /**
  * Reads a weight's initializer from the layer's config. Keras names it after the weight: kernel_initializer,
  * depthwise_initializer, pointwise_initializer.
  */
-function drawingOf(layer: Layer, name: string, shape: readonly number[]): Drawing {
+function samplerOf(layer: Layer, name: string, shape: readonly number[]): Sampler {
   const weight = name.slice(layer.path.length + 1);
   const key = `${weight.replace(/_kernel$/, '')}_initializer`;
   const { class_name: kind = 'GlorotUniform', config } = (layer.config[key] ?? {}) as Initializer;
@@ -56,7 +56,7 @@ interface Initializer {
 /** The standard deviation of a unit normal truncated at ±2. Keras divides by it. */
 const truncatedDeviation = 0.87962566103423978;
 
-function distribution({ scale, mode, distribution }: Scaling, shape: readonly number[]): Drawing {
+function distribution({ scale, mode, distribution }: Scaling, shape: readonly number[]): Sampler {
   const [fanIn, fanOut] = fansOf(shape);
   const fan = Math.max(1, { fan_in: fanIn, fan_out: fanOut, fan_avg: (fanIn + fanOut) / 2 }[mode]);
   if (distribution === 'uniform') {

@@ -5,7 +5,7 @@ import { convolution, functional, kerasInput } from '../../../../test/support/fi
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tensor } from '../graph.ts';
-import { matchWeights, misfit } from './match-weights.ts';
+import { matchWeights, weightMismatchError } from './match-weights.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -62,7 +62,7 @@ test('many problems are counted', () => {
 
 test('five problems are listed, and the others counted', () => {
   const linesOf = (problems: string) =>
-    misfit('w', [...problems])
+    weightMismatchError('w', [...problems])
       .message.split('\n  ')
       .slice(1);
   assert.deepEqual([linesOf('abcde'), linesOf('abcdef')], [[...'abcde'], [...'abcde', 'and 1 more']]);

@@ -23,11 +23,11 @@ export function matchWeights(graph: Graph, stored: Weights, what: string): Weigh
   }
   for (const name of left.keys()) problems.push(`${name} belongs to no layer`);
   if (problems.length === 0) return matched;
-  throw misfit(what, problems);
+  throw weightMismatchError(what, problems);
 }
 
 /** Creates the error for mismatched weights, listing the first few `problems`. */
-export function misfit(what: string, problems: readonly string[]): ThawError {
+export function weightMismatchError(what: string, problems: readonly string[]): ThawError {
   const more = problems.length > listedMax ? `\n  and ${problems.length - listedMax} more` : '';
   return new ThawError(
     'ModelInvalid',

@@ -1,14 +1,14 @@
 // Action segments: the time ranges of a video in which an action occurs.
 
 /** Times are in seconds from the beginning of the video. */
-export interface Moment {
+export interface ActionSegment {
   /** Name of the class. */
   readonly class: string;
   readonly start: number;
   readonly end: number;
 }
 
-export interface FoundMoment extends Moment {
+export interface PredictedSegment extends ActionSegment {
   /** The confidence, from 0 to 1. */
   readonly score: number;
 }

@@ -3,30 +3,30 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { Batch } from '../objective.ts';
-import { scoreShift, usualDistance } from './places.ts';
+import { baseDistance, priorBias } from './places.ts';
 
 /** Sigmoid focal loss for classes (Lin et al., ICCV 2017), plus 1 - temporal IoU for segments. */
-export function lossesOfMoments(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
-  const [samples = 0, , places = 0, numbers = 0] = outputs.shape;
-  const classes = numbers - 2;
-  const found = ops.reshape(outputs, [samples, places, numbers]);
-  const targets = ops.reshape(flat, [samples, places, classes + 4]);
-  const part = (of: tf.Tensor, from: number, size: number) => ops.slice(of, [0, 0, from], [samples, places, size]);
-  const logits = ops.sub(part(found, 0, classes), scoreShift);
+export function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
+  const [samples = 0, , timeSteps = 0, channels = 0] = outputs.shape;
+  const classes = channels - 2;
+  const predicted = ops.reshape(outputs, [samples, timeSteps, channels]);
+  const targets = ops.reshape(flat, [samples, timeSteps, classes + 4]);
+  const part = (of: tf.Tensor, from: number, size: number) => ops.slice(of, [0, 0, from], [samples, timeSteps, size]);
+  const logits = ops.sub(part(predicted, 0, classes), priorBias);
   const wanted = part(targets, 0, classes);
   const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
   const scores = ops.sigmoid(logits);
   const wrong = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
   const focus = ops.mul(ops.pow(ops.maximum(wrong, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
   const ofClasses = ops.mul(ops.sum(ops.mul(entropy, focus), -1, true), part(targets, classes + 3, 1));
-  const distances = ops.mul(usualDistance, ops.exp(ops.clipByValue(part(found, classes, 2), -6, 6)));
-  const ofTimes = ops.mul(timeErrors(ops, distances, part(targets, classes, 2)), part(targets, classes + 2, 1));
+  const distances = ops.mul(baseDistance, ops.exp(ops.clipByValue(part(predicted, classes, 2), -6, 6)));
+  const ofTimes = ops.mul(temporalIouLoss(ops, distances, part(targets, classes, 2)), part(targets, classes + 2, 1));
   return ops.sum(ops.add(ofClasses, ofTimes), [1, 2]);
 }
 
 /** Both segments contain the time step, so the smaller distances define their intersection. */
-function timeErrors(ops: Ops, found: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
-  const common = ops.sum(ops.minimum(found, wanted), -1, true);
-  const union = ops.sum(ops.maximum(found, wanted), -1, true);
+function temporalIouLoss(ops: Ops, predicted: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
+  const common = ops.sum(ops.minimum(predicted, wanted), -1, true);
+  const union = ops.sum(ops.maximum(predicted, wanted), -1, true);
   return ops.sub(1, ops.div(common, union));
 }

@@ -8,19 +8,19 @@ import { timeText } from '../../text/number-text.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
 import { meanPrecision } from '../object-detection/average-precision.ts';
-import { byBoxes } from '../object-detection/detection.ts';
+import { boxIouMatching } from '../object-detection/detection.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
-import type { GridSize, Objective, Seen } from '../objective.ts';
-import { placeLayers } from '../place-head.ts';
-import { lossesOfMoments } from './losses.ts';
-import { addMoments, momentsIn, targetNumbers } from './places.ts';
+import type { GridSize, Objective, PredictionContext } from '../objective.ts';
+import { spatialHeadLayers } from '../place-head.ts';
+import { actionDetectionLosses } from './losses.ts';
+import { addSegmentTargets, decodeSegments, targetChannels } from './places.ts';
 
 /** The default confidence threshold for predictions. */
-const shownMin = 0.3;
+const defaultConfidenceThreshold = 0.3;
 /** Temporal IoU thresholds from 0.3 to 0.75. Published benchmarks use every second one: 0.3, 0.4 … 0.7. */
-const overlaps: readonly number[] = Array.from({ length: 10 }, (_, i) => (30 + 5 * i) / 100);
+const iouThresholds: readonly number[] = Array.from({ length: 10 }, (_, i) => (30 + 5 * i) / 100);
 
-export const moments: Objective<Boxes> = {
+export const actionDetection: Objective<Boxes> = {
   labels: 'moments',
   losses: {
     focalMoments: z
@@ -35,7 +35,7 @@ export const moments: Objective<Boxes> = {
   grid: {
     stride: 1,
     microBatch: 2,
-    layers: placeLayers,
+    layers: spatialHeadLayers,
     // Temporally annotated datasets are small, so a larger head overfits.
     head: () =>
       [1, 5, 5].flatMap((size): HeadChoice[] => [
@@ -46,30 +46,30 @@ export const moments: Objective<Boxes> = {
   // Confident segments that start slightly early raise the loss long before mAP drops.
   plateau: { metric: 'momentMap', patience: 15 },
   learning: {
-    ending: () => 'linear',
-    targetSize: ({ outputs, grid }) => targetNumbers(outputs - 2) * gridOf(grid).width,
-    addTarget: (row, label, { grid }) => addMoments(row, label, grid as GridSize),
-    losses: (ops, batch, { gamma = 2 }) => lossesOfMoments(ops, batch, Number(gamma)),
+    outputActivation: () => 'linear',
+    targetSize: ({ outputs, grid }) => targetChannels(outputs - 2) * gridOf(grid).width,
+    addTarget: (row, label, { grid }) => addSegmentTargets(row, label, grid as GridSize),
+    losses: (ops, batch, { gamma = 2 }) => actionDetectionLosses(ops, batch, Number(gamma)),
   },
   evaluation: detectionEvaluation({
     noun: 'action',
-    ...byBoxes({ edges: 2, objectsIn: momentsIn, overlaps }),
-    shownMin,
-    figures: (precisions) => ({
-      momentMap: meanPrecision(precisions.flatMap((one) => one.filter((_, place) => place % 2 === 0))),
-      map50: meanPrecision(precisions.map((one) => one[overlaps.indexOf(0.5)] as number)),
+    ...boxIouMatching({ edges: 2, decode: decodeSegments, iouThresholds }),
+    defaultConfidenceThreshold,
+    metrics: (precisions) => ({
+      momentMap: meanPrecision(precisions.flatMap((one) => one.filter((_, index) => index % 2 === 0))),
+      map50: meanPrecision(precisions.map((one) => one[iouThresholds.indexOf(0.5)] as number)),
     }),
   }),
-  answers: {
+  predictions: {
     output: 'the class logits at each time step, and the distances to the start and end of the action',
     headings: [
       ['action', ''],
       ['score', ''],
     ],
-    answer(sample, outputs, names, seen) {
+    format(sample, outputs, names, context) {
       if (!outputs.every(Number.isFinite))
         throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
-      const found = foundIn(outputs, seen as Seen).map(({ label, score, start, end }) => {
+      const found = predictedSegments(outputs, context as PredictionContext).map(({ label, score, start, end }) => {
         return { class: names[label] as string, score, start, end };
       });
       return {
@@ -88,9 +88,12 @@ export const moments: Objective<Boxes> = {
  * Returns the segments above the confidence threshold, in seconds and sorted by start. They are clipped because the
  * last window may extend past the end of the video.
  */
-function foundIn(outputs: Float32Array, { grid, size, placement, scoreMin = shownMin }: Seen) {
+function predictedSegments(
+  outputs: Float32Array,
+  { grid, size, placement, scoreMin = defaultConfidenceThreshold }: PredictionContext,
+) {
   const seconds = (share: number): number => Math.round(100 * Math.min(size.width, share * placement.width)) / 100;
-  return momentsIn(outputs, gridOf(grid), true)
+  return decodeSegments(outputs, gridOf(grid), true)
     .filter(({ score }) => score >= scoreMin)
     .map(({ label, score, box: [start, , length] }) => {
       return { label, score, start: seconds(start), end: seconds(start + length) };

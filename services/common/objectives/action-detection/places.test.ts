@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { assertNear } from '../../testing/assert-near.ts';
-import { moments } from './moments.ts';
-import { addMoments, momentsIn, scoreShift, targetNumbers, usualDistance } from './places.ts';
+import { actionDetection } from './moments.ts';
+import { addSegmentTargets, baseDistance, decodeSegments, priorBias, targetChannels } from './places.ts';
 
 const classes = 3;
 const grid = { height: 1, width: 64 };
@@ -17,11 +17,11 @@ interface Told {
 
 /** A target for a video of 32 windows, with two time steps each. */
 function targetOf(told: readonly Told[]): Float32Array {
-  const row = new Float32Array(targetNumbers(classes) * grid.width);
+  const row = new Float32Array(targetChannels(classes) * grid.width);
   const boxes = told.map(({ label, start, end, isIgnored = false }) => {
     return { label, isIgnored, edges: [start, 0, end, 1] as const };
   });
-  addMoments(row, { kind: 'boxes', width: 32, height: 1, boxes }, grid);
+  addSegmentTargets(row, { kind: 'boxes', width: 32, height: 1, boxes }, grid);
   return row;
 }
 
@@ -32,7 +32,7 @@ function learned(target: Float32Array): Float32Array {
     const own = target.subarray(place * (classes + 4), (place + 1) * (classes + 4));
     for (let label = 0; label < classes; label++) answer[place * (classes + 2) + label] = own[label] === 1 ? 12 : -12;
     for (const i of [0, 1])
-      answer[place * (classes + 2) + classes + i] = Math.log((own[classes + i] as number) / usualDistance);
+      answer[place * (classes + 2) + classes + i] = Math.log((own[classes + i] as number) / baseDistance);
   }
   return answer;
 }
@@ -57,7 +57,7 @@ const apart = fc
 test('a perfect output decodes to the labeled segments', () => {
   fc.assert(
     fc.property(apart, (told) => {
-      const found = momentsIn(learned(targetOf(told)), grid, true)
+      const found = decodeSegments(learned(targetOf(told)), grid, true)
         .filter(({ score }) => score > 0.5)
         .map(({ label, box: [start, , length] }) =>
           [label, 32 * start, 32 * (start + length)].map((one) => Number(one.toFixed(3))),
@@ -89,14 +89,14 @@ test('the number of segments in a long video is not capped', () => {
   const [count, places] = [5000, 8];
   const answer = new Float32Array((classes + 2) * count * places).fill(-12);
   for (let moment = 0; moment < count; moment++) answer.set([12, -12, -12, -1, -1], moment * places * (classes + 2));
-  assert.equal(momentsIn(answer, { height: 1, width: count * places }, true).length, count);
+  assert.equal(decodeSegments(answer, { height: 1, width: count * places }, true).length, count);
 });
 
 test('predictions list the segments in time order', () => {
   const outputs = new Float32Array(5 * 20).fill(-12);
   const tell = (place: number, label: number, score: number): void => {
-    outputs[place * 5 + label] = scoreShift + Math.log(score / (1 - score));
-    outputs.fill(Math.log(2 / usualDistance), place * 5 + 3, place * 5 + 5);
+    outputs[place * 5 + label] = priorBias + Math.log(score / (1 - score));
+    outputs.fill(Math.log(2 / baseDistance), place * 5 + 3, place * 5 + 5);
   };
   tell(15, 0, 0.9);
   tell(4, 2, 0.6);
@@ -104,7 +104,7 @@ test('predictions list the segments in time order', () => {
   // The windows cover 4000 s, which extends past the end of the video.
   const [size, placement] = [3500, 4000].map((width) => ({ width, height: 1 }));
   const seen = { grid: { height: 1, width: 20 }, size, outputs: 5, placement } as never;
-  const { shown, fields } = moments.answers.answer('match.mp4', outputs, ['jump', 'run', 'turn'], seen);
+  const { shown, fields } = actionDetection.predictions.format('match.mp4', outputs, ['jump', 'run', 'turn'], seen);
   assert.deepEqual(shown, [
     ['8:20.0 to 21:40.0 turn', '0.60'],
     ['45:00.0 to 58:20.0 jump', '0.90'],
@@ -139,11 +139,11 @@ test('a segment between two step centers is assigned to the step that contains i
 });
 
 test('times are rounded to hundredths, and a segment past the end of the video is dropped', () => {
-  const own = Math.log(0.5 / usualDistance);
-  const outputs = Float32Array.from([scoreShift, -12, 12].flatMap((logit) => [logit, own, own]));
+  const own = Math.log(0.5 / baseDistance);
+  const outputs = Float32Array.from([priorBias, -12, 12].flatMap((logit) => [logit, own, own]));
   const [size, placement] = [13, 20].map((width) => ({ width, height: 1 }));
   const seen = { grid: { height: 1, width: 3 }, size, placement, scoreMin: 0.5 } as never;
-  const answer = moments.answers.answer('a.mp4', outputs, ['jump'], seen);
+  const answer = actionDetection.predictions.format('a.mp4', outputs, ['jump'], seen);
   const expected = [{ class: 'jump', score: 0.5, start: 0, end: 6.67 }];
   assert.deepEqual([answer.fields, answer.moments], [{ moments: expected }, expected]);
 });

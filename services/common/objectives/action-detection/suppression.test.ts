@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { type Candidate, scoreMin, suppressed } from './suppression.ts';
+import { type Candidate, scoreMin, softNms } from './suppression.ts';
 
 /** Reference Soft-NMS, as published: repeatedly takes the global maximum. */
 function slowly(candidates: readonly Candidate[], isOneThing: boolean): Candidate[] {
@@ -35,7 +35,7 @@ test('local Soft-NMS equals the all-pairs reference', () => {
   const rounded = (all: readonly Candidate[]) => all.map((one) => ({ ...one, score: one.score.toFixed(9) }));
   fc.assert(
     fc.property(candidates, fc.boolean(), (all, isOneThing) => {
-      assert.deepEqual(rounded(suppressed(all, isOneThing)), rounded(slowly(all, isOneThing)));
+      assert.deepEqual(rounded(softNms(all, isOneThing)), rounded(slowly(all, isOneThing)));
     }),
     { seed: 5, numRuns: 200 },
   );

@@ -14,59 +14,59 @@ export const scoreMin = 0.02;
 const sigma = 0.3;
 
 /**
- * Returns the surviving segments with their decayed scores, in descending order. With `isOneThing`, segments of
+ * Returns the surviving segments with their decayed scores, in descending order. With `isClassAgnostic`, segments of
  * different classes also suppress each other.
  */
-export function suppressed(candidates: readonly Candidate[], isOneThing: boolean): Candidate[] {
+export function softNms(candidates: readonly Candidate[], isClassAgnostic: boolean): Candidate[] {
   const all = candidates.toSorted((a, b) => a.start - b.start);
   const scores = Float64Array.from(all, ({ score }) => score);
-  const rivalsOf = rivalsIn(all, isOneThing);
-  const scoreOf = (place: number): number => scores[place] as number;
-  const isLeft = (place: number): boolean => scoreOf(place) >= scoreMin;
+  const neighborsOf = overlapFinder(all, isClassAgnostic);
+  const scoreOf = (index: number): number => scores[index] as number;
+  const isLeft = (index: number): boolean => scoreOf(index) >= scoreMin;
   const kept: Candidate[] = [];
   // A segment that outscores all overlapping segments has its final score, regardless of the rest of the video.
   const waiting = [...all.keys()].reverse();
-  for (let place = waiting.at(-1); place !== undefined; place = waiting.at(-1)) {
-    if (!isLeft(place)) {
+  for (let index = waiting.at(-1); index !== undefined; index = waiting.at(-1)) {
+    if (!isLeft(index)) {
       waiting.pop();
       continue;
     }
-    const rivals = rivalsOf(place).filter(isLeft);
-    const surest = rivals.reduce((best, one) => (scoreOf(one) > scoreOf(best) ? one : best));
-    if (surest !== place) {
-      waiting.push(surest);
+    const neighbors = neighborsOf(index).filter(isLeft);
+    const mostConfident = neighbors.reduce((best, one) => (scoreOf(one) > scoreOf(best) ? one : best));
+    if (mostConfident !== index) {
+      waiting.push(mostConfident);
       continue;
     }
-    const best = all[place] as Candidate;
-    kept.push({ ...best, score: scoreOf(place) });
-    for (const rival of rivals) {
-      scores[rival] = scoreOf(rival) * Math.exp(-(shareOf(all[rival] as Candidate, best) ** 2) / sigma);
+    const best = all[index] as Candidate;
+    kept.push({ ...best, score: scoreOf(index) });
+    for (const neighbor of neighbors) {
+      scores[neighbor] = scoreOf(neighbor) * Math.exp(-(temporalIou(all[neighbor] as Candidate, best) ** 2) / sigma);
     }
-    scores[place] = 0;
+    scores[index] = 0;
   }
   return kept.sort((a, b) => b.score - a.score || a.start - b.start);
 }
 
 /** Returns a function that lists the indices of a segment and those overlapping it. `all` is sorted by start. */
-function rivalsIn(all: readonly Candidate[], isOneThing: boolean): (place: number) => number[] {
+function overlapFinder(all: readonly Candidate[], isClassAgnostic: boolean): (index: number) => number[] {
   let latest = Number.NEGATIVE_INFINITY;
   const latestEnds = all.map(({ end }) => {
     latest = Math.max(latest, end);
     return latest;
   });
-  return (place) => {
-    const { label, start, end } = all[place] as Candidate;
-    let at = place;
+  return (index) => {
+    const { label, start, end } = all[index] as Candidate;
+    let at = index;
     while (at > 0 && (latestEnds[at - 1] as number) > start) at -= 1;
-    const rivals: number[] = [];
-    for (let one = all[at]; one && (at <= place || one.start < end); one = all[++at]) {
-      if (at === place || (one.end > start && (isOneThing || one.label === label))) rivals.push(at);
+    const neighbors: number[] = [];
+    for (let one = all[at]; one && (at <= index || one.start < end); one = all[++at]) {
+      if (at === index || (one.end > start && (isClassAgnostic || one.label === label))) neighbors.push(at);
     }
-    return rivals;
+    return neighbors;
   };
 }
 
-function shareOf(one: Candidate, other: Candidate): number {
+function temporalIou(one: Candidate, other: Candidate): number {
   const both = Math.min(one.end, other.end) - Math.max(one.start, other.start);
   return both <= 0 ? 0 : both / (Math.max(one.end, other.end) - Math.min(one.start, other.start));
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
-import { reply } from './reply.ts';
+import { chat } from './reply.ts';
 
 const network = { outputs: 50, scale };
 const learning = (...classes: number[]) =>
@@ -13,21 +13,21 @@ const answers = [
 ];
 
 test('perplexity covers all target tokens, and is 1 without any', () => {
-  const metricsOf = (given: typeof answers) => evaluated(reply, network, given).metrics;
+  const metricsOf = (given: typeof answers) => evaluated(chat, network, given).metrics;
   assert.deepEqual(metricsOf(answers), { loss: 2, perplexity: Math.exp(2), nextTokens: 3.5 / 4, count: 2 });
   assert.deepEqual(metricsOf([]), { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
 });
 
 test('retains the replies with the highest loss, for the test set only', () => {
-  assert.deepEqual(evaluated(reply, network, answers).details([], { ids: ['a'] }).worstMistakes, [
+  assert.deepEqual(evaluated(chat, network, answers).details([], { ids: ['a'] }).worstMistakes, [
     { id: 'sample 1', figures: { perplexity: Math.exp(5), nextTokens: 0.5 } },
     { id: 'a', figures: { perplexity: Math.exp(1), nextTokens: 1 } },
   ]);
-  assert.deepEqual(evaluated(reply, { ...network, isTest: false }, answers).sums.kept, {});
+  assert.deepEqual(evaluated(chat, { ...network, isTest: false }, answers).sums.kept, {});
 });
 
 test('a NaN output is reported with its sample', () => {
-  assert.throws(() => evaluated(reply, network, [...answers, { label: learning(0, 1), outputs: [Number.NaN] }]), {
+  assert.throws(() => evaluated(chat, network, [...answers, { label: learning(0, 1), outputs: [Number.NaN] }]), {
     code: 'NonFinite',
     message: 'the output for sample 2 is NaN',
   });

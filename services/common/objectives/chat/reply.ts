@@ -6,27 +6,27 @@ import { ThawError } from '../../errors/thaw-error.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Mask } from '../label.ts';
-import { foretelling, nextToken } from '../language-modeling/next-token.ts';
-import type { AskedPlaces, Objective, Truth } from '../objective.ts';
+import { languageModeling, nextTokenLearning } from '../language-modeling/next-token.ts';
+import type { GroundTruth, LossPositions, Objective } from '../objective.ts';
 
-export const reply: Objective<Mask> = {
+export const chat: Objective<Mask> = {
   labels: 'replies',
-  losses: nextToken.losses,
-  metrics: nextToken.metrics,
-  output: nextToken.output,
+  losses: languageModeling.losses,
+  metrics: languageModeling.metrics,
+  output: languageModeling.output,
   learning: {
-    ...foretelling({ tokens: nextOfAsked, mean: meanOfLearned }),
+    ...nextTokenLearning({ tokens: targetTokens, mean: maskedMean }),
     // A token is predicted at the preceding position.
-    askedPlaces: ({ classes }) => Array.from(classes.keys()).filter((place) => classes[place + 1] === 1),
+    lossPositions: ({ classes }) => Array.from(classes.keys()).filter((position) => classes[position + 1] === 1),
     // Weight each sequence by its target count, so that all tokens count equally.
-    weightOf: learnedIn,
+    weightOf: targetTokenCount,
   },
   evaluation: {
-    ...nextToken.evaluation,
-    counting: ({ isTest }) => ({
+    ...languageModeling.evaluation,
+    accumulator: ({ isTest }) => ({
       add(part, { sample, label, loss, outputs: [right = Number.NaN] }) {
         if (Number.isNaN(right)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
-        const tokens = learnedIn(label);
+        const tokens = targetTokenCount(label);
         part.add('tokens', tokens);
         part.add('tokenLoss', tokens * loss);
         part.add('nextTokens', tokens * right);
@@ -41,21 +41,21 @@ export const reply: Objective<Mask> = {
       return { loss, perplexity: Math.exp(loss), nextTokens: mean('nextTokens'), count };
     },
   },
-  answers: nextToken.answers,
+  predictions: languageModeling.predictions,
 };
 
-function learnedIn({ classes }: Mask): number {
+function targetTokenCount({ classes }: Mask): number {
   return classes.reduce((sum, one) => sum + one, 0);
 }
 
 /** Returns the target token for each selected position. */
-function nextOfAsked(ops: Ops, { targets, asked }: Truth): tf.Tensor1D {
-  const after = ops.add((asked as AskedPlaces).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
+function targetTokens(ops: Ops, { targets, asked }: GroundTruth): tf.Tensor1D {
+  const after = ops.add((asked as LossPositions).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
   return ops.cast(ops.gather(ops.reshape(targets, [-1]), after), 'int32') as tf.Tensor1D;
 }
 
 /** Returns the mean over target tokens: [samples]. */
-function meanOfLearned(ops: Ops, values: tf.Tensor, { asked }: Truth): tf.Tensor {
-  const { count } = asked as AskedPlaces;
+function maskedMean(ops: Ops, values: tf.Tensor, { asked }: GroundTruth): tf.Tensor {
+  const { count } = asked as LossPositions;
   return ops.div(ops.sum(ops.mul(ops.reshape(values, count.shape), count), 1), ops.maximum(ops.sum(count, 1), 1));
 }

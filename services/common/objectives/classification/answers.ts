@@ -2,17 +2,17 @@
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { shareText } from '../../text/number-text.ts';
-import type { Answers } from '../objective.ts';
-import { doubtOfClasses } from '../suggestion.ts';
+import type { PredictionFormat } from '../objective.ts';
+import { marginUncertainty } from '../suggestion.ts';
 import { argmax } from './argmax.ts';
 
-export const classAnswers: Answers = {
+export const classPredictions: PredictionFormat = {
   output: 'one probability per class, in the order of `labels.json`',
   headings: [
     ['label', 'prob.'],
     ['next', ''],
   ],
-  answer(sample, outputs, names) {
+  format(sample, outputs, names) {
     const all = names.map((label, i) => ({ label, probability: outputs[i] as number }));
     const wrong = all.find(({ probability }) => !Number.isFinite(probability));
     if (wrong) {
@@ -29,6 +29,6 @@ export const classAnswers: Answers = {
   suggest(outputs, names) {
     const best = argmax(outputs);
     const label = { kind: 'classes', name: names[best] as string, score: outputs[best] as number } as const;
-    return { doubt: doubtOfClasses(outputs), label };
+    return { doubt: marginUncertainty(outputs), label };
   },
 };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPlan, aStage, Play } from '@thaw/coordinator/testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { type EvaluationSums, sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
-import { calibrationFigures, calibrationOf, worstMistakes } from './calibration-and-mistakes.ts';
-import { countAnswer } from './tally.ts';
+import { calibrationMetrics, calibrationOf, worstMistakes } from './calibration-and-mistakes.ts';
+import { countPrediction } from './tally.ts';
 
 /**
  * The sums that a trainer counts for samples of two classes. `probabilities`: those of the first class, which is the
@@ -14,7 +14,7 @@ function counted(probabilities: readonly number[], temperatures: readonly number
   const tally = newTally();
   for (const [sample, probability] of probabilities.entries()) {
     const answer = { sample, truth: 0, probabilities: Float32Array.of(probability, 1 - probability) };
-    countAnswer(tally, answer, { temperatures, isTest: true });
+    countPrediction(tally, answer, { temperatures, isTest: true });
   }
   const part = { part: 0, count: probabilities.length, badSamples: 0, ...tally.totals() };
   return sumEvaluated([{ parts: [part], counts: {} }]);
@@ -26,7 +26,7 @@ it('reports accuracy per confidence bin', () => {
   assert.deepEqual(calibration[7], { count: 3, correct: 2, confidence: 0.75 });
   assert.deepEqual(calibration[9], { count: 1, correct: 1, confidence: 1 });
   assert.deepEqual(calibration[0], { count: 0, correct: 0, confidence: 0 });
-  assert.deepEqual(calibrationFigures(calibration), { sure: 0.8125, right: 0.75, error: 0.0625 });
+  assert.deepEqual(calibrationMetrics(calibration), { sure: 0.8125, right: 0.75, error: 0.0625 });
 });
 
 it('reports calibrated bins only if there is a temperature', () => {
@@ -46,15 +46,15 @@ it('lists the most confident errors first', () => {
 });
 
 it('is collected on the test set for the report, and changes no metric', () => {
-  const play = () => new Play(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1);
+  const play = () => new JobDriver(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1);
   const tested = play();
-  while (tested.kind() !== 'evaluate' || tested.work('evaluate').split !== 'test') tested.answer([5]);
+  while (tested.kind() !== 'evaluate' || tested.work('evaluate').split !== 'test') tested.reportAll([5]);
   const [[from, report] = assert.fail('no report')] = tested.reports([5]);
   const samples = [{ sample: 3, rank: 0.9, about: { truth: 0, prediction: 1 } }];
   const parts = (report.evaluated?.parts ?? []).map((part) => ({ ...part, kept: { mistakes: { samples } } }));
   const evaluated = { parts, counts: report.evaluated?.counts ?? {} };
-  tested.tell({ kind: 'report', from, report: { ...report, evaluated } });
-  assert.deepEqual(tested.state.test, play().playOn([5]).state.test);
+  tested.dispatch({ kind: 'report', from, report: { ...report, evaluated } });
+  assert.deepEqual(tested.state.test, play().runToEnd([5]).state.test);
   const { testSums } = tested.state.pending;
   assert.ok(testSums);
   assert.deepEqual(

@@ -4,9 +4,9 @@
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { denseOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
-import type { CalibrationCell } from '../../results/report.ts';
+import type { CalibrationBin } from '../../results/report.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import { confidenceCells } from './confidence-cells.ts';
+import { confidenceBins } from './confidence-cells.ts';
 
 export interface Mistake {
   /** The sample's index in the split. */
@@ -21,9 +21,9 @@ export interface Mistake {
 export function calibrationOf(
   { count: samples, counts }: EvaluationSums,
   name: 'confidence' | 'temperedConfidence',
-): CalibrationCell[] {
+): CalibrationBin[] {
   if (samples > 0 && !counts[name]) return [];
-  const column = (of: string): Float64Array => denseOf(counts[of] ?? noCounts, confidenceCells);
+  const column = (of: string): Float64Array => denseOf(counts[of] ?? noCounts, confidenceBins);
   const [all, right, sums] = [column(name), column(`${name}Right`), column(`${name}Sum`)];
   return Array.from(all, (count, cell) => ({
     count,
@@ -45,10 +45,9 @@ export function worstMistakes({ kept }: EvaluationSums): Mistake[] {
 /**
  * Returns mean confidence, accuracy and expected calibration error (ECE; Guo et al. 2017). All are NaN without samples.
  */
-export function calibrationFigures(cells: readonly CalibrationCell[]): { sure: number; right: number; error: number } {
+export function calibrationMetrics(cells: readonly CalibrationBin[]): { sure: number; right: number; error: number } {
   const count = cells.reduce((sum, cell) => sum + cell.count, 0);
-  const over = (of: (cell: CalibrationCell) => number): number =>
-    cells.reduce((sum, cell) => sum + of(cell), 0) / count;
+  const over = (of: (cell: CalibrationBin) => number): number => cells.reduce((sum, cell) => sum + of(cell), 0) / count;
   return {
     sure: over((cell) => cell.confidence * cell.count),
     right: over(({ correct }) => correct),

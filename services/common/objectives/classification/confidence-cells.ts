@@ -1,7 +1,7 @@
 // Groups predictions into ten equal-width bins by the predicted class's probability.
 
-export const confidenceCells = 10;
+export const confidenceBins = 10;
 
-export function confidenceCell(probability: number): number {
-  return Math.min(confidenceCells - 1, Math.floor(probability * confidenceCells));
+export function confidenceBin(probability: number): number {
+  return Math.min(confidenceBins - 1, Math.floor(probability * confidenceBins));
 }

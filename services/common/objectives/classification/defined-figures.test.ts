@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { definedOfClass } from './defined-figures.ts';
+import { withUndefinedAsNaN } from './defined-figures.ts';
 
 const none = Number.NaN;
 const zero = { precision: 0, recall: 0, f1: 0 };
@@ -11,6 +11,6 @@ for (const [what, support, predicted, figures] of [
   ['that was always missed', 2, 2, zero],
 ] as const) {
   it(`shows the defined metrics of a class ${what}`, () => {
-    assert.deepEqual(definedOfClass({ ...zero, support, predicted }), figures);
+    assert.deepEqual(withUndefinedAsNaN({ ...zero, support, predicted }), figures);
   });
 }

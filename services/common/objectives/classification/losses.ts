@@ -12,10 +12,10 @@ import type { Batch } from '../objective.ts';
 import { probabilityFloor } from './temperature.ts';
 
 const smoothing = (meaning: string) => ({ labelSmoothing: fraction(meaning).default(0) });
-const evenly = 'Label smoothing: the fraction of the target that is spread uniformly over all classes.';
+const uniformSmoothing = 'Label smoothing: the fraction of the target that is spread uniformly over all classes.';
 
 export const classLosses = {
-  crossEntropy: z.strictObject(smoothing(evenly)).describe('Categorical cross-entropy, on softmax outputs.'),
+  crossEntropy: z.strictObject(smoothing(uniformSmoothing)).describe('Categorical cross-entropy, on softmax outputs.'),
   binaryCrossEntropy: z
     .strictObject(smoothing('Label smoothing: the fraction by which each target moves toward 0.5.'))
     .describe(
@@ -26,7 +26,7 @@ export const classLosses = {
     .strictObject({
       gamma: notNegative('Focal-loss gamma. Higher values down-weight easy examples.').default(2),
       alpha: positive('Focal-loss alpha: a constant factor on the loss.').default(0.25),
-      ...smoothing(evenly),
+      ...smoothing(uniformSmoothing),
     })
     .describe('Categorical focal cross-entropy, on softmax outputs.'),
   ...errorLosses,
@@ -40,14 +40,14 @@ export type ClassLoss =
 export const plainCrossEntropy = { kind: 'crossEntropy', labelSmoothing: 0 } as const satisfies ClassLoss;
 
 /** Returns the output activation that matches the loss. */
-export function classEnding({ kind }: ClassLoss): 'softmax' | 'sigmoid' {
+export function classActivation({ kind }: ClassLoss): 'softmax' | 'sigmoid' {
   return kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
 }
 
 /** Inverts the output activation. Probabilities of 0 and 1 map to finite logits. */
 export function logitsOfClasses(probabilities: Float32Array, loss: ClassLoss): Float32Array {
   const log = (probability: number): number => Math.log(Math.max(probability, probabilityFloor));
-  if (classEnding(loss) === 'softmax') return probabilities.map(log);
+  if (classActivation(loss) === 'softmax') return probabilities.map(log);
   return probabilities.map((probability) => log(probability) - log(Math.max(1 - probability, belowOne)));
 }
 

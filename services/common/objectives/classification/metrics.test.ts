@@ -6,7 +6,7 @@ import { sparseOf } from '../../evaluation/sparse-counts.ts';
 import { addTotals, newTally } from '../../evaluation/totals.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import { metricsOf, perClassMetrics } from './metrics.ts';
-import { countAnswer } from './tally.ts';
+import { countPrediction } from './tally.ts';
 
 function sumsOf(confusion: readonly number[], sums: EvaluationSums['sums'] = {}): EvaluationSums {
   const count = confusion.reduce((sum, samples) => sum + samples, 0);
@@ -17,7 +17,7 @@ function countedBy(answers: readonly { readonly truth: number; readonly guess: n
   const tally = newTally();
   for (const [sample, { truth, guess }] of answers.entries()) {
     const probabilities = Float32Array.from({ length: 4 }, (_, label) => (label === guess ? 0.7 : 0.1));
-    countAnswer(tally, { sample, truth, probabilities }, { temperatures: [], isTest: false });
+    countPrediction(tally, { sample, truth, probabilities }, { temperatures: [], isTest: false });
   }
   return { ...tally.totals(), count: answers.length, badSamples: 0 };
 }

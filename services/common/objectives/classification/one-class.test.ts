@@ -6,12 +6,13 @@ import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { logitsOfClasses } from './losses.ts';
 import { crossEntropies } from './metrics.ts';
-import { oneClass } from './one-class.ts';
+import { classification } from './one-class.ts';
 import { storedCalibrationSchema } from './stored-calibration.ts';
 
 test('top-5 ranks by probability, with ties going to the lower index', () => {
   const outputs = [0.1, 0.3, 0.05, 0.1, 0.2, 0.1, 0.15];
-  const isAmong = (label: number) => evaluated(oneClass, { outputs: 7, scale }, [{ label, outputs }]).metrics.top5;
+  const isAmong = (label: number) =>
+    evaluated(classification, { outputs: 7, scale }, [{ label, outputs }]).metrics.top5;
   assert.deepEqual([0, 1, 2, 3, 4, 5, 6].map(isAmong), [1, 1, 0, 1, 1, 0, 1]);
 });
 
@@ -20,7 +21,7 @@ test('the area under the curve comes from the scores of all samples', () => {
     label: i < 2 ? 0 : 1,
     outputs: [1 - ofSecond, ofSecond],
   }));
-  const { metrics, problem, details } = evaluated(oneClass, { outputs: 2, scale }, answers);
+  const { metrics, problem, details } = evaluated(classification, { outputs: 2, scale }, answers);
   // Three of the four pairs are in the right order.
   assert.deepEqual([metrics.auc, problem], [0.75, null]);
   const { worstMistakes } = details(['cat', 'dog'], { ids: ['a', 'b'] });
@@ -33,7 +34,7 @@ test('the area under the curve comes from the scores of all samples', () => {
 test('the cross-entropy is summed at each temperature that is asked for', () => {
   const network = { outputs: 2, scale, temperatures: [1, 2] };
   const { sums } = evaluated(
-    oneClass,
+    classification,
     network,
     [0, 1].map((label) => ({ label, outputs: [0.2, 0.8] })),
   );
@@ -52,7 +53,7 @@ test('probabilities become the logits of their activation, which stay finite at 
 });
 
 test('errors and confidences are collected only for the test set', () => {
-  const { sums } = evaluated(oneClass, { outputs: 2, scale, isTest: false }, [{ label: 0, outputs: [0.2, 0.8] }]);
+  const { sums } = evaluated(classification, { outputs: 2, scale, isTest: false }, [{ label: 0, outputs: [0.2, 0.8] }]);
   assert.deepEqual(
     [sums.kept, Object.keys(sums.counts).sort()],
     [{}, ['confusion', 'negativeScores', 'positiveScores']],

@@ -1,15 +1,15 @@
 // Single-label classification of images, videos and texts.
 
 import type { Objective } from '../objective.ts';
-import { classAnswers } from './answers.ts';
+import { classPredictions } from './answers.ts';
 import { argmax } from './argmax.ts';
-import { type ClassLoss, classEnding, classLosses, logitsOfClasses, lossesOfClasses } from './losses.ts';
+import { type ClassLoss, classActivation, classLosses, logitsOfClasses, lossesOfClasses } from './losses.ts';
 import { metricsOf } from './metrics.ts';
 import { classesProblem } from './problems.ts';
-import { classCounting } from './tally.ts';
+import { classAccumulator } from './tally.ts';
 import { classDetails } from './test-details.ts';
 
-export const oneClass: Objective<number> = {
+export const classification: Objective<number> = {
   labels: 'classes',
   losses: classLosses,
   metrics: {
@@ -20,22 +20,22 @@ export const oneClass: Objective<number> = {
     top5: { title: 'top 5', about: 'true class in the top five', better: 'more', shown: 'percent', isOptional: true },
   },
   output: ({ names }, loss) => [
-    { kind: 'dense', units: names.length, activation: classEnding(loss as ClassLoss), useBias: true },
+    { kind: 'dense', units: names.length, activation: classActivation(loss as ClassLoss), useBias: true },
   ],
   learning: {
-    ending: classEnding,
+    outputActivation: classActivation,
     addTarget(row, label, { share }) {
       row[label] = (row[label] as number) + share;
     },
     losses: lossesOfClasses,
     logitsOf: logitsOfClasses,
-    isRight: (logits, label) => argmax(logits) === label,
+    isCorrect: (logits, label) => argmax(logits) === label,
   },
   evaluation: {
-    counting: classCounting,
+    accumulator: classAccumulator,
     problem: classesProblem,
     metrics: (sums, { outputs }) => metricsOf(sums, outputs),
     details: classDetails,
   },
-  answers: classAnswers,
+  predictions: classPredictions,
 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { aPlan, aStage, Play, someEvaluated } from '@thaw/coordinator/testing/builders.ts';
+import { aPlan, aStage, JobDriver, someEvaluated } from '@thaw/coordinator/testing/builders.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { sparseOf } from '../../evaluation/sparse-counts.ts';
@@ -104,12 +104,12 @@ describe('invalid totals', () => {
   });
 
   it('stops the job and names the trainer', () => {
-    const play = new Play(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1).answer();
+    const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1).reportAll();
     const [[from, report] = assert.fail('no report')] = play.reports();
     const { parts = [], counts = {} } = report.evaluated ?? {};
     const kept = { mistakes: { samples: [{ ...mistake, sample: 20 }] } };
     const evaluated = { parts: parts.map((part) => ({ ...part, kept })), counts };
-    play.tell({ kind: 'report', from, report: { ...report, evaluated } });
+    play.dispatch({ kind: 'report', from, report: { ...report, evaluated } });
     assert.equal(play.state.failure?.code, 'ProtocolViolation');
     assert.match(play.state.failure?.message ?? '', /^trainer-0 reported part 0, .*invalid sample/);
   });

@@ -4,10 +4,10 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import type { KeptSample__Output } from '@thaw/proto/gen/thaw/v1/KeptSample.ts';
 import { denseOf, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
-import { keptProblem, noCounts } from '../../evaluation/totals.ts';
+import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Expected } from '../objective.ts';
-import { confidenceCells } from './confidence-cells.ts';
+import { confidenceBins } from './confidence-cells.ts';
 import { scoreBins } from './score-bins.ts';
 
 /** The first problem; null when nothing is wrong. */
@@ -32,7 +32,7 @@ function partProblem({ count, sums, counts, kept }: EvaluatedPart__Output, expec
   const topFive = (sums.topFive ?? 0) / fixedPointScale;
   if (topFive > count) return `has ${topFive} of ${count} samples correct in the top five`;
   const mistakes = kept.mistakes?.samples ?? [];
-  const kind = keptProblem(mistakes, samples);
+  const kind = retainedSamplesProblem(mistakes, samples);
   if (kind) return `lists errors with ${kind}`;
   const odd = mistakes.find((mistake) => !isMistake(mistake, classes));
   if (odd) return `lists an invalid error: ${JSON.stringify(odd)}`;
@@ -43,11 +43,11 @@ function partProblem({ count, sums, counts, kept }: EvaluatedPart__Output, expec
 function confidencesProblem(name: string, counts: EvaluatedPart__Output['counts'], count: number): string | null {
   const [all, right] = [counts[name], counts[`${name}Right`] ?? noCounts];
   if (!all) return null;
-  const problem = sparseProblem(all, confidenceCells) ?? sparseProblem(right, confidenceCells);
+  const problem = sparseProblem(all, confidenceBins) ?? sparseProblem(right, confidenceBins);
   if (problem) return `has confidences with ${problem}`;
   const counted = totalOf(all);
   if (counted !== count) return `has ${counted} confidences; expected ${count}, one per sample`;
-  const dense = denseOf(all, confidenceCells);
+  const dense = denseOf(all, confidenceBins);
   const hasMore = right.cells.some((cell, i) => (right.counts[i] as number) > (dense[cell] as number));
   return hasMore ? 'has a confidence bin with more correct predictions than samples' : null;
 }

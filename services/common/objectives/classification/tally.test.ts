@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { denseOf } from '../../evaluation/sparse-counts.ts';
 import { newTally, type Totals } from '../../evaluation/totals.ts';
-import { type Answer, countAnswer } from './tally.ts';
+import { type ClassifiedSample, countPrediction } from './tally.ts';
 
 /** Few distinct probabilities, including bin edges, so that ties are frequent. */
 const probability = fc.constantFrom(0, 0.05, 0.1, 0.5, 0.7, 0.95, 1).map(Math.fround);
@@ -17,15 +17,15 @@ function answerOf({
   truth,
   prediction,
   probability: largest,
-}: { prediction: number; probability: number } & Omit<Answer, 'probabilities'>): Answer {
+}: { prediction: number; probability: number } & Omit<ClassifiedSample, 'probabilities'>): ClassifiedSample {
   const probabilities = new Float32Array(3).fill(largest - 0.01);
   probabilities[prediction] = largest;
   return { sample, truth, probabilities };
 }
 
-function tallied(all: readonly Answer[]): Totals {
+function tallied(all: readonly ClassifiedSample[]): Totals {
   const tally = newTally();
-  for (const one of all) countAnswer(tally, one, { temperatures: [], isTest: true });
+  for (const one of all) countPrediction(tally, one, { temperatures: [], isTest: true });
   return tally.totals();
 }
 

@@ -4,25 +4,25 @@
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tally } from '../../evaluation/totals.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { Asked, Counting } from '../objective.ts';
+import type { Accumulator, EvaluationRequest } from '../objective.ts';
 import { argmax } from './argmax.ts';
-import { confidenceCell } from './confidence-cells.ts';
+import { confidenceBin } from './confidence-cells.ts';
 import { scoreTally } from './score-tally.ts';
 import { atTemperature, lossesAt } from './temperature.ts';
 
 /** Creates a trainer's accumulator: totals per part, and score histograms over all of its parts. */
-export function classCounting({ outputs, temperatures, isTest }: Asked): Counting<number> {
+export function classAccumulator({ outputs, temperatures, isTest }: EvaluationRequest): Accumulator<number> {
   const scores = scoreTally(outputs);
   return {
     add(part, { sample, label: truth, outputs: probabilities }) {
-      countAnswer(part, { sample, truth, probabilities }, { temperatures, isTest });
+      countPrediction(part, { sample, truth, probabilities }, { temperatures, isTest });
       scores.add(probabilities, truth);
     },
     counts: () => ({ positiveScores: scores.positives, negativeScores: scores.negatives }),
   };
 }
 
-export interface Answer {
+export interface ClassifiedSample {
   /** The sample's index in the split. */
   readonly sample: number;
   readonly truth: number;
@@ -30,7 +30,7 @@ export interface Answer {
   readonly probabilities: Float32Array;
 }
 
-export interface Counted {
+export interface TallyOptions {
   /** Temperatures at which the cross-entropy is summed. */
   readonly temperatures: readonly number[];
   /**
@@ -41,8 +41,12 @@ export interface Counted {
 }
 
 /** Adds a prediction to the totals. Throws NonFinite if a probability is NaN. */
-export function countAnswer(tally: Tally, answer: Answer, { temperatures, isTest }: Counted): void {
-  const { truth, probabilities, sample } = answer;
+export function countPrediction(
+  tally: Tally,
+  classified: ClassifiedSample,
+  { temperatures, isTest }: TallyOptions,
+): void {
+  const { truth, probabilities, sample } = classified;
   const prediction = argmax(probabilities);
   tally.count('confusion', truth * probabilities.length + prediction);
   tally.add('topFive', rankOf(truth, probabilities) < 5 ? 1 : 0);
@@ -50,21 +54,21 @@ export function countAnswer(tally: Tally, answer: Answer, { temperatures, isTest
   if (!isTest) return;
   const probability = probabilities[prediction] as number;
   if (Number.isNaN(probability)) throw new ThawError('NonFinite', `the output for test sample ${sample} is NaN`);
-  const isRight = truth === prediction;
-  countConfidence(tally, 'confidence', probability, isRight);
+  const isCorrect = truth === prediction;
+  countConfidence(tally, 'confidence', probability, isCorrect);
   const [temperature] = temperatures;
   if (temperature !== undefined) {
     const tempered = atTemperature(probabilities, temperature)[prediction] as number;
-    countConfidence(tally, 'temperedConfidence', tempered, isRight);
+    countConfidence(tally, 'temperedConfidence', tempered, isCorrect);
   }
-  if (!isRight) tally.keep('mistakes', { sample, rank: probability, about: { truth, prediction } });
+  if (!isCorrect) tally.keep('mistakes', { sample, rank: probability, about: { truth, prediction } });
 }
 
 /** Updates a confidence bin's sample count, correct count and probability sum. */
-function countConfidence(tally: Tally, name: string, probability: number, isRight: boolean): void {
-  const cell = confidenceCell(probability);
+function countConfidence(tally: Tally, name: string, probability: number, isCorrect: boolean): void {
+  const cell = confidenceBin(probability);
   tally.count(name, cell);
-  tally.count(`${name}Right`, cell, isRight ? 1 : 0);
+  tally.count(`${name}Right`, cell, isCorrect ? 1 : 0);
   tally.count(`${name}Sum`, cell, Math.round(probability * fixedPointScale));
 }
 

@@ -3,30 +3,33 @@
 // touching instances (Hou et al., CVPR 2020), so an image may have any number of them.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { eachPiece, type Outline, pixelsOf } from '../../data/outline.ts';
+import { forEachColumnRun, type InstanceMask, maskArea } from '../../data/outline.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
-import type { Boxes, LabelledBox } from '../label.ts';
-import type { More, SplitBatch } from '../object-detection/beside-boxes.ts';
-import { boxErrors } from '../object-detection/losses.ts';
+import type { Boxes, LabeledBox } from '../label.ts';
+import type { ExtraChannels, SplitBatch } from '../object-detection/beside-boxes.ts';
+import { giouLosses } from '../object-detection/losses.ts';
 import type { GridSize } from '../objective.ts';
 
 /** The number of mask cells per grid cell, in each direction. */
-export const finer = 4;
+export const maskUpscale = 4;
 /** Outputs per mask cell: the foreground logit and four box distances, encoded as in the detector. */
 export const cellOutputs = 5;
 /** Targets per mask cell: the foreground fraction, its loss weight, four distances, and their loss weight. */
 const cellTargets = 7;
 
-export const cellNumbers: More = { outputs: finer ** 2 * cellOutputs, targets: finer ** 2 * cellTargets };
+export const maskChannels: ExtraChannels = {
+  outputs: maskUpscale ** 2 * cellOutputs,
+  targets: maskUpscale ** 2 * cellTargets,
+};
 
 /** Returns a mask cell's flat index. The mask cells of one grid cell are contiguous. */
 export function cellAt(column: number, row: number, { width }: GridSize): number {
-  const place = Math.floor(row / finer) * width + Math.floor(column / finer);
-  return (place * finer + (row % finer)) * finer + (column % finer);
+  const gridCell = Math.floor(row / maskUpscale) * width + Math.floor(column / maskUpscale);
+  return (gridCell * maskUpscale + (row % maskUpscale)) * maskUpscale + (column % maskUpscale);
 }
 
 /** Writes instance masks into a target of shape [grid cells, mask cells, 7]. */
-export function addCells(row: Float32Array, label: Boxes, grid: GridSize): void {
+export function addMaskTargets(row: Float32Array, label: Boxes, grid: GridSize): void {
   const cells = row.length / cellTargets;
   const [across, down] = [grid.width / label.width, grid.height / label.height];
   const learned = label.boxes.filter(({ isIgnored }) => !isIgnored);
@@ -35,7 +38,9 @@ export function addCells(row: Float32Array, label: Boxes, grid: GridSize): void 
   for (const crowd of label.boxes.filter(({ isIgnored }) => isIgnored))
     for (const { cell } of coveredBy(crowd, label, grid)) row[cell * cellTargets + 1] = 0;
   // Assign the smallest object last, so that it wins ties for shared cells.
-  for (const object of learned.sort((a, b) => pixelsOf(b.outline as Outline) - pixelsOf(a.outline as Outline))) {
+  for (const object of learned.sort(
+    (a, b) => maskArea(b.outline as InstanceMask) - maskArea(a.outline as InstanceMask),
+  )) {
     const covered = coveredBy(object, label, grid);
     const whole = covered.reduce((sum, { share }) => sum + share, 0);
     const [left, top, right, bottom] = object.edges;
@@ -64,11 +69,11 @@ interface Covered {
   readonly share: number;
 }
 
-function coveredBy({ outline }: LabelledBox, { width, height }: Boxes, grid: GridSize): Covered[] {
-  const [columns, rows] = [finer * grid.width, finer * grid.height];
+function coveredBy({ outline }: LabeledBox, { width, height }: Boxes, grid: GridSize): Covered[] {
+  const [columns, rows] = [maskUpscale * grid.width, maskUpscale * grid.height];
   const [across, down] = [columns / width, rows / height];
   const shares = new Map<number, number>();
-  eachPiece(outline as Outline, (x, top, bottom) => {
+  forEachColumnRun(outline as InstanceMask, (x, top, bottom) => {
     for (let column = Math.floor(x * across); column < Math.min(columns, (x + 1) * across); column++) {
       const wide = Math.min(column + 1, (x + 1) * across) - Math.max(column, x * across);
       for (let row = Math.floor(top * down); row < Math.min(rows, bottom * down); row++) {
@@ -81,15 +86,20 @@ function coveredBy({ outline }: LabelledBox, { width, height }: Boxes, grid: Gri
     const [column, row] = [number % columns, Math.floor(number / columns)];
     // Rounding must not decide between two objects that both cover all of a cell.
     const rounded = Math.fround(Math.min(1, share));
-    return { cell: cellAt(column, row, grid), x: (column + 0.5) / finer, y: (row + 0.5) / finer, share: rounded };
+    return {
+      cell: cellAt(column, row, grid),
+      x: (column + 0.5) / maskUpscale,
+      y: (row + 0.5) / maskUpscale,
+      share: rounded,
+    };
   });
 }
 
 /** The weight of the foreground loss relative to the detector's loss. Most cells are easy, so its mean is small. */
-const coverWeight = 8;
+const foregroundWeight = 8;
 
 /** Binary cross-entropy of the foreground, plus GIoU loss of the mask cells' boxes. */
-export function lossesOfCells(ops: Ops, { outputs, targets }: SplitBatch): tf.Tensor {
+export function maskLosses(ops: Ops, { outputs, targets }: SplitBatch): tf.Tensor {
   const [samples = 0] = outputs.shape;
   const partsOf = (of: tf.Tensor, numbers: number, sizes: number[]) =>
     ops.split(ops.reshape(of, [samples, -1, 1, numbers]), sizes, 3);
@@ -98,6 +108,6 @@ export function lossesOfCells(ops: Ops, { outputs, targets }: SplitBatch): tf.Te
     ...[tf.Tensor, tf.Tensor, tf.Tensor, tf.Tensor],
   ];
   const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, share));
-  const ofCover = ops.mul(ops.mul(entropy, counts), coverWeight);
-  return ops.sum(ops.add(ofCover, ops.mul(boxErrors(ops, distances, wanted), boxCounts)), [1, 2, 3]);
+  const ofCover = ops.mul(ops.mul(entropy, counts), foregroundWeight);
+  return ops.sum(ops.add(ofCover, ops.mul(giouLosses(ops, distances, wanted), boxCounts)), [1, 2, 3]);
 }

@@ -1,35 +1,39 @@
 // Decodes instance masks at the original image resolution. A mask cell belongs to an object if it is foreground and its
 // predicted box has a higher IoU with that object than with any other.
 
-import { edgesOf, type Outline, outlineOf, type Run } from '../../data/outline.ts';
+import { type InstanceMask, maskBounds, maskFromRuns, type Run } from '../../data/outline.ts';
 import { gridOf } from '../grid-of.ts';
-import { splitAnswer } from '../object-detection/beside-boxes.ts';
-import { type FoundBox, inPicture, shownMin } from '../object-detection/found-boxes.ts';
+import { splitOutput } from '../object-detection/beside-boxes.ts';
+import { defaultConfidenceThreshold, type PredictedBox, toOriginalImage } from '../object-detection/found-boxes.ts';
 import type { Box } from '../object-detection/match-boxes.ts';
-import { distanceOf, type PlacedObject, shareOf } from '../object-detection/places.ts';
-import type { GridSize, Seen } from '../objective.ts';
-import { cellAt, cellNumbers, cellOutputs, finer } from './cells.ts';
+import { boxIou, type CellDetection, distanceOf } from '../object-detection/places.ts';
+import type { GridSize, PredictionContext } from '../objective.ts';
+import { cellAt, cellOutputs, maskChannels, maskUpscale } from './cells.ts';
 
 /** Minimum IoU between a cell's box and its object's box. */
-export const likenessMin = 0.2;
+export const cellIouMin = 0.2;
 /** Converts an IoU margin to a logit, which smooths the boundary between two objects. */
-export const leadWorth = 16;
+export const iouMarginScale = 16;
 /** How far a mask may extend beyond its box, as a fraction of the box's sides. */
 export const margin = 0.15;
 
 /** Returns the detections with their masks and the masks' bounding boxes, in descending confidence. */
-export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
-  const grid = gridOf(seen.grid);
-  const { objects, rest } = splitAnswer(outputs, grid, cellNumbers);
+export function decodeInstanceMasks(
+  outputs: Float32Array,
+  context: PredictionContext,
+  scoreMin: number,
+): PredictedBox[] {
+  const grid = gridOf(context.grid);
+  const { objects, rest } = splitOutput(outputs, grid, maskChannels);
   const cells = cellsIn(rest, grid);
   // Detections below the default confidence threshold do not compete for cells.
-  const neighbours = objects.filter(({ score }) => score >= shownMin);
+  const neighbors = objects.filter(({ score }) => score >= defaultConfidenceThreshold);
   return objects
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {
-      const others = neighbours.filter((other) => other !== object);
-      const [found, outline] = [inPicture(object, seen), traced(fieldOf(object, others, cells), seen)];
-      return { ...found, edges: edgesOf(outline) ?? found.edges, outline };
+      const others = neighbors.filter((other) => other !== object);
+      const [found, outline] = [toOriginalImage(object, context), traceMask(fieldOf(object, others, cells), context)];
+      return { ...found, edges: maskBounds(outline) ?? found.edges, outline };
     });
 }
 
@@ -43,16 +47,16 @@ interface Cells {
 }
 
 function cellsIn(outputs: Float32Array, grid: GridSize): Cells {
-  const [columns, rows] = [finer * grid.width, finer * grid.height];
+  const [columns, rows] = [maskUpscale * grid.width, maskUpscale * grid.height];
   const logits = new Float32Array(rows * columns);
   const boxes = Array.from(logits, (_, number): Box | undefined => {
     const [column, row] = [number % columns, Math.floor(number / columns)];
     const at = cellAt(column, row, grid) * cellOutputs;
     logits[number] = outputs[at] as number;
     if ((outputs[at] as number) <= 0) return undefined;
-    const edge = (side: number, middle: number, places: number): number => {
+    const edge = (side: number, middle: number, gridSize: number): number => {
       const far = (side < 2 ? -1 : 1) * distanceOf(outputs[at + 1 + side] as number);
-      return Math.min(1, Math.max(0, ((middle + 0.5) / finer + far) / places));
+      return Math.min(1, Math.max(0, ((middle + 0.5) / maskUpscale + far) / gridSize));
     };
     const [left, top] = [edge(0, column, grid.width), edge(1, row, grid.height)];
     return [left, top, edge(2, column, grid.width) - left, edge(3, row, grid.height) - top];
@@ -69,13 +73,13 @@ interface Field {
   at(column: number, row: number): number;
 }
 
-function fieldOf({ box }: PlacedObject, neighbours: readonly PlacedObject[], cells: Cells): Field {
+function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], cells: Cells): Field {
   const { columns, rows, logits, boxes } = cells;
   const [left, top, width, height] = box;
   const known = new Map<number, number>();
-  const ofCell = (cell: number, told: Box): number => {
-    const best = neighbours.reduce((most, other) => Math.max(most, shareOf(told, other.box)), likenessMin);
-    const value = Math.min(logits[cell] as number, leadWorth * (shareOf(told, box) - best));
+  const ofCell = (cell: number, predicted: Box): number => {
+    const best = neighbors.reduce((most, other) => Math.max(most, boxIou(predicted, other.box)), cellIouMin);
+    const value = Math.min(logits[cell] as number, iouMarginScale * (boxIou(predicted, box) - best));
     known.set(cell, value);
     return value;
   };
@@ -85,8 +89,8 @@ function fieldOf({ box }: PlacedObject, neighbours: readonly PlacedObject[], cel
     window: [left - margin * width, top - margin * height, left + (1 + margin) * width, top + (1 + margin) * height],
     at(column, row) {
       const cell = Math.min(rows - 1, Math.max(0, row)) * columns + Math.min(columns - 1, Math.max(0, column));
-      const told = boxes[cell];
-      return told ? (known.get(cell) ?? ofCell(cell, told)) : (logits[cell] as number);
+      const predicted = boxes[cell];
+      return predicted ? (known.get(cell) ?? ofCell(cell, predicted)) : (logits[cell] as number);
     },
   };
 }
@@ -95,7 +99,7 @@ function fieldOf({ box }: PlacedObject, neighbours: readonly PlacedObject[], cel
  * Returns the pixels where the bilinearly upsampled field is positive. The field is piecewise linear along each column,
  * so boundaries are solved for directly. Inference never rotates or flips the image.
  */
-function traced({ columns, rows, window, at }: Field, { placement, size }: Seen): Outline {
+function traceMask({ columns, rows, window, at }: Field, { placement, size }: PredictionContext): InstanceMask {
   const { map, width, height } = placement;
   /** The first pixel whose center is beyond a normalized input coordinate. */
   const xBeyond = (share: number): number => pixelFrom((within(share) * width - map.left) / map.xx, size.width);
@@ -122,13 +126,13 @@ function traced({ columns, rows, window, at }: Field, { placement, size }: Seen)
     }
     if (before > 0) addRun(start, bottom);
   }
-  return outlineOf(runs, size.height);
+  return maskFromRuns(runs, size.height);
 }
 
 function within(share: number): number {
   return Math.min(1, Math.max(0, share));
 }
 
-function pixelFrom(place: number, side: number): number {
-  return Math.min(side, Math.max(0, Math.ceil(place - 0.5)));
+function pixelFrom(coordinate: number, side: number): number {
+  return Math.min(side, Math.max(0, Math.ceil(coordinate - 0.5)));
 }

@@ -1,11 +1,11 @@
 // Python postprocessing code for the model card, which decodes instance masks exactly as Thaw does.
 
-import { detectorCode } from '../object-detection/box-code.ts';
-import { shownMin } from '../object-detection/found-boxes.ts';
-import { finer } from './cells.ts';
-import { leadWorth, likenessMin, margin } from './found-outlines.ts';
+import { detectorPythonCode } from '../object-detection/box-code.ts';
+import { defaultConfidenceThreshold } from '../object-detection/found-boxes.ts';
+import { maskUpscale } from './cells.ts';
+import { cellIouMin, iouMarginScale, margin } from './found-outlines.ts';
 
-export const outlineCode = `${detectorCode}
+export const maskPythonCode = `${detectorPythonCode}
 
 def upsample(field, x, y):
     along = lambda at, line: np.interp(at, (np.arange(len(line)) + 0.5) / len(line), line)
@@ -15,16 +15,16 @@ def upsample(field, x, y):
 def objects(output, names, size, score_min=0.4):
     """Returns (class, score, normalized box, mask) for one image, best first. size is the mask's (height, width)."""
     height, width, _ = output.shape
-    cells = output[..., len(names) + 4 :].reshape(height, width, ${finer}, ${finer}, 5)
-    cells = cells.swapaxes(1, 2).reshape(${finer} * height, ${finer} * width, 5)
-    logits, cell_boxes = cells[..., 0], boxes_of(cells[..., 1:], ${finer})
+    cells = output[..., len(names) + 4 :].reshape(height, width, ${maskUpscale}, ${maskUpscale}, 5)
+    cells = cells.swapaxes(1, 2).reshape(${maskUpscale} * height, ${maskUpscale} * width, 5)
+    logits, cell_boxes = cells[..., 0], boxes_of(cells[..., 1:], ${maskUpscale})
     y, x = ((np.arange(side) + 0.5) / side for side in size)
-    every = detected(output, names, min(score_min, ${shownMin}))
+    every = detected(output, names, min(score_min, ${defaultConfidenceThreshold}))
     found = []
     for name, score, box, _ in (one for one in every if one[1] >= score_min):
-        others = [iou(cell_boxes, other) for _, conf, other, _ in every if conf >= ${shownMin} and other is not box]
-        lead = iou(cell_boxes, box) - np.max([np.full_like(logits, ${likenessMin}), *others], 0)
-        field = np.where(logits > 0, np.minimum(logits, ${leadWorth} * lead), logits)
+        others = [iou(cell_boxes, other) for _, conf, other, _ in every if conf >= ${defaultConfidenceThreshold} and other is not box]
+        lead = iou(cell_boxes, box) - np.max([np.full_like(logits, ${cellIouMin}), *others], 0)
+        field = np.where(logits > 0, np.minimum(logits, ${iouMarginScale} * lead), logits)
         (left, top), (right, bottom) = box.reshape(2, 2) + np.outer([-${margin}, ${margin}], box[2:] - box[:2])
         window = np.outer((y >= top) & (y < bottom), (x >= left) & (x < right))
         mask = window & (upsample(field, x, y) > 0)

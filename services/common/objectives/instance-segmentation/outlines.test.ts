@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isInOutline, type Outline, outlineWithin } from '../../data/outline.ts';
-import { unmovedPlaces } from '../../modalities/placement.ts';
+import { type InstanceMask, isInMask, maskWithinBox } from '../../data/outline.ts';
+import { identityAffine } from '../../modalities/placement.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { LabelledBox } from '../label.ts';
-import { splitAnswer } from '../object-detection/beside-boxes.ts';
+import type { LabeledBox } from '../label.ts';
+import { splitOutput } from '../object-detection/beside-boxes.ts';
 import type { Box } from '../object-detection/match-boxes.ts';
-import { distanceOf, shareOf } from '../object-detection/places.ts';
+import { boxIou, distanceOf } from '../object-detection/places.ts';
 import { unscaled as scale } from '../objective.ts';
 import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
-import { addCells, cellAt, cellNumbers } from './cells.ts';
-import { foundOutlines } from './found-outlines.ts';
-import { objectMask, objectNumber } from './object-mask.ts';
-import { byPixels, outlines } from './outlines.ts';
+import { addMaskTargets, cellAt, maskChannels } from './cells.ts';
+import { decodeInstanceMasks } from './found-outlines.ts';
+import { instanceId, instanceIdMap } from './object-mask.ts';
+import { instanceSegmentation, maskIouMeasure } from './outlines.ts';
 
 /** An object that fills its box, in an image of 8 x 8. */
-function block(edges: LabelledBox['edges'], isIgnored = false): LabelledBox {
-  return { label: 0, isIgnored, edges, outline: outlineWithin(edges, 8, () => true) };
+function block(edges: LabeledBox['edges'], isIgnored = false): LabeledBox {
+  return { label: 0, isIgnored, edges, outline: maskWithinBox(edges, 8, () => true) };
 }
 
 test('IoU with a crowd is the fraction of the detection inside it', () => {
-  const overlap = (found: LabelledBox['edges'], isCrowd: boolean) =>
-    byPixels.overlapOf(block(found), block([0, 0, 4, 4], isCrowd));
+  const overlap = (found: LabeledBox['edges'], isCrowd: boolean) =>
+    maskIouMeasure.similarityOf(block(found), block([0, 0, 4, 4], isCrowd));
   assert.deepEqual([overlap([3, 0, 5, 2], false), overlap([3, 0, 5, 2], true)], [2 / 18, 2 / 4]);
   assert.equal(overlap([1, 1, 1, 1], true), 0, 'an object without pixels lies in nothing');
 });
@@ -30,7 +30,7 @@ test('IoU with a crowd is the fraction of the detection inside it', () => {
 test('a cell is assigned to the object that covers most of it, or to the smaller on a tie', () => {
   const boxes = [block([2, 2, 4, 4]), block([0, 0, 4, 4]), block([3, 0, 6, 2])];
   const target = new Float32Array(16 * 7);
-  addCells(target, { kind: 'boxes', width: 8, height: 8, boxes }, { height: 1, width: 1 });
+  addMaskTargets(target, { kind: 'boxes', width: 8, height: 8, boxes }, { height: 1, width: 1 });
   const at = (cell: number) => target.subarray(7 * cell, 7 * cell + 7);
   assertNear(at(1), [1, 1 / 16, 3 / 8, 1 / 8, 1 / 8, 3 / 8, 1 / 4 / 3]);
   assertNear(at(5), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 8, 1 / 8, 1 / 3]);
@@ -42,9 +42,9 @@ test('the earlier object wins in an ID map, and IDs never reach the ignore index
     { label: 0, isIgnored: false, edges: [0, 0, 4, 8] } as const,
     block([2, 0, 4, 2]),
   ];
-  const { classes } = objectMask({ width: 4, height: 8, boxes });
+  const { classes } = instanceIdMap({ width: 4, height: 8, boxes });
   assert.deepEqual([...classes.subarray(0, 12)], [0, 1, 1, 3, 0, 0, 3, 3, 0, 0, 0, 0]);
-  assert.deepEqual([253, 254].map(objectNumber), [254, 1]);
+  assert.deepEqual([253, 254].map(instanceId), [254, 1]);
 });
 
 /** A full-height object in a 1 x 2 grid, with its left and right edges in grid units. */
@@ -71,9 +71,9 @@ const network = { outputs: 85, grid: { height: 1, width: 2 }, scale };
 test('a mask is mapped back to an image that was stretched and cropped', () => {
   const object: Upright = [0.5, 1, 2];
   const outputs = answerOf([[0, 0, 1], object], (x, y) => (x > 1 && y < 0.5 ? object : undefined));
-  const placement = { ...row, map: { ...unmovedPlaces, xx: 0.5, yy: 2, left: -4, top: -2 } };
+  const placement = { ...row, map: { ...identityAffine, xx: 0.5, yy: 2, left: -4, top: -2 } };
   const found = (scoreMin: number) =>
-    foundOutlines(outputs, { ...network, placement, size: { width: 80, height: 12 } }, scoreMin).map(
+    decodeInstanceMasks(outputs, { ...network, placement, size: { width: 80, height: 12 } }, scoreMin).map(
       ({ edges }) => edges,
     );
   assert.deepEqual(found(0.5), [[(16 + 4) * 2, 2 / 2, (32 + 4) * 2, (8 + 2) / 2]]);
@@ -84,8 +84,8 @@ test('only detections above the confidence threshold compete for cells', () => {
   const edgesAt = (score: number) => {
     const [wide, narrow]: [Upright, Upright] = [[0.9, 0, 2], [score, 1.25, 2]]; // biome-ignore format: a table
     const outputs = answerOf([wide, narrow], (x) => (x > 1.25 ? narrow : wide));
-    const seen = { ...network, size: row, placement: { ...row, map: unmovedPlaces } };
-    return foundOutlines(outputs, seen, 0).map(({ edges }) => edges);
+    const seen = { ...network, size: row, placement: { ...row, map: identityAffine } };
+    return decodeInstanceMasks(outputs, seen, 0).map(({ edges }) => edges);
   };
   assert.deepEqual(edgesAt(0.5), [[0, 0, 20, 16], [20, 0, 32, 16]]); // biome-ignore format: a table
   assert.deepEqual(edgesAt(0.3)[0], [0, 0, 32, 16]);
@@ -94,7 +94,7 @@ test('only detections above the confidence threshold compete for cells', () => {
 test('an object also has box targets, and only its own cells count inside a crowd', () => {
   const target = new Float32Array(7 + 16 * 7);
   const boxes = [block([0, 0, 8, 2], true), block([2, 0, 4, 2])];
-  outlines.learning.addTarget?.(
+  instanceSegmentation.learning.addTarget?.(
     target,
     { kind: 'boxes', width: 8, height: 8, boxes },
     { share: 1, scale, grid: { height: 1, width: 1 } },
@@ -122,7 +122,7 @@ function belongs(cells: Float32Array, box: Box, others: readonly Box[]): (x: num
       within(column + 0.5 + toRight, 16) / 16 - left,
       within(line + 0.5 + toBottom, 12) / 12 - top,
     ];
-    const lead = shareOf(told, box) - Math.max(0.2, ...others.map((other) => shareOf(told, other)));
+    const lead = boxIou(told, box) - Math.max(0.2, ...others.map((other) => boxIou(told, other)));
     return logit > 0 ? Math.min(logit, 16 * lead) : logit;
   });
   const near = (share: number, count: number, at: number) =>
@@ -142,12 +142,12 @@ test("masks of random outputs match the model card's rule pixel by pixel", () =>
     return i % 5 === 0 ? 3 * stream.uniform() - 0.7 : stream.uniform() - 2;
   });
   const size = { width: 28, height: 39 };
-  const found = foundOutlines(
+  const found = decodeInstanceMasks(
     outputs,
-    { ...network, grid: fourByThree, size, placement: { ...size, map: unmovedPlaces } },
+    { ...network, grid: fourByThree, size, placement: { ...size, map: identityAffine } },
     0,
   );
-  const { objects, rest } = splitAnswer(outputs, fourByThree, cellNumbers);
+  const { objects, rest } = splitOutput(outputs, fourByThree, maskChannels);
   const drawn = (has: (x: number, y: number) => boolean): string[] =>
     Array.from({ length: size.height }, (_, y) =>
       Array.from({ length: size.width }, (_, x) => (has(x, y) ? '#' : '.')).join(''),
@@ -158,7 +158,7 @@ test("masks of random outputs match the model card's rule pixel by pixel", () =>
     return drawn((x, y) => has((x + 0.5) / size.width, (y + 0.5) / size.height));
   });
   assert.deepEqual(
-    found.map(({ outline }) => drawn((x, y) => isInOutline(outline as Outline, x, y))),
+    found.map(({ outline }) => drawn((x, y) => isInMask(outline as InstanceMask, x, y))),
     expected,
   );
   assert.equal(expected.filter((lines) => lines.join().includes('####')).length, 3);

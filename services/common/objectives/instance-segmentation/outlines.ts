@@ -1,40 +1,40 @@
 // Instance segmentation: detects objects and predicts a mask for each.
 
-import { runsText } from '../../data/coco-runs.ts';
-import { commonPixels, countsOf, type Outline, pixelsOf } from '../../data/outline.ts';
+import { encodeCocoRle } from '../../data/coco-runs.ts';
+import { type InstanceMask, maskArea, maskIntersection, rleCountsOf } from '../../data/outline.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
-import { boxFigures } from '../object-detection/average-precision.ts';
+import { boxMetrics } from '../object-detection/average-precision.ts';
 import {
-  judgeInPicture,
-  type Measure,
+  type MatchMeasure,
+  matchInOriginalImage,
   splitBatch,
   splitTarget,
   wholeTargetSize,
 } from '../object-detection/beside-boxes.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
-import { objectAnswers, shownMin } from '../object-detection/found-boxes.ts';
+import { defaultConfidenceThreshold, objectPredictions } from '../object-detection/found-boxes.ts';
 import { focalBoxes } from '../object-detection/losses.ts';
-import { foundMax } from '../object-detection/match-boxes.ts';
-import { addPlaces } from '../object-detection/places.ts';
+import { detectionsMax } from '../object-detection/match-boxes.ts';
+import { addBoxTargets } from '../object-detection/places.ts';
 import type { Objective } from '../objective.ts';
-import { placeLayers, threeConvolutions } from '../place-head.ts';
-import { addCells, cellNumbers, lossesOfCells } from './cells.ts';
-import { foundOutlines } from './found-outlines.ts';
-import { outlineCode } from './outline-code.ts';
+import { spatialHeadLayers, threeConvolutions } from '../place-head.ts';
+import { addMaskTargets, maskChannels, maskLosses } from './cells.ts';
+import { decodeInstanceMasks } from './found-outlines.ts';
+import { maskPythonCode } from './outline-code.ts';
 
 /** Mask IoU, as in pycocotools. For a crowd annotation, the denominator is the predicted mask's area. */
-export const byPixels: Measure = {
-  foundMax,
+export const maskIouMeasure: MatchMeasure = {
+  detectionsMax,
   truthOf: ({ isIgnored }) => ({ isIgnored }),
-  overlapOf(found, truth) {
-    const [one, other] = [found.outline as Outline, truth.outline as Outline];
-    const common = commonPixels(one, other);
-    return common === 0 ? 0 : common / (truth.isIgnored ? pixelsOf(one) : pixelsOf(one) + pixelsOf(other) - common);
+  similarityOf(found, truth) {
+    const [one, other] = [found.outline as InstanceMask, truth.outline as InstanceMask];
+    const common = maskIntersection(one, other);
+    return common === 0 ? 0 : common / (truth.isIgnored ? maskArea(one) : maskArea(one) + maskArea(other) - common);
   },
 };
 
-export const outlines: Objective<Boxes> = {
+export const instanceSegmentation: Objective<Boxes> = {
   labels: 'outlines',
   losses: { focalBoxes },
   metrics: {
@@ -42,42 +42,43 @@ export const outlines: Objective<Boxes> = {
     maskMap: { title: 'mask mAP', better: 'more', shown: 'percent' },
   },
   output: ({ names }) => [
-    { kind: 'convolution', filters: names.length + 4 + cellNumbers.outputs, size: 1, activation: 'linear' },
+    { kind: 'convolution', filters: names.length + 4 + maskChannels.outputs, size: 1, activation: 'linear' },
   ],
-  grid: { stride: 16, microBatch: 2, layers: placeLayers, head: () => threeConvolutions },
+  grid: { stride: 16, microBatch: 2, layers: spatialHeadLayers, head: () => threeConvolutions },
   learning: {
-    ending: () => 'linear',
-    targetSize: (network) => wholeTargetSize(network, cellNumbers),
+    outputActivation: () => 'linear',
+    targetSize: (model) => wholeTargetSize(model, maskChannels),
     addTarget(row, label, { grid }) {
-      const [ofBoxes, ofCells] = splitTarget(row, gridOf(grid), cellNumbers);
-      addPlaces(ofBoxes, label, gridOf(grid));
-      addCells(ofCells, label, gridOf(grid));
+      const [ofBoxes, ofCells] = splitTarget(row, gridOf(grid), maskChannels);
+      addBoxTargets(ofBoxes, label, gridOf(grid));
+      addMaskTargets(ofCells, label, gridOf(grid));
     },
     losses(ops, batch, { gamma = 2 }) {
-      const split = splitBatch(ops, batch, cellNumbers, Number(gamma));
-      return ops.add(split.ofBoxes, lossesOfCells(ops, split));
+      const split = splitBatch(ops, batch, maskChannels, Number(gamma));
+      return ops.add(split.ofBoxes, maskLosses(ops, split));
     },
   },
   evaluation: detectionEvaluation({
     noun: 'object',
-    edges: 4 + cellNumbers.outputs,
-    half: 0,
-    shownMin,
-    judge: (answered, network) => judgeInPicture(answered, network, { find: foundOutlines, measure: byPixels }),
-    figures(precisions) {
-      const { map, map50 } = boxFigures(precisions);
+    edges: 4 + maskChannels.outputs,
+    iou50Index: 0,
+    defaultConfidenceThreshold,
+    match: (evaluated, model) =>
+      matchInOriginalImage(evaluated, model, { find: decodeInstanceMasks, measure: maskIouMeasure }),
+    metrics(precisions) {
+      const { map, map50 } = boxMetrics(precisions);
       return { maskMap50: map50, maskMap: map };
     },
   }),
-  answers: {
+  predictions: {
     output:
       'a grid over the image. Each cell has the class logits and the distances to the four box edges, and for each ' +
       "of its subcells a foreground logit and the distances to the edges of that subcell's object",
-    code: outlineCode,
-    ...objectAnswers(foundOutlines, (object, { size: { width, height } }) => {
-      const outline = object.outline as Outline;
-      const counts = runsText(countsOf(outline, width));
-      return { area: pixelsOf(outline), segmentation: { size: [height, width], counts } };
+    code: maskPythonCode,
+    ...objectPredictions(decodeInstanceMasks, (object, { size: { width, height } }) => {
+      const outline = object.outline as InstanceMask;
+      const counts = encodeCocoRle(rleCountsOf(outline, width));
+      return { area: maskArea(outline), segmentation: { size: [height, width], counts } };
     }),
   },
 };

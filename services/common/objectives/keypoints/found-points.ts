@@ -2,80 +2,80 @@
 // and an offset. An object takes the most confident vote near its own regressed estimate, averaged with the votes that
 // agree.
 
-import { inverse, pointOf } from '../../modalities/placement.ts';
+import { inverse, transformPoint } from '../../modalities/placement.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Point } from '../label.ts';
-import { splitAnswer } from '../object-detection/beside-boxes.ts';
-import { type FoundBox, hundredths, inPicture } from '../object-detection/found-boxes.ts';
-import { type PlacedObject, scoreOf, usualDistance } from '../object-detection/places.ts';
-import type { GridSize, Seen } from '../objective.ts';
-import { pointNumbers, pointOutputs } from './point-places.ts';
+import type { Keypoint } from '../label.ts';
+import { splitOutput } from '../object-detection/beside-boxes.ts';
+import { hundredths, type PredictedBox, toOriginalImage } from '../object-detection/found-boxes.ts';
+import { baseDistance, type CellDetection, scoreOf } from '../object-detection/places.ts';
+import type { GridSize, PredictionContext } from '../objective.ts';
+import { keypointChannels, keypointOutputs } from './point-places.ts';
 
 /** The standard deviation of regressed estimates, as a fraction of the object's size. */
-export const guessSpread = 0.25;
+export const estimateSpread = 0.25;
 /** Maximum distance between agreeing votes, in grid cells. */
 export const agreeMax = 1;
 /** Minimum score of a vote. Without a vote, the regressed estimate is used. */
 export const voteMin = 0.05;
 
 /** Returns the detections with their keypoints, in descending confidence. */
-export function foundPoints(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
-  const grid = gridOf(seen.grid);
-  const more = pointNumbers(seen.skeleton);
-  const { objects, rest } = splitAnswer(outputs, grid, more);
-  const ofPoint = (point: number) => (place: number) =>
-    rest.subarray(place * more.outputs + point * pointOutputs, place * more.outputs + (point + 1) * pointOutputs);
-  const votes = Array.from({ length: more.outputs / pointOutputs }, (_, point) => votesIn(ofPoint(point), grid));
-  const { map, width, height } = seen.placement;
+export function decodeKeypoints(outputs: Float32Array, context: PredictionContext, scoreMin: number): PredictedBox[] {
+  const grid = gridOf(context.grid);
+  const extra = keypointChannels(context.skeleton);
+  const { objects, rest } = splitOutput(outputs, grid, extra);
+  const ofPoint = (point: number) => (cell: number) =>
+    rest.subarray(cell * extra.outputs + point * keypointOutputs, cell * extra.outputs + (point + 1) * keypointOutputs);
+  const votes = Array.from({ length: extra.outputs / keypointOutputs }, (_, point) => votesIn(ofPoint(point), grid));
+  const { map, width, height } = context.placement;
   const back = inverse(map);
   return objects
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {
-      const points = votes.map((own, point): Point => {
-        const [x, y, score] = chosen(own, guessOf(object, ofPoint(point)(object.place), grid));
-        const [left, top] = pointOf(back, (x * width) / grid.width, (y * height) / grid.height);
+      const points = votes.map((own, point): Keypoint => {
+        const [x, y, score] = refineByVotes(own, estimateOf(object, ofPoint(point)(object.cell), grid));
+        const [left, top] = transformPoint(back, (x * width) / grid.width, (y * height) / grid.height);
         return [hundredths(left), hundredths(top), hundredths(score)];
       });
-      const box = inPicture(object, seen);
+      const box = toOriginalImage(object, context);
       const [left, top, right, bottom] = box.edges;
       return { ...box, pose: { points, area: (right - left) * (bottom - top) } };
     });
 }
 
 /** Returns all votes for one keypoint type, in grid coordinates. */
-function votesIn(outputsAt: (place: number) => Float32Array, { width, height }: GridSize): Point[] {
-  const votes: Point[] = [];
-  for (let place = 0; place < height * width; place++) {
-    const [, , logit = 0, x = 0, y = 0] = outputsAt(place);
+function votesIn(outputsAt: (cell: number) => Float32Array, { width, height }: GridSize): Keypoint[] {
+  const votes: Keypoint[] = [];
+  for (let cell = 0; cell < height * width; cell++) {
+    const [, , logit = 0, x = 0, y = 0] = outputsAt(cell);
     const score = scoreOf(logit);
-    if (score >= voteMin) votes.push([(place % width) + 0.5 + x, Math.floor(place / width) + 0.5 + y, score]);
+    if (score >= voteMin) votes.push([(cell % width) + 0.5 + x, Math.floor(cell / width) + 0.5 + y, score]);
   }
   return votes;
 }
 
 /** An object's regressed estimate of a keypoint and its standard deviation, in grid units. */
-interface Guess {
+interface Estimate {
   readonly x: number;
   readonly y: number;
   readonly spread: number;
 }
 
-function guessOf({ place, box }: PlacedObject, [x = 0, y = 0]: Float32Array, { width, height }: GridSize): Guess {
+function estimateOf({ cell, box }: CellDetection, [x = 0, y = 0]: Float32Array, { width, height }: GridSize): Estimate {
   return {
-    x: (place % width) + 0.5 + usualDistance * x,
-    y: Math.floor(place / width) + 0.5 + usualDistance * y,
-    spread: guessSpread * Math.max(1, Math.sqrt(box[2] * width * box[3] * height)),
+    x: (cell % width) + 0.5 + baseDistance * x,
+    y: Math.floor(cell / width) + 0.5 + baseDistance * y,
+    spread: estimateSpread * Math.max(1, Math.sqrt(box[2] * width * box[3] * height)),
   };
 }
 
-function chosen(votes: readonly Point[], guess: Guess): Point {
-  let [best, most]: [Point | null, number] = [null, voteMin];
+function refineByVotes(votes: readonly Keypoint[], estimate: Estimate): Keypoint {
+  let [best, most]: [Keypoint | null, number] = [null, voteMin];
   for (const vote of votes) {
     const [x, y, score] = vote;
-    const worth = score * Math.exp(-((x - guess.x) ** 2 + (y - guess.y) ** 2) / (2 * guess.spread ** 2));
+    const worth = score * Math.exp(-((x - estimate.x) ** 2 + (y - estimate.y) ** 2) / (2 * estimate.spread ** 2));
     if (worth > most) [best, most] = [vote, worth];
   }
-  if (!best) return [guess.x, guess.y, 0];
+  if (!best) return [estimate.x, estimate.y, 0];
   let [sumX, sumY, sum] = [0, 0, 0];
   for (const [x, y, score] of votes) {
     if (Math.hypot(x - best[0], y - best[1]) > agreeMax) continue;

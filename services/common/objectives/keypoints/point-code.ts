@@ -1,9 +1,9 @@
 // Python postprocessing code for the model card, which decodes keypoints exactly as Thaw does.
 
-import { detectorCode } from '../object-detection/box-code.ts';
-import { agreeMax, guessSpread, voteMin } from './found-points.ts';
+import { detectorPythonCode } from '../object-detection/box-code.ts';
+import { agreeMax, estimateSpread, voteMin } from './found-points.ts';
 
-export const pointCode = `${detectorCode}
+export const keypointPythonCode = `${detectorPythonCode}
 
 def refine(votes, scores, guess, spread):
     weighted = scores * np.exp(-((votes - guess) ** 2).sum(-1) / (2 * spread**2))
@@ -23,7 +23,7 @@ def objects(output, names, score_min=0.4):
     scores = 1 / (1 + np.exp(4 - points[..., 2].reshape(height * width, -1)))
     found = []
     for name, score, box, cell in detected(output, names, score_min):
-        spread = ${guessSpread} * max(1, np.sqrt((box[2:] - box[:2]).prod() * width * height))
+        spread = ${estimateSpread} * max(1, np.sqrt((box[2:] - box[:2]).prod() * width * height))
         guesses = centers[cell] + 4 * points[cell][:, :2]
         own = [refine(votes[:, i], scores[:, i], guess, spread) for i, guess in enumerate(guesses)]
         found.append((name, score, box, np.array(own) / (width, height, 1)))

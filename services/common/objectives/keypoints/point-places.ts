@@ -6,23 +6,23 @@ import type * as tf from '@tensorflow/tfjs-core';
 import type { Skeleton } from '../../data/skeleton.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
-import type { Boxes, LabelledBox } from '../label.ts';
-import { type More, type SplitBatch, splitTarget } from '../object-detection/beside-boxes.ts';
+import type { Boxes, LabeledBox } from '../label.ts';
+import { type ExtraChannels, type SplitBatch, splitTarget } from '../object-detection/beside-boxes.ts';
 import { focalLosses } from '../object-detection/losses.ts';
-import { addPlaces, usualDistance } from '../object-detection/places.ts';
+import { addBoxTargets, baseDistance } from '../object-detection/places.ts';
 import type { GridSize } from '../objective.ts';
 
 /**
  * Outputs per cell and keypoint: the regressed x and y in units of the base distance, the heatmap logit, and the x and
  * y offset in cells.
  */
-export const pointOutputs = 5;
+export const keypointOutputs = 5;
 /** Targets per keypoint: regression x, y and weight; heatmap value and weight; offset x, y and weight. */
-const pointTargets = 8;
+const keypointTargets = 8;
 /** The radius of positive heatmap cells, in grid cells. */
-const nearMax = 1;
+const heatmapRadius = 1;
 /** The radius within which cells learn the offset to a keypoint, in grid cells. */
-const wayMax = 1.5;
+const offsetRadius = 1.5;
 
 /** Returns a model's skeleton. Throws ModelInvalid if it has none. */
 export function skeletonOf(skeleton: Skeleton | undefined): Skeleton {
@@ -33,24 +33,24 @@ export function skeletonOf(skeleton: Skeleton | undefined): Skeleton {
   );
 }
 
-export function pointNumbers(skeleton: Skeleton | undefined): More {
+export function keypointChannels(skeleton: Skeleton | undefined): ExtraChannels {
   const { length } = skeletonOf(skeleton).names;
-  return { outputs: length * pointOutputs, targets: length * pointTargets };
+  return { outputs: length * keypointOutputs, targets: length * keypointTargets };
 }
 
-export function hasPoints({ pose }: LabelledBox): boolean {
-  return pose?.points.some(([, , sureness]) => sureness > 0) ?? false;
+export function hasKeypoints({ pose }: LabeledBox): boolean {
+  return pose?.points.some(([, , visibility]) => visibility > 0) ?? false;
 }
 
 /** Writes objects and their keypoints into a target. Objects without labeled keypoints are ignored. */
-export function addPoints(row: Float32Array, label: Boxes, grid: GridSize, skeleton: Skeleton): void {
-  const [ofBoxes, target] = splitTarget(row, grid, pointNumbers(skeleton));
-  const boxes = label.boxes.map((box) => (hasPoints(box) ? box : { ...box, isIgnored: true }));
-  const told = addPlaces(ofBoxes, { ...label, boxes }, grid);
+export function addKeypointTargets(row: Float32Array, label: Boxes, grid: GridSize, skeleton: Skeleton): void {
+  const [ofBoxes, target] = splitTarget(row, grid, keypointChannels(skeleton));
+  const boxes = label.boxes.map((box) => (hasKeypoints(box) ? box : { ...box, isIgnored: true }));
+  const positives = addBoxTargets(ofBoxes, { ...label, boxes }, grid);
   const scale = { across: grid.width / label.width, down: grid.height / label.height };
   const targets = { target, grid, points: skeleton.names.length, ...scale };
-  addGuesses(targets, told);
-  addWays(targets, boxes);
+  addRegressionTargets(targets, positives);
+  addHeatmapTargets(targets, boxes);
 }
 
 interface Targets {
@@ -64,37 +64,43 @@ interface Targets {
 }
 
 /** Adds the regression targets, weighted so that the error is relative to the object's size. */
-function addGuesses({ target, grid, points, across, down }: Targets, told: ReadonlyMap<number, LabelledBox>): void {
-  for (const [place, { edges, pose }] of told) {
+function addRegressionTargets(
+  { target, grid, points, across, down }: Targets,
+  positives: ReadonlyMap<number, LabeledBox>,
+): void {
+  for (const [cell, { edges, pose }] of positives) {
     const size = Math.max(1, Math.sqrt((edges[2] - edges[0]) * across * (edges[3] - edges[1]) * down));
-    const [column, row] = [(place % grid.width) + 0.5, Math.floor(place / grid.width) + 0.5];
-    for (const [point, [x, y, sureness]] of (pose?.points ?? []).entries()) {
-      if (sureness === 0) continue;
-      const guess = [(x * across - column) / usualDistance, (y * down - row) / usualDistance];
-      target.set([...guess, usualDistance / (size * told.size * points)], (place * points + point) * pointTargets);
+    const [column, row] = [(cell % grid.width) + 0.5, Math.floor(cell / grid.width) + 0.5];
+    for (const [point, [x, y, visibility]] of (pose?.points ?? []).entries()) {
+      if (visibility === 0) continue;
+      const regression = [(x * across - column) / baseDistance, (y * down - row) / baseDistance];
+      target.set(
+        [...regression, baseDistance / (size * positives.size * points)],
+        (cell * points + point) * keypointTargets,
+      );
     }
   }
 }
 
-function addWays(targets: Targets, boxes: readonly LabelledBox[]): void {
+function addHeatmapTargets(targets: Targets, boxes: readonly LabeledBox[]): void {
   const { target, grid, points, across, down } = targets;
-  const ways = waysTo(targets, boxes);
-  const part = 1 / Math.max(points, [...ways.values()].filter(({ distance }) => distance <= nearMax).length);
-  const passed = boxes.filter(({ isIgnored }) => isIgnored);
-  for (let place = 0; place < grid.height * grid.width; place++) {
-    const [x, y] = [((place % grid.width) + 0.5) / across, (Math.floor(place / grid.width) + 0.5) / down];
-    const isPassed = passed.some(({ edges }) => x > edges[0] && y > edges[1] && x < edges[2] && y < edges[3]);
-    for (let at = place * points; at < (place + 1) * points; at++) {
-      const way = ways.get(at);
-      target[at * pointTargets + 4] = isPassed && !way ? 0 : part;
-      if (!way) continue;
-      target[at * pointTargets + 3] = Number(way.distance <= nearMax);
-      target.set([way.x, way.y, 1 / ways.size], at * pointTargets + 5);
+  const offsets = nearestOffsets(targets, boxes);
+  const part = 1 / Math.max(points, [...offsets.values()].filter(({ distance }) => distance <= heatmapRadius).length);
+  const ignored = boxes.filter(({ isIgnored }) => isIgnored);
+  for (let cell = 0; cell < grid.height * grid.width; cell++) {
+    const [x, y] = [((cell % grid.width) + 0.5) / across, (Math.floor(cell / grid.width) + 0.5) / down];
+    const isInIgnored = ignored.some(({ edges }) => x > edges[0] && y > edges[1] && x < edges[2] && y < edges[3]);
+    for (let at = cell * points; at < (cell + 1) * points; at++) {
+      const offset = offsets.get(at);
+      target[at * keypointTargets + 4] = isInIgnored && !offset ? 0 : part;
+      if (!offset) continue;
+      target[at * keypointTargets + 3] = Number(offset.distance <= heatmapRadius);
+      target.set([offset.x, offset.y, 1 / offsets.size], at * keypointTargets + 5);
     }
   }
 }
 
-interface Way {
+interface Offset {
   readonly x: number;
   readonly y: number;
   readonly distance: number;
@@ -103,25 +109,28 @@ interface Way {
 /**
  * Returns each cell's offset to the nearest keypoint of each type within range, keyed by cell * keypoints + keypoint.
  */
-function waysTo({ grid, points, across, down }: Targets, boxes: readonly LabelledBox[]): ReadonlyMap<number, Way> {
-  const ways = new Map<number, Way>();
-  const around = (middle: number, places: number): number[] => {
-    const first = Math.max(0, Math.floor(middle - wayMax));
-    return Array.from({ length: Math.min(places, Math.ceil(middle + wayMax)) - first }, (_, i) => first + i);
+function nearestOffsets(
+  { grid, points, across, down }: Targets,
+  boxes: readonly LabeledBox[],
+): ReadonlyMap<number, Offset> {
+  const offsets = new Map<number, Offset>();
+  const around = (middle: number, gridSize: number): number[] => {
+    const first = Math.max(0, Math.floor(middle - offsetRadius));
+    return Array.from({ length: Math.min(gridSize, Math.ceil(middle + offsetRadius)) - first }, (_, i) => first + i);
   };
   for (const { pose, isIgnored } of boxes) {
-    for (const [point, [left, top, sureness]] of (pose?.points ?? []).entries()) {
-      if (sureness === 0 || isIgnored) continue;
+    for (const [point, [left, top, visibility]] of (pose?.points ?? []).entries()) {
+      if (visibility === 0 || isIgnored) continue;
       for (const row of around(top * down, grid.height)) {
         for (const column of around(left * across, grid.width)) {
           const [x, y] = [left * across - column - 0.5, top * down - row - 0.5];
           const [at, distance] = [(row * grid.width + column) * points + point, Math.hypot(x, y)];
-          if (distance <= (ways.get(at)?.distance ?? wayMax)) ways.set(at, { x, y, distance });
+          if (distance <= (offsets.get(at)?.distance ?? offsetRadius)) offsets.set(at, { x, y, distance });
         }
       }
     }
   }
-  return ways;
+  return offsets;
 }
 
 /** The weights of the three keypoint losses relative to the detector's loss. */
@@ -134,16 +143,23 @@ const weights = {
 type Three = [tf.Tensor, tf.Tensor, tf.Tensor];
 
 /** L1 losses for the regression and the offsets, plus focal loss for the heatmap. */
-export function lossesOfPoints(ops: Ops, { outputs, targets }: SplitBatch, gamma: number): tf.Tensor {
+export function keypointLosses(ops: Ops, { outputs, targets }: SplitBatch, gamma: number): tf.Tensor {
   const [samples = 0] = outputs.shape;
-  const [guess, logit, way] = ops.split(ops.reshape(outputs, [samples, -1, pointOutputs]), [2, 1, 2], 2) as Three;
-  const wanted = ops.split(ops.reshape(targets, [samples, -1, pointTargets]), [2, 1, 1, 1, 2, 1], 2);
-  const [trueGuess, guessCounts, isNear, nearCounts, trueWay, wayCounts] = wanted as [...Three, ...Three];
+  const [regression, logit, offset] = ops.split(
+    ops.reshape(outputs, [samples, -1, keypointOutputs]),
+    [2, 1, 2],
+    2,
+  ) as Three;
+  const wanted = ops.split(ops.reshape(targets, [samples, -1, keypointTargets]), [2, 1, 1, 1, 2, 1], 2);
+  const [trueRegression, regressionWeights, isNear, heatmapWeights, trueOffset, offsetWeights] = wanted as [
+    ...Three,
+    ...Three,
+  ];
   const summed = (losses: tf.Tensor, counts: tf.Tensor, weight: number): tf.Tensor =>
     ops.mul(ops.sum(ops.mul(losses, counts), [1, 2]), weight);
   return ops.addN([
-    summed(ops.abs(ops.sub(guess, trueGuess)), guessCounts, weights.regression),
-    summed(focalLosses(ops, { outputs: logit, wanted: isNear, gamma }), nearCounts, weights.heatmap),
-    summed(ops.abs(ops.sub(way, trueWay)), wayCounts, weights.offset),
+    summed(ops.abs(ops.sub(regression, trueRegression)), regressionWeights, weights.regression),
+    summed(focalLosses(ops, { outputs: logit, wanted: isNear, gamma }), heatmapWeights, weights.heatmap),
+    summed(ops.abs(ops.sub(offset, trueOffset)), offsetWeights, weights.offset),
   ]);
 }

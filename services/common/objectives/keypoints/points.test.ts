@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newTally } from '../../evaluation/totals.ts';
-import { unmovedPlaces } from '../../modalities/placement.ts';
+import { identityAffine } from '../../modalities/placement.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { LabelledBox, Point } from '../label.ts';
-import { type FoundBox, shownMin } from '../object-detection/found-boxes.ts';
+import type { Keypoint, LabeledBox } from '../label.ts';
+import { defaultConfidenceThreshold, type PredictedBox } from '../object-detection/found-boxes.ts';
 import { unscaled as scale } from '../objective.ts';
 import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
-import { foundPoints } from './found-points.ts';
-import { addPoints } from './point-places.ts';
-import { bySimilarity, countPoints, pointTable } from './similarity.ts';
+import { decodeKeypoints } from './found-points.ts';
+import { addKeypointTargets } from './point-places.ts';
+import { countKeypoints, keypointTable, oksMeasure } from './similarity.ts';
 
 const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] };
 
-function withNose(nose: Point, more: Partial<LabelledBox> = {}): LabelledBox {
+function withNose(nose: Keypoint, more: Partial<LabeledBox> = {}): LabeledBox {
   return { label: 0, isIgnored: false, edges: [0, 0, 32, 12], pose: { area: 50, points: [nose] }, ...more };
 }
 
@@ -21,9 +21,9 @@ function withNose(nose: Point, more: Partial<LabelledBox> = {}): LabelledBox {
 const [guessWeight, nearWeight, wayAcross, wayWeight] = [2, 4, 5, 7];
 
 /** Returns one target channel, for a 3 x 4 grid with cells of 8 x 4 pixels. */
-function targetsAt(number: number, ...boxes: LabelledBox[]): number[] {
+function targetsAt(number: number, ...boxes: LabeledBox[]): number[] {
   const row = new Float32Array(12 * (7 + 8));
-  addPoints(row, { kind: 'boxes', width: 32, height: 12, boxes }, { height: 3, width: 4 }, skeleton);
+  addKeypointTargets(row, { kind: 'boxes', width: 32, height: 12, boxes }, { height: 3, width: 4 }, skeleton);
   return [...row.subarray(12 * 7)].filter((_, i) => i % 8 === number);
 }
 
@@ -57,13 +57,13 @@ test('a keypoint averages the votes that agree with the best one near its estima
   const size = { width: 64, height: 16 };
   const network = { outputs: 10, grid: { height: 1, width: 4 }, scale, skeleton };
   const found = (scoreMin: number) =>
-    foundPoints(outputs, { ...network, size, placement: { ...size, map: unmovedPlaces } }, scoreMin);
+    decodeKeypoints(outputs, { ...network, size, placement: { ...size, map: identityAffine } }, scoreMin);
   assertNear(found(0.5)[0]?.pose?.points[0] ?? [], [(16 * (0.64 * 1.5 + 0.16 * 2)) / 0.8, 8, 0.8]);
   assert.deepEqual(found(0.51), []);
 });
 
 test('OKS falls with the distance to the keypoint, or to the tripled box if none is labeled', () => {
-  const { overlapOf } = bySimilarity(skeleton);
+  const { similarityOf: overlapOf } = oksMeasure(skeleton);
   const unposed = withNose([0, 0, 0], { edges: [10, 20, 30, 30] });
   const ofFive = Math.exp(-(5 ** 2) / (2 * 50));
   assertNear([overlapOf(withNose([13, 2, 1]), withNose([10, 6, 1]))], [ofFive]);
@@ -72,12 +72,14 @@ test('OKS falls with the distance to the keypoint, or to the tripled box if none
 
 test('per-keypoint OKS uses confident detections of the same class, and excludes crowds', () => {
   const truth = withNose([10, 6, 1]);
-  const rowsOf = (found: FoundBox, ...truths: LabelledBox[]) => {
+  const rowsOf = (found: PredictedBox, ...truths: LabeledBox[]) => {
     const part = newTally();
-    countPoints(part, { found: [found], truths }, skeleton);
-    return pointTable({ ...part.totals(), count: 1, badSamples: 0 }, skeleton).rows;
+    countKeypoints(part, { found: [found], truths }, skeleton);
+    return keypointTable({ ...part.totals(), count: 1, badSamples: 0 }, skeleton).rows;
   };
-  assert.deepEqual(rowsOf({ ...truth, score: shownMin }, truth, { ...truth, isIgnored: true }), [['nose', 1, 1]]);
+  assert.deepEqual(rowsOf({ ...truth, score: defaultConfidenceThreshold }, truth, { ...truth, isIgnored: true }), [
+    ['nose', 1, 1],
+  ]);
   assert.deepEqual(rowsOf({ ...truth, score: 1, label: 1 }, truth), [['nose', 1, 0]]);
   assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
 });
@@ -87,7 +89,7 @@ test("a vote's weight decays with its distance from the estimate, with a sigma o
     { width: 10, height: 5 },
     { width: 20, height: 15 },
   ];
-  const seen = { outputs: 10, grid, scale, skeleton, size, placement: { ...size, map: unmovedPlaces } };
+  const seen = { outputs: 10, grid, scale, skeleton, size, placement: { ...size, map: identityAffine } };
   const poseWith = (score: number) => {
     const outputs = new Float32Array(50 * 10).fill(-30);
     outputs.set(
@@ -95,7 +97,7 @@ test("a vote's weight decays with its distance from the estimate, with a sigma o
       12 * 10,
     );
     outputs.set([outputOfScore(0.9), 0, 0], 24 * 10 + 7);
-    const { points = [], area = 0 } = foundPoints(outputs, seen, 0.5)[0]?.pose ?? {};
+    const { points = [], area = 0 } = decodeKeypoints(outputs, seen, 0.5)[0]?.pose ?? {};
     return [...points.flat(), area];
   };
   // The object covers 9 x 4 cells. A vote two across and one down has the weight 0.9 · exp(-5 / (2 · 1.5²)) = 0.296.
@@ -119,7 +121,7 @@ test('cells learn offsets within 1.5 cells of a keypoint', () => {
 
 test('an object without labeled keypoints absorbs one detection, and a crowd any number', () => {
   const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
-  assert.deepEqual(objects.map(bySimilarity(skeleton).truthOf), [
+  assert.deepEqual(objects.map(oksMeasure(skeleton).truthOf), [
     { isIgnored: false, isSingle: true },
     { isIgnored: true, isSingle: true },
     { isIgnored: true, isSingle: false },

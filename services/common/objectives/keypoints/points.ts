@@ -2,36 +2,36 @@
 
 import { gridOf } from '../grid-of.ts';
 import type { Boxes, Pose } from '../label.ts';
-import { boxFigures } from '../object-detection/average-precision.ts';
-import { judgeInPicture, splitBatch, wholeTargetSize } from '../object-detection/beside-boxes.ts';
+import { boxMetrics } from '../object-detection/average-precision.ts';
+import { matchInOriginalImage, splitBatch, wholeTargetSize } from '../object-detection/beside-boxes.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
-import { objectAnswers, shownMin } from '../object-detection/found-boxes.ts';
+import { defaultConfidenceThreshold, objectPredictions } from '../object-detection/found-boxes.ts';
 import { focalBoxes } from '../object-detection/losses.ts';
 import type { Objective } from '../objective.ts';
-import { placeLayers, threeConvolutions } from '../place-head.ts';
-import { foundPoints } from './found-points.ts';
-import { pointCode } from './point-code.ts';
-import { addPoints, lossesOfPoints, pointNumbers, skeletonOf } from './point-places.ts';
-import { bySimilarity, countPoints, pointTable } from './similarity.ts';
+import { spatialHeadLayers, threeConvolutions } from '../place-head.ts';
+import { decodeKeypoints } from './found-points.ts';
+import { keypointPythonCode } from './point-code.ts';
+import { addKeypointTargets, keypointChannels, keypointLosses, skeletonOf } from './point-places.ts';
+import { countKeypoints, keypointTable, oksMeasure } from './similarity.ts';
 
-const ofObjects = detectionEvaluation({
+const objectEvaluation = detectionEvaluation({
   noun: 'object',
   edges: 4,
-  half: 0,
-  shownMin,
-  judge(answered, network, part) {
-    const skeleton = skeletonOf(network.skeleton);
-    const judgement = judgeInPicture(answered, network, { find: foundPoints, measure: bySimilarity(skeleton) });
-    countPoints(part, judgement, skeleton);
-    return judgement;
+  iou50Index: 0,
+  defaultConfidenceThreshold,
+  match(evaluated, model, part) {
+    const skeleton = skeletonOf(model.skeleton);
+    const matches = matchInOriginalImage(evaluated, model, { find: decodeKeypoints, measure: oksMeasure(skeleton) });
+    countKeypoints(part, matches, skeleton);
+    return matches;
   },
-  figures(precisions) {
-    const { map, map50 } = boxFigures(precisions);
+  metrics(precisions) {
+    const { map, map50 } = boxMetrics(precisions);
     return { keypointMap50: map50, keypointMap: map };
   },
 });
 
-export const points: Objective<Boxes> = {
+export const keypoints: Objective<Boxes> = {
   labels: 'points',
   losses: { focalBoxes },
   metrics: {
@@ -39,32 +39,32 @@ export const points: Objective<Boxes> = {
     keypointMap: { title: 'keypoint mAP', about: 'mean over OKS 0.5 to 0.95', better: 'more', shown: 'percent' },
   },
   output({ names, skeleton }) {
-    const filters = names.length + 4 + pointNumbers(skeleton).outputs;
+    const filters = names.length + 4 + keypointChannels(skeleton).outputs;
     return [{ kind: 'convolution', filters, size: 1, activation: 'linear', skeleton: skeletonOf(skeleton) }];
   },
-  grid: { stride: 16, microBatch: 2, layers: placeLayers, head: () => threeConvolutions },
+  grid: { stride: 16, microBatch: 2, layers: spatialHeadLayers, head: () => threeConvolutions },
   learning: {
-    ending: () => 'linear',
-    targetSize: (network) => wholeTargetSize(network, pointNumbers(network.skeleton)),
-    addTarget: (row, label, { grid, skeleton }) => addPoints(row, label, gridOf(grid), skeletonOf(skeleton)),
+    outputActivation: () => 'linear',
+    targetSize: (model) => wholeTargetSize(model, keypointChannels(model.skeleton)),
+    addTarget: (row, label, { grid, skeleton }) => addKeypointTargets(row, label, gridOf(grid), skeletonOf(skeleton)),
     losses(ops, batch, { gamma = 2 }) {
-      const split = splitBatch(ops, batch, pointNumbers(batch.skeleton), Number(gamma));
-      return ops.add(split.ofBoxes, lossesOfPoints(ops, split, Number(gamma)));
+      const split = splitBatch(ops, batch, keypointChannels(batch.skeleton), Number(gamma));
+      return ops.add(split.ofBoxes, keypointLosses(ops, split, Number(gamma)));
     },
   },
   evaluation: {
-    ...ofObjects,
+    ...objectEvaluation,
     details(sums, tested) {
-      const { tables = [], ...others } = ofObjects.details(sums, tested);
-      return { ...others, tables: tested.skeleton ? [...tables, pointTable(sums, tested.skeleton)] : tables };
+      const { tables = [], ...others } = objectEvaluation.details(sums, tested);
+      return { ...others, tables: tested.skeleton ? [...tables, keypointTable(sums, tested.skeleton)] : tables };
     },
   },
-  answers: {
+  predictions: {
     output:
       'a grid over the image. Each cell has the class logits, the distances to the four box edges, and for each ' +
       'keypoint a regressed position, a heatmap logit and an offset',
-    code: pointCode,
-    ...objectAnswers(foundPoints, ({ pose }, { skeleton }) => {
+    code: keypointPythonCode,
+    ...objectPredictions(decodeKeypoints, ({ pose }, { skeleton }) => {
       const { names } = skeletonOf(skeleton);
       return { points: (pose as Pose).points.map(([x, y, score], point) => ({ name: names[point], x, y, score })) };
     }),

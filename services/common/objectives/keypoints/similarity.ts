@@ -4,20 +4,20 @@
 import type { Skeleton } from '../../data/skeleton.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import type { Tally } from '../../evaluation/totals.ts';
-import type { FigureTable } from '../../results/report.ts';
+import type { MetricTable } from '../../results/report.ts';
 import { none } from '../../text/number-text.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { LabelledBox, Point, Pose } from '../label.ts';
-import type { Measure } from '../object-detection/beside-boxes.ts';
-import { type FoundBox, shownMin } from '../object-detection/found-boxes.ts';
-import { hasPoints } from './point-places.ts';
+import type { Keypoint, LabeledBox, Pose } from '../label.ts';
+import type { MatchMeasure } from '../object-detection/beside-boxes.ts';
+import { defaultConfidenceThreshold, type PredictedBox } from '../object-detection/found-boxes.ts';
+import { hasKeypoints } from './point-places.ts';
 
 /** Matches like pycocotools: at most 20 detections per image, ignoring objects without labeled keypoints. */
-export function bySimilarity({ sigmas }: Skeleton): Measure {
+export function oksMeasure({ sigmas }: Skeleton): MatchMeasure {
   return {
-    foundMax: 20,
-    truthOf: (object) => ({ isIgnored: object.isIgnored || !hasPoints(object), isSingle: !object.isIgnored }),
-    overlapOf(found, truth) {
+    detectionsMax: 20,
+    truthOf: (object) => ({ isIgnored: object.isIgnored || !hasKeypoints(object), isSingle: !object.isIgnored }),
+    similarityOf(found, truth) {
       const known = similarities(found, truth, sigmas).filter((one) => one !== null);
       return known.reduce((sum, one) => sum + one, 0) / known.length;
     },
@@ -28,49 +28,49 @@ export function bySimilarity({ sigmas }: Skeleton): Measure {
  * Returns each keypoint's similarity from 0 to 1, or null if it is unlabeled. If an object has no labeled keypoints,
  * distances are measured to its box, enlarged by its own size on every side.
  */
-function similarities(found: LabelledBox, truth: LabelledBox, sigmas: readonly number[]): (number | null)[] {
+function similarities(found: LabeledBox, truth: LabeledBox, sigmas: readonly number[]): (number | null)[] {
   const { points, area } = truth.pose as Pose;
   const [left, top, right, bottom] = truth.edges;
   const beyond = (at: number, low: number, high: number): number =>
     Math.max(0, 2 * low - high - at, at - (2 * high - low));
-  const isLabelled = hasPoints(truth);
+  const isLabeled = hasKeypoints(truth);
   return (found.pose as Pose).points.map(([x, y], point) => {
-    const [trueX, trueY, sureness] = points[point] as Point;
-    if (isLabelled && sureness === 0) return null;
-    const [across, down] = isLabelled ? [x - trueX, y - trueY] : [beyond(x, left, right), beyond(y, top, bottom)];
+    const [trueX, trueY, visibility] = points[point] as Keypoint;
+    if (isLabeled && visibility === 0) return null;
+    const [across, down] = isLabeled ? [x - trueX, y - trueY] : [beyond(x, left, right), beyond(y, top, bottom)];
     return Math.exp(-(across ** 2 + down ** 2) / (2 * (sigmas[point] as number)) ** 2 / (area + Number.EPSILON) / 2);
   });
 }
 
-interface OfPicture {
-  readonly found: readonly FoundBox[];
-  readonly truths: readonly LabelledBox[];
+interface ImageObjects {
+  readonly found: readonly PredictedBox[];
+  readonly truths: readonly LabeledBox[];
 }
 
 /**
  * Accumulates each labeled keypoint's similarity in the best detection above the confidence threshold, or 0 if there is
  * none.
  */
-export function countPoints(part: Tally, { found, truths }: OfPicture, skeleton: Skeleton): void {
-  const { overlapOf, truthOf } = bySimilarity(skeleton);
+export function countKeypoints(part: Tally, { found, truths }: ImageObjects, skeleton: Skeleton): void {
+  const { similarityOf, truthOf } = oksMeasure(skeleton);
   for (const truth of truths.filter((one) => !truthOf(one).isIgnored)) {
-    const shown = found.filter(({ label, score }) => label === truth.label && score >= shownMin);
-    const [best] = shown.toSorted((a, b) => overlapOf(b, truth) - overlapOf(a, truth));
+    const shown = found.filter(({ label, score }) => label === truth.label && score >= defaultConfidenceThreshold);
+    const [best] = shown.toSorted((a, b) => similarityOf(b, truth) - similarityOf(a, truth));
     const near = best ? similarities(best, truth, skeleton.sigmas) : [];
-    for (const [point, [, , sureness]] of (truth.pose as Pose).points.entries()) {
-      if (sureness === 0) continue;
+    for (const [point, [, , visibility]] of (truth.pose as Pose).points.entries()) {
+      if (visibility === 0) continue;
       part.count('points', point);
       part.add(`point ${point}`, near[point] ?? 0);
     }
   }
 }
 
-export function pointTable({ sums, counts }: EvaluationSums, { names }: Skeleton): FigureTable {
+export function keypointTable({ sums, counts }: EvaluationSums, { names }: Skeleton): MetricTable {
   const { cells = [], counts: times = [] } = counts.points ?? {};
   const rows = names.map((name, point) => {
-    const labelled = times[cells.indexOf(point)] ?? 0;
-    const mean = (sums[`point ${point}`] ?? 0) / fixedPointScale / labelled;
-    return [name, labelled, labelled === 0 ? none : Number(mean.toFixed(3))];
+    const labeled = times[cells.indexOf(point)] ?? 0;
+    const mean = (sums[`point ${point}`] ?? 0) / fixedPointScale / labeled;
+    return [name, labeled, labeled === 0 ? none : Number(mean.toFixed(3))];
   });
   return { title: 'Mean OKS per keypoint, from 0 to 1', columns: ['point', 'labelled', 'mean OKS'], rows };
 }

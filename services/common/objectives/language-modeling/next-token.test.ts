@@ -6,16 +6,16 @@ import { it } from 'node:test';
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
 import { unscaled } from '../objective.ts';
-import { lossesOf, nextToken } from './next-token.ts';
+import { languageModeling, sparseCrossEntropy } from './next-token.ts';
 
-const { evaluation } = nextToken;
+const { evaluation } = languageModeling;
 const network = { outputs: 50, scale: unscaled };
 const ids = ['a#0', 'a#1', 'b#0'];
 
 /** Accumulates losses and token accuracies like a trainer. */
 function evaluated(samples: readonly (readonly [loss: number, right: number])[], isTest = true) {
   const part = newTally();
-  const counting = evaluation.counting({ ...network, temperatures: [], isTest, samples: samples.length });
+  const counting = evaluation.accumulator({ ...network, temperatures: [], isTest, samples: samples.length });
   for (const [sample, [loss, right]] of samples.entries()) {
     part.add('loss', loss);
     counting.add(part, { sample, label: 0, loss, outputs: Float32Array.of(right) });
@@ -66,7 +66,7 @@ it("the gradient is softmax minus one-hot, times each row's weight", async () =>
   await tf.setBackend('cpu');
   tf.tidy(() => {
     const logits = tf.log(tf.tensor2d([1, 2, 5, 2, 1, 1], [2, 3]));
-    const gradientOf = tf.grad((rows) => lossesOf(tf, rows, tf.tensor1d([2, 1], 'int32')));
+    const gradientOf = tf.grad((rows) => sparseCrossEntropy(tf, rows, tf.tensor1d([2, 1], 'int32')));
     assertNear(gradientOf(logits, tf.tensor1d([8, 4])).dataSync(), [1, 2, 5 - 8, 2, 1 - 4, 1]);
   });
 });

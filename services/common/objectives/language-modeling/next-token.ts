@@ -3,12 +3,12 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { keptProblem } from '../../evaluation/totals.ts';
+import { retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { ByPlace, Learning, Objective, Truth } from '../objective.ts';
+import type { GroundTruth, Learning, Objective, PerTokenLoss } from '../objective.ts';
 
-export const nextToken: Objective = {
+export const languageModeling: Objective = {
   labels: 'none',
   losses: {
     nextToken: z
@@ -20,9 +20,9 @@ export const nextToken: Objective = {
     nextTokens: { title: 'token accuracy', better: 'more', shown: 'percent' },
   },
   output: () => [{ kind: 'vocabulary' }, { kind: 'activation', activation: 'softmax' }],
-  learning: foretelling({ tokens: nextOf, mean: meanOfLearned }),
+  learning: nextTokenLearning({ tokens: shiftedTargets, mean: meanOverPositions }),
   evaluation: {
-    counting: ({ isTest }) => ({
+    accumulator: ({ isTest }) => ({
       add(part, { sample, loss, outputs: [right = Number.NaN] }) {
         if (Number.isNaN(right)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
         part.add('nextTokens', right);
@@ -33,7 +33,7 @@ export const nextToken: Objective = {
     problem({ parts }, { samples }) {
       for (const { part, count, sums, kept } of parts) {
         const lacks = count > 0 && !('loss' in sums && 'nextTokens' in sums) ? 'is missing a sum' : null;
-        const odd = keptProblem(kept.mistakes?.samples ?? [], samples);
+        const odd = retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
         if (lacks || odd) return `reported part ${part}, which ${lacks ?? `has ${odd}`}`;
       }
       return null;
@@ -49,26 +49,29 @@ export const nextToken: Objective = {
       })),
     }),
   },
-  answers: {
-    areTexts: true,
+  predictions: {
+    isGenerative: true,
     output: 'a probability distribution over the vocabulary at each position',
     headings: [
       ['text', ''],
       ['', ''],
     ],
-    answer: () => ({ fields: {}, shown: [] }),
+    format: () => ({ fields: {}, shown: [] }),
   },
 };
 
 /** Builds the next-token loss, with top-1 token accuracy as the metric. */
-export function foretelling({ tokens, mean }: Omit<ByPlace, 'judge'>): Pick<Learning, 'ending' | 'losses' | 'byPlace'> {
+export function nextTokenLearning({
+  tokens,
+  mean,
+}: Omit<PerTokenLoss, 'score'>): Pick<Learning, 'outputActivation' | 'losses' | 'perToken'> {
   return {
-    ending: () => 'softmax',
+    outputActivation: () => 'softmax',
     losses(ops, batch) {
       const rows = ops.reshape(batch.outputs, [-1, batch.outputs.shape.at(-1) as number]);
-      return mean(ops, lossesOf(ops, rows, tokens(ops, batch)), batch);
+      return mean(ops, sparseCrossEntropy(ops, rows, tokens(ops, batch)), batch);
     },
-    byPlace: { tokens, mean, judge: (...given) => [lossesOf(...given), areBest(...given)] },
+    perToken: { tokens, mean, score: (...given) => [sparseCrossEntropy(...given), top1Correct(...given)] },
   };
 }
 
@@ -76,23 +79,23 @@ export function foretelling({ tokens, mean }: Omit<ByPlace, 'judge'>): Pick<Lear
  * Returns the targets shifted by one, [samples * positions]. The last position, which the loss excludes, repeats its
  * own token.
  */
-function nextOf(ops: Ops, { targets }: Truth): tf.Tensor1D {
-  const [samples = 0, places = 0] = targets.shape;
+function shiftedTargets(ops: Ops, { targets }: GroundTruth): tf.Tensor1D {
+  const [samples = 0, positions = 0] = targets.shape;
   const next = ops.concat(
-    [ops.slice(targets, [0, 1], [samples, places - 1]), ops.slice(targets, [0, places - 1], [samples, 1])],
+    [ops.slice(targets, [0, 1], [samples, positions - 1]), ops.slice(targets, [0, positions - 1], [samples, 1])],
     1,
   );
   return ops.cast(ops.reshape(next, [-1]), 'int32') as tf.Tensor1D;
 }
 
 /** Averages over all positions except the last, which has no next token. */
-function meanOfLearned(ops: Ops, values: tf.Tensor, { targets }: Truth): tf.Tensor {
-  const [samples = 0, places = 0] = targets.shape;
-  return ops.mean(ops.slice(ops.reshape(values, [samples, places]), [0, 0], [samples, places - 1]), -1);
+function meanOverPositions(ops: Ops, values: tf.Tensor, { targets }: GroundTruth): tf.Tensor {
+  const [samples = 0, positions = 0] = targets.shape;
+  return ops.mean(ops.slice(ops.reshape(values, [samples, positions]), [0, 0], [samples, positions - 1]), -1);
 }
 
 /** Returns each row's target logit and maximum logit, each [rows]. */
-function ownAndLargest(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): readonly [tf.Tensor, tf.Tensor] {
+function targetAndMaxLogits(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): readonly [tf.Tensor, tf.Tensor] {
   const [count = 0, width = 0] = rows.shape;
   const starts = ops.tensor1d(Int32Array.from({ length: count }, (_, i) => i * width));
   const own = ops.gather(ops.reshape(rows, [-1]), ops.add(starts, tokens) as tf.Tensor1D);
@@ -102,16 +105,16 @@ function ownAndLargest(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): readonly
 }
 
 /** Returns 1 for each row whose target has the highest logit, otherwise 0. */
-function areBest(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
-  return ops.cast(ops.greaterEqual(...ownAndLargest(ops, rows, tokens)), 'float32');
+function top1Correct(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
+  return ops.cast(ops.greaterEqual(...targetAndMaxLogits(ops, rows, tokens)), 'float32');
 }
 
 /** Sparse softmax cross-entropy for each row of logits. The forward pass builds no one-hot matrix. */
-export function lossesOf(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
+export function sparseCrossEntropy(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
   const width = rows.shape[1] as number;
   return ops.customGrad((...given) => {
     const [logits, save] = given as unknown as [tf.Tensor2D, tf.GradSaveFunc];
-    const [own, largest] = ownAndLargest(ops, logits, tokens);
+    const [own, largest] = targetAndMaxLogits(ops, logits, tokens);
     // Nothing else reads the shifted logits, so exp can reuse their memory.
     const powers = ops.exp(ops.sub(logits, ops.reshape(largest, [-1, 1])));
     const total = ops.sum(powers, 1, true);

@@ -2,12 +2,12 @@
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { shareText } from '../../text/number-text.ts';
-import type { Answers } from '../objective.ts';
+import type { PredictionFormat } from '../objective.ts';
 
 /** The default decision threshold. */
-export const usualThreshold = 0.5;
+export const defaultThreshold = 0.5;
 
-export const tagAnswers: Answers = {
+export const multiLabelPredictions: PredictionFormat = {
   output:
     'one probability per label, in the order of `labels.json`; a sample has the labels whose probability is at least ' +
     'their threshold in `thresholds.json`',
@@ -15,25 +15,25 @@ export const tagAnswers: Answers = {
     ['label', 'prob.'],
     ['next', ''],
   ],
-  namesAll: true,
-  answer(sample, outputs, names, seen) {
+  showsAll: true,
+  format(sample, outputs, names, context) {
     const all = names.map((label, i) => {
-      const threshold = seen?.thresholds?.[i] ?? usualThreshold;
+      const threshold = context?.thresholds?.[i] ?? defaultThreshold;
       return { label, probability: outputs[i] as number, threshold };
     });
     const wrong = all.find(({ probability }) => !Number.isFinite(probability));
     if (wrong) {
       throw new ThawError('NonFinite', `${sample}: the probability of "${wrong.label}" is ${wrong.probability}`);
     }
-    const told = all
+    const predicted = all
       .filter(({ probability, threshold }) => probability >= threshold)
       .sort((a, b) => b.probability - a.probability);
     return {
       fields: {
-        labels: told.map(({ label }) => label),
+        labels: predicted.map(({ label }) => label),
         probabilities: Object.fromEntries(all.map(({ label, probability }) => [label, probability])),
       },
-      shown: told.map(({ label, probability }) => [label, shareText(probability)]),
+      shown: predicted.map(({ label, probability }) => [label, shareText(probability)]),
     };
   },
 };

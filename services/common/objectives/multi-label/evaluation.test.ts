@@ -4,7 +4,7 @@ import { assertNear } from '../../testing/assert-near.ts';
 import { tagSet } from '../label.ts';
 import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
-import { manyLabels } from './many-labels.ts';
+import { multiLabel } from './many-labels.ts';
 import { storedThresholds, storedThresholdsSchema } from './stored-thresholds.ts';
 
 const network = { outputs: 2, scale };
@@ -16,14 +16,14 @@ const answers = [
 ];
 
 test('average precision goes by the order of the probabilities, F1 by the thresholds', () => {
-  const { metrics, problem } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.75] }, answers);
+  const { metrics, problem } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.75] }, answers);
   const { loss, averagePrecision, microF1, macroF1 } = metrics;
   assertNear([loss, averagePrecision, microF1, macroF1], [2, ((1 + 2 / 3) / 2 + 1) / 2, 2 / 3, (1 / 2 + 1) / 2]);
   assert.equal(problem, null);
 });
 
 test('the report names the mistakes with the highest loss first, and how many samples each label was trained on', () => {
-  const { details } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.125] }, answers);
+  const { details } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.125] }, answers);
   const { worstMistakes, tables: [table] = [] } = details(names, { samples: { train: [40, 7] } });
   assert.deepEqual(worstMistakes, [
     { id: 'b', truth: 'no label', prediction: 'run, fly' },
@@ -38,7 +38,7 @@ test('a label with five positives and five negatives gets its own threshold, and
       label: tagSet([...(i < 5 ? [0] : []), ...(i < flying ? [1] : [])]),
       outputs: [i < 5 ? 0.9 : 0.7, i < flying ? 0.3 : 0.1],
     }));
-    return manyLabels.evaluation.thresholds?.(evaluated(manyLabels, network, all).sums, network) ?? [];
+    return multiLabel.evaluation.thresholds?.(evaluated(multiLabel, network, all).sums, network) ?? [];
   };
   assert.deepEqual(storedThresholds(thresholdsWith(5), names).thresholds, { run: 0.8, fly: 0.2 });
   // Of all together, 0.2 has an F1 of 18/23, and 0.8 one of 10/14.
@@ -49,14 +49,14 @@ test('a label with five positives and five negatives gets its own threshold, and
 
 test('an output that is no probability is rejected', () => {
   for (const odd of [Number.NaN, -0.5, 1.5]) {
-    const counting = () => evaluated(manyLabels, network, [{ label: tagSet([]), outputs: [0, odd] }]);
+    const counting = () => evaluated(multiLabel, network, [{ label: tagSet([]), outputs: [0, odd] }]);
     assert.throws(counting, { code: 'NonFinite', message: `the output for sample 0 is ${odd}` });
   }
 });
 
 test('labels without positives are excluded from the means, and probabilities of 0 and 1 are valid', () => {
   const certain = [{ label: tagSet([0]), outputs: [1, 0] }];
-  const { metrics, details } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.5] }, certain);
+  const { metrics, details } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.5] }, certain);
   assert.deepEqual(metrics, { loss: 0, averagePrecision: 1, microF1: 1, macroF1: 1, count: 1 });
   assert.deepEqual(details(names).tables?.[0]?.columns, [
     'label',
@@ -81,7 +81,7 @@ test('a threshold is a short number between the probabilities where F1 is best, 
   ] as const) {
     const all = [...own, ...others].map((one, i) => ({ label: tagSet(i < own.length ? [0] : []), outputs: [one] }));
     const single = { outputs: 1, scale };
-    assert.deepEqual(manyLabels.evaluation.thresholds?.(evaluated(manyLabels, single, all).sums, single), [threshold]);
+    assert.deepEqual(multiLabel.evaluation.thresholds?.(evaluated(multiLabel, single, all).sums, single), [threshold]);
   }
 });
 
@@ -92,9 +92,9 @@ test('thresholds are stored by name with their version, and only probabilities a
 });
 
 test('the last layer has a bias per label, and the default threshold is 0.5', () => {
-  assert.deepEqual(manyLabels.output({ names, values: [] }, { kind: 'binaryCrossEntropy' }), [
+  assert.deepEqual(multiLabel.output({ names, values: [] }, { kind: 'binaryCrossEntropy' }), [
     { kind: 'dense', units: 2, activation: 'sigmoid', useBias: true },
   ]);
-  const { fields } = manyLabels.answers.answer('a', Float32Array.of(0.4921875, 0.5), names);
+  const { fields } = multiLabel.predictions.format('a', Float32Array.of(0.4921875, 0.5), names);
   assert.deepEqual(fields, { labels: ['fly'], probabilities: { run: 0.4921875, fly: 0.5 } });
 });

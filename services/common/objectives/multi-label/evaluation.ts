@@ -4,16 +4,16 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
-import { keptProblem, noCounts } from '../../evaluation/totals.ts';
+import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/figures.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Tags } from '../label.ts';
-import type { Asked, Counting, Expected, Outputs } from '../objective.ts';
-import { aboutAnswer } from './kept-answers.ts';
+import type { Accumulator, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
+import { encodeRetainedPrediction } from './kept-answers.ts';
 import { namesOf, ScoreTally, scoreCells, scoresOf } from './scores.ts';
-import { chosenThresholds } from './thresholds.ts';
+import { tuneThresholds } from './thresholds.ts';
 
-export function tagCounting({ outputs, isTest, samples }: Asked): Counting<Tags> {
+export function multiLabelAccumulator({ outputs, isTest, samples }: EvaluationRequest): Accumulator<Tags> {
   const scores = new ScoreTally(outputs, samples);
   return {
     add(part, { sample, label: { tags }, loss, outputs: probabilities }) {
@@ -23,17 +23,17 @@ export function tagCounting({ outputs, isTest, samples }: Asked): Counting<Tags>
           throw new ThawError('NonFinite', `the output for sample ${sample} is ${probability}`);
         scores.add(label, own.has(label), probability);
       }
-      if (isTest) part.keep('mistakes', { sample, rank: loss, about: aboutAnswer(tags, probabilities) });
+      if (isTest) part.keep('mistakes', { sample, rank: loss, about: encodeRetainedPrediction(tags, probabilities) });
     },
     counts: () => scores.counts(),
   };
 }
 
-export function tagProblem({ parts, counts }: Evaluated__Output, { outputs, samples }: Expected): string | null {
+export function multiLabelProblem({ parts, counts }: Evaluated__Output, { outputs, samples }: Expected): string | null {
   for (const { part, count, sums, kept } of parts) {
     const problem =
       (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
-      keptProblem(kept.mistakes?.samples ?? [], samples);
+      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;
   }
   const count = parts.reduce((sum, part) => sum + part.count, 0);
@@ -48,7 +48,7 @@ export function tagProblem({ parts, counts }: Evaluated__Output, { outputs, samp
 }
 
 /** One label's counts at its threshold, and its ranking quality. */
-export interface LabelFigures {
+export interface LabelMetrics {
   readonly threshold: number;
   /** The counts of actual positives, predicted positives and true positives. */
   readonly support: number;
@@ -59,8 +59,8 @@ export interface LabelFigures {
 }
 
 /** Returns each label's metrics. If the model has no thresholds yet, they are tuned on the same samples. */
-export function labelFigures(sums: Pick<EvaluationSums, 'counts'>, network: Outputs): readonly LabelFigures[] {
-  const thresholds = network.thresholds ?? chosenThresholds(sums, network);
+export function labelMetrics(sums: Pick<EvaluationSums, 'counts'>, model: OutputSpec): readonly LabelMetrics[] {
+  const thresholds = model.thresholds ?? tuneThresholds(sums, model);
   return thresholds.map((threshold, label) => {
     const { support, cuts } = scoresOf(sums.counts, label);
     let [predicted, hits, before, precision] = [0, 0, 0, 0];
@@ -74,24 +74,24 @@ export function labelFigures(sums: Pick<EvaluationSums, 'counts'>, network: Outp
 }
 
 /** Returns the F1 of one label or of summed counts. NaN if there are no actual or predicted positives. */
-export function f1Of({ right, support, predicted }: Pick<LabelFigures, 'right' | 'support' | 'predicted'>): number {
+export function f1Of({ right, support, predicted }: Pick<LabelMetrics, 'right' | 'support' | 'predicted'>): number {
   return (2 * right) / (support + predicted);
 }
 
-export function tagMetrics(sums: EvaluationSums, network: Outputs): Metrics {
-  const figures = labelFigures(sums, network);
-  const over = (of: 'right' | 'support' | 'predicted'): number => figures.reduce((sum, one) => sum + one[of], 0);
+export function multiLabelMetrics(sums: EvaluationSums, model: OutputSpec): Metrics {
+  const metrics = labelMetrics(sums, model);
+  const over = (of: 'right' | 'support' | 'predicted'): number => metrics.reduce((sum, one) => sum + one[of], 0);
   return {
     loss: sums.count === 0 ? 0 : (sums.sums.loss ?? 0) / fixedPointScale / sums.count,
-    averagePrecision: meanOfKnown(figures.map((one) => one.averagePrecision)),
-    microF1: meanOfKnown([f1Of({ right: over('right'), support: over('support'), predicted: over('predicted') })]),
-    macroF1: meanOfKnown(figures.map(f1Of)),
+    averagePrecision: nanMean(metrics.map((one) => one.averagePrecision)),
+    microF1: nanMean([f1Of({ right: over('right'), support: over('support'), predicted: over('predicted') })]),
+    macroF1: nanMean(metrics.map(f1Of)),
     count: sums.count,
   };
 }
 
 /** Returns the mean of the non-NaN values, or 0 if there are none. */
-function meanOfKnown(values: readonly number[]): number {
+function nanMean(values: readonly number[]): number {
   const known = values.filter((value) => !Number.isNaN(value));
   return known.length === 0 ? 0 : known.reduce((sum, value) => sum + value, 0) / known.length;
 }

@@ -4,12 +4,12 @@
 import { type ClassLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
 import type { Tags } from '../label.ts';
 import type { Objective } from '../objective.ts';
-import { tagAnswers } from './answers.ts';
-import { tagCounting, tagMetrics, tagProblem } from './evaluation.ts';
-import { tagDetails } from './test-details.ts';
-import { chosenThresholds } from './thresholds.ts';
+import { multiLabelPredictions } from './answers.ts';
+import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem } from './evaluation.ts';
+import { multiLabelDetails } from './test-details.ts';
+import { tuneThresholds } from './thresholds.ts';
 
-export const manyLabels: Objective<Tags> = {
+export const multiLabel: Objective<Tags> = {
   labels: 'tags',
   losses: { binaryCrossEntropy: classLosses.binaryCrossEntropy },
   metrics: {
@@ -24,7 +24,7 @@ export const manyLabels: Objective<Tags> = {
   },
   output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'sigmoid', useBias: true }],
   learning: {
-    ending: () => 'sigmoid',
+    outputActivation: () => 'sigmoid',
     addTarget(row, { tags }, { share }) {
       for (const tag of tags) row[tag] = (row[tag] as number) + share;
     },
@@ -32,11 +32,11 @@ export const manyLabels: Objective<Tags> = {
     logitsOf: logitsOfClasses,
   },
   evaluation: {
-    counting: tagCounting,
-    problem: tagProblem,
-    thresholds: chosenThresholds,
-    metrics: tagMetrics,
-    details: tagDetails,
+    accumulator: multiLabelAccumulator,
+    problem: multiLabelProblem,
+    thresholds: tuneThresholds,
+    metrics: multiLabelMetrics,
+    details: multiLabelDetails,
   },
-  answers: tagAnswers,
+  predictions: multiLabelPredictions,
 };

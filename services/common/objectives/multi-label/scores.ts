@@ -32,12 +32,12 @@ function probabilityOf(cell: number): number {
 /** Maximum number of distinct scores per split, about 30 MB. */
 const cellsMax = 2 ** 22;
 /** The number of octaves, of p and of 1 - p together, that contain nearly all scores. */
-const halvings = 64;
+const octaves = 64;
 
 /** Returns how many adjacent cells are merged: a power of two, and 1 except for very large splits. */
 export function joinedCells(labels: number, samples: number): number {
   if (labels * samples <= cellsMax) return 1;
-  return 2 ** Math.min(20, Math.ceil(Math.log2((labels * halvings * 2 ** 23) / cellsMax)));
+  return 2 ** Math.min(20, Math.ceil(Math.log2((labels * octaves * 2 ** 23) / cellsMax)));
 }
 
 /** The number of cells. The last is probability 1. */
@@ -59,9 +59,9 @@ export class ScoreTally {
     this.#lists = Array.from({ length: labels }, () => [new CountList(), new CountList()] as const);
   }
 
-  add(label: number, isOwn: boolean, probability: number): void {
+  add(label: number, isPositive: boolean, probability: number): void {
     const cell = cellOf(probability);
-    this.#lists[label]?.[isOwn ? 0 : 1].push(cell - (cell % this.#joined));
+    this.#lists[label]?.[isPositive ? 0 : 1].push(cell - (cell % this.#joined));
   }
 
   counts(): Record<string, { cells: number[]; counts: number[] }> {
@@ -90,11 +90,11 @@ export interface LabelScores {
   readonly support: number;
   readonly others: number;
   /** One operating point per distinct probability, in descending order. */
-  readonly cuts: Iterable<Cut>;
+  readonly cuts: Iterable<OperatingPoint>;
 }
 
 /** An operating point: the counts of samples with at least this probability. */
-export interface Cut {
+export interface OperatingPoint {
   readonly probability: number;
   /** The true positives; `wrong` counts the false positives. */
   readonly right: number;
@@ -105,10 +105,14 @@ export interface Cut {
 export function scoresOf(counts: Counts, ...labels: readonly number[]): LabelScores {
   const together = (part: 0 | 1) => addSparse(labels.map((label) => counts[namesOf(label)[part]] ?? noCounts));
   const [own, others] = [together(0), together(1)];
-  return { support: totalOf(own), others: totalOf(others), cuts: { [Symbol.iterator]: () => cutsOf(own, others) } };
+  return {
+    support: totalOf(own),
+    others: totalOf(others),
+    cuts: { [Symbol.iterator]: () => operatingPoints(own, others) },
+  };
 }
 
-function* cutsOf(own: SparseCounts, others: SparseCounts): Generator<Cut> {
+function* operatingPoints(own: SparseCounts, others: SparseCounts): Generator<OperatingPoint> {
   let [right, wrong, i, j] = [0, 0, own.cells.length - 1, others.cells.length - 1];
   while (i >= 0 || j >= 0) {
     const [ofOwn, ofOthers] = [own.cells[i] ?? -1, others.cells[j] ?? -1];

@@ -1,28 +1,28 @@
 // Builds multi-label test details for the report: per-label metrics and the worst errors.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { FigureTable, TestDetails } from '../../results/report.ts';
+import type { MetricTable, TestDetails } from '../../results/report.ts';
 import { none } from '../../text/number-text.ts';
 import type { TestedSamples } from '../objective.ts';
-import { f1Of, type LabelFigures, labelFigures } from './evaluation.ts';
-import { answerAbout } from './kept-answers.ts';
+import { f1Of, type LabelMetrics, labelMetrics } from './evaluation.ts';
+import { decodeRetainedPrediction } from './kept-answers.ts';
 
-export function tagDetails(sums: EvaluationSums, tested: TestedSamples): TestDetails {
+export function multiLabelDetails(sums: EvaluationSums, tested: TestedSamples): TestDetails {
   const { names, ids } = tested;
-  const figures = labelFigures(sums, tested);
-  const thresholds = figures.map(({ threshold }) => threshold);
+  const metrics = labelMetrics(sums, tested);
+  const thresholds = metrics.map(({ threshold }) => threshold);
   const listed = (labels: readonly number[]): string =>
     labels.length === 0 ? 'no label' : labels.map((label) => names[label]).join(', ');
   const mistakes = (sums.kept.mistakes?.samples ?? []).flatMap(({ sample, about }) => {
-    const { truth, predicted } = answerAbout(about, thresholds);
+    const { truth, predicted } = decodeRetainedPrediction(about, thresholds);
     if (String(truth) === String(predicted)) return [];
     return [{ id: ids.at(sample) ?? `sample ${sample}`, truth: listed(truth), prediction: listed(predicted) }];
   });
-  return { worstMistakes: mistakes, tables: [labelTable(figures, tested)] };
+  return { worstMistakes: mistakes, tables: [labelTable(metrics, tested)] };
 }
 
-function labelTable(figures: readonly LabelFigures[], { names, samples }: TestedSamples): FigureTable {
-  const rows = figures.map((one, label) => {
+function labelTable(metrics: readonly LabelMetrics[], { names, samples }: TestedSamples): MetricTable {
+  const rows = metrics.map((one, label) => {
     const { threshold, support, predicted, right, averagePrecision } = one;
     const measured = [averagePrecision, right / predicted, right / support, f1Of(one)].map(text);
     const trained = samples ? [samples.train[label] ?? 0] : [];

@@ -2,14 +2,14 @@
 // so it uses the best threshold for all labels pooled.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { Outputs } from '../objective.ts';
+import type { OutputSpec } from '../objective.ts';
 import { type LabelScores, scoresOf } from './scores.ts';
 
 /** Minimum number of positives, and of negatives, for a label to get its own threshold. */
 const samplesMin = 5;
 
 /** The threshold of each label, in the order of the outputs. */
-export function chosenThresholds({ counts }: Pick<EvaluationSums, 'counts'>, { outputs }: Outputs): readonly number[] {
+export function tuneThresholds({ counts }: Pick<EvaluationSums, 'counts'>, { outputs }: OutputSpec): readonly number[] {
   const labels = Array.from({ length: outputs }, (_, label) => label);
   let common: number | undefined;
   return labels.map((label) => {

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newTally } from '../../evaluation/totals.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import { averagePrecisions, boxFigures, countBoxes, foundByScore, foundIn, objectsOf } from './average-precision.ts';
+import {
+  averagePrecisions,
+  boxMetrics,
+  countBoxes,
+  detectionCount,
+  detectionsAtThreshold,
+  objectsOf,
+} from './average-precision.ts';
 
 type Found = readonly [score: number, right: number, ignored: number];
 
@@ -38,11 +45,11 @@ test('a class without objects has no precision, and is no part of the mean', () 
     [undefined, 10, undefined],
   );
   assert.deepEqual(objectsOf({ counts }, 3), [0, 4, 0]);
-  assert.deepEqual(boxFigures([[1, 0.5], null, [0.5, 0]]), { map: 0.5, map50: 0.75 });
+  assert.deepEqual(boxMetrics([[1, 0.5], null, [0.5, 0]]), { map: 0.5, map50: 0.75 });
 });
 
 test('the detection count excludes ground-truth objects and fully ignored detections', () => {
   const counts = countsOf(7, [0.5, 0b10, 0], [0.5, 0b10, 0], [0.6, 0b01, 0], [0.7, 0, 0b10], [0.8, 0, 2 ** 10 - 1]);
-  assert.equal(foundIn(counts), 4);
-  assert.deepEqual([...foundByScore(counts, 0, 1)], [[1, { all: 3, right: 2 }]]);
+  assert.equal(detectionCount(counts), 4);
+  assert.deepEqual([...detectionsAtThreshold(counts, 0, 1)], [[1, { all: 3, right: 2 }]]);
 });

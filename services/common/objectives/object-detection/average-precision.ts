@@ -5,16 +5,16 @@
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts, type Tally } from '../../evaluation/totals.ts';
-import { type Judged, overlaps } from './match-boxes.ts';
+import { iouThresholds, type MatchedDetection } from './match-boxes.ts';
 
-const all = 2 ** overlaps.length - 1;
+const all = 2 ** iouThresholds.length - 1;
 const prefix = 'boxes';
 
 /** Counts the detections of one class. `objects` is the number of ground-truth objects. */
 export function countBoxes(
   part: Tally,
   label: number,
-  { found, objects }: { found: readonly Judged[]; objects: number },
+  { found, objects }: { found: readonly MatchedDetection[]; objects: number },
 ) {
   part.count('objects', label, objects);
   for (const { score, right, ignored } of found) {
@@ -38,27 +38,27 @@ export function averagePrecisions(
 ): (readonly number[] | null)[] {
   const { objects = { cells: [], counts: [] } } = counts;
   const wanted = new Map(objects.cells.map((cell, i) => [cell, objects.counts[i] as number]));
-  const ofClass = Array.from({ length: classes }, (): Found[] => []);
-  for (const one of foundBoxesIn(counts)) ofClass[one.label]?.push(one);
+  const ofClass = Array.from({ length: classes }, (): DetectionGroup[] => []);
+  for (const one of detectionGroupsIn(counts)) ofClass[one.label]?.push(one);
   return ofClass.map((found, label) => {
     const sum = wanted.get(label) ?? 0;
     if (sum === 0) return null;
-    return overlaps.map((_, place) => averagePrecision(found, 1 << place, sum));
+    return iouThresholds.map((_, index) => averagePrecision(found, 1 << index, sum));
   });
 }
 
 /**
- * Counts each class's detections and true positives at a confidence threshold. `half` is the index of IoU threshold
+ * Counts each class's detections and true positives at a confidence threshold. `iou50Index` is the index of IoU threshold
  * 0.5.
  */
-export function foundByScore(
+export function detectionsAtThreshold(
   counts: Readonly<Record<string, SparseCounts>>,
   scoreMin: number,
-  half = 0,
+  iou50Index = 0,
 ): ReadonlyMap<number, { readonly all: number; readonly right: number }> {
   const found = new Map<number, { all: number; right: number }>();
-  for (const { label, score, times, right, ignored } of foundBoxesIn(counts)) {
-    const bit = 1 << half;
+  for (const { label, score, times, right, ignored } of detectionGroupsIn(counts)) {
+    const bit = 1 << iou50Index;
     if (score < bitsOf(scoreMin) || ignored & bit) continue;
     const one = found.get(label) ?? { all: 0, right: 0 };
     found.set(label, { all: one.all + times, right: one.right + (right & bit ? times : 0) });
@@ -66,7 +66,9 @@ export function foundByScore(
   return found;
 }
 
-function* foundBoxesIn(counts: Readonly<Record<string, SparseCounts>>): Generator<Found & { readonly label: number }> {
+function* detectionGroupsIn(
+  counts: Readonly<Record<string, SparseCounts>>,
+): Generator<DetectionGroup & { readonly label: number }> {
   for (const [name, { cells, counts: times }] of Object.entries(counts)) {
     const [kind, label, right, ignored] = name.split(' ').map((part, i) => (i === 0 ? part : Number(part)));
     if (kind !== prefix) continue;
@@ -75,7 +77,7 @@ function* foundBoxesIn(counts: Readonly<Record<string, SparseCounts>>): Generato
   }
 }
 
-interface Found {
+interface DetectionGroup {
   /** The score as the bits of a float32. */
   readonly score: number;
   readonly times: number;
@@ -84,7 +86,7 @@ interface Found {
 }
 
 /** Returns the 101-point interpolated average precision. Sorts `found` in place. */
-function averagePrecision(found: Found[], bit: number, objects: number): number {
+function averagePrecision(found: DetectionGroup[], bit: number, objects: number): number {
   // Among equal scores, false positives come first, which gives the lowest AP of any image order. The order depends on
   // the IoU threshold.
   found.sort((a, b) => b.score - a.score || (a.right & bit) - (b.right & bit));
@@ -115,13 +117,13 @@ export function objectsOf({ counts }: Pick<EvaluationSums, 'counts'>, classes: n
   return Array.from({ length: classes }, (_, label) => times[cells.indexOf(label)] ?? 0);
 }
 
-export interface BoxFigures {
+export interface BoxMetrics {
   /** mAP over IoU thresholds 0.5 to 0.95, the primary COCO metric. */
   readonly map: number;
   readonly map50: number;
 }
 
-export function boxFigures(precisions: readonly (readonly number[] | null)[]): BoxFigures {
+export function boxMetrics(precisions: readonly (readonly number[] | null)[]): BoxMetrics {
   const known = precisions.filter((one) => one !== null);
   return { map: meanPrecision(known.flat()), map50: meanPrecision(known.map(([first = 0]) => first)) };
 }
@@ -132,7 +134,7 @@ export function meanPrecision(precisions: readonly number[]): number {
 }
 
 /** Returns the total number of detections, for validating trainers' reports. */
-export function foundIn(counts: Readonly<Record<string, SparseCounts>>): number {
+export function detectionCount(counts: Readonly<Record<string, SparseCounts>>): number {
   return Object.entries(counts).reduce(
     (sum, [name, one]) => sum + (name.startsWith(`${prefix} `) ? totalOf(one) : 0),
     0,

@@ -2,32 +2,32 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runsIn } from '../../data/coco-runs.ts';
-import { type Outline, outlineOfCounts, outlineWithin, pixelsOf } from '../../data/outline.ts';
-import { movedBoxes } from '../../modalities/moved-labels.ts';
-import { unmovedPlaces } from '../../modalities/placement.ts';
-import { cellNumbers } from '../instance-segmentation/cells.ts';
-import { objectMask } from '../instance-segmentation/object-mask.ts';
-import { byPixels, outlines } from '../instance-segmentation/outlines.ts';
-import { pointNumbers } from '../keypoints/point-places.ts';
-import { points } from '../keypoints/points.ts';
-import type { Boxes, LabelledBox } from '../label.ts';
-import { type Objective, type Seen, unscaled } from '../objective.ts';
-import type { More } from './beside-boxes.ts';
-import { judgedObjects } from './beside-boxes.ts';
-import { scoreShift, usualDistance } from './places.ts';
+import { decodeCocoRle } from '../../data/coco-runs.ts';
+import { type InstanceMask, maskArea, maskFromRleCounts, maskWithinBox } from '../../data/outline.ts';
+import { transformBoxes } from '../../modalities/moved-labels.ts';
+import { identityAffine } from '../../modalities/placement.ts';
+import { maskChannels } from '../instance-segmentation/cells.ts';
+import { instanceIdMap } from '../instance-segmentation/object-mask.ts';
+import { instanceSegmentation, maskIouMeasure } from '../instance-segmentation/outlines.ts';
+import { keypointChannels } from '../keypoints/point-places.ts';
+import { keypoints } from '../keypoints/points.ts';
+import type { Boxes, LabeledBox } from '../label.ts';
+import { type Objective, type PredictionContext, unscaled } from '../objective.ts';
+import type { ExtraChannels } from './beside-boxes.ts';
+import { matchObjects } from './beside-boxes.ts';
+import { baseDistance, priorBias } from './places.ts';
 
 const grid = { width: 12, height: 8 };
 const places = grid.width * grid.height;
 const size = { width: 384, height: 128 };
-const placement = { width: 192, height: 128, map: { ...unmovedPlaces, xx: 0.5 } };
+const placement = { width: 192, height: 128, map: { ...identityAffine, xx: 0.5 } };
 const names = ['cat', 'dog'];
 const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.05, 0.05], links: [] };
 
-function targetOf({ learning }: Objective<Boxes>, more: More, boxes: readonly LabelledBox[]) {
+function targetOf({ learning }: Objective<Boxes>, more: ExtraChannels, boxes: readonly LabeledBox[]) {
   const network = { outputs: names.length + 4 + more.outputs, grid, skeleton, scale: unscaled };
   const row = new Float32Array(learning.targetSize?.(network as never) ?? 0);
-  learning.addTarget?.(row, movedBoxes(boxes, placement), network as never);
+  learning.addTarget?.(row, transformBoxes(boxes, placement), network as never);
   const ofPlace = (place: number): [own: number[], rest: number[]] => [
     [...row.subarray(8 * place, 8 * place + 8)],
     [...row.subarray(8 * places + place * more.targets).subarray(0, more.targets)],
@@ -35,8 +35,8 @@ function targetOf({ learning }: Objective<Boxes>, more: More, boxes: readonly La
   return { network, parts: Array.from({ length: places }, (_, place) => ofPlace(place)) };
 }
 
-const logit = (is: number): number => scoreShift + 20 * (is - 0.5);
-const logs = (distances: readonly number[]): number[] => distances.map((one) => Math.log(one / usualDistance));
+const logit = (is: number): number => priorBias + 20 * (is - 0.5);
+const logs = (distances: readonly number[]): number[] => distances.map((one) => Math.log(one / baseDistance));
 const inGroups = (numbers: readonly number[], length: number): number[][] =>
   Array.from({ length: numbers.length / length }, (_, i) => numbers.slice(i * length, (i + 1) * length));
 
@@ -51,20 +51,23 @@ interface Told {
 /** Returns the predictions of a perfect model. `answerOf` gives its outputs for the extra targets. */
 function told(
   objective: Objective<Boxes>,
-  more: More,
-  boxes: readonly LabelledBox[],
+  more: ExtraChannels,
+  boxes: readonly LabeledBox[],
   answerOf: (rest: number[]) => number[],
 ) {
   const { network, parts } = targetOf(objective, more, boxes);
   const outputs = Float32Array.from(
     parts.flatMap(([own, rest]) => [...own.slice(0, 2).map(logit), ...logs(own.slice(2, 6)), ...answerOf(rest)]),
   );
-  const seen = { ...network, size, placement } as Seen;
-  const { objects } = objective.answers.answer('a', outputs, names, seen).fields as { objects: Told[] };
-  return { objects: objects.toSorted((a, b) => a.box[0] - b.box[0]), found: objective.answers.found?.(outputs, seen) };
+  const seen = { ...network, size, placement } as PredictionContext;
+  const { objects } = objective.predictions.format('a', outputs, names, seen).fields as { objects: Told[] };
+  return {
+    objects: objects.toSorted((a, b) => a.box[0] - b.box[0]),
+    found: objective.predictions.found?.(outputs, seen),
+  };
 }
 
-const posed = (left: number, nose: readonly [number, number, number]): LabelledBox => ({
+const posed = (left: number, nose: readonly [number, number, number]): LabeledBox => ({
   label: 1,
   isIgnored: false,
   edges: [left, 10, left + 150, 120],
@@ -73,7 +76,7 @@ const posed = (left: number, nose: readonly [number, number, number]): LabelledB
 
 test('each object gets its own keypoints, despite inexact estimates and a nearby object', () => {
   const boxes = [posed(20, [31, 17.5, 1]), posed(140, [150, 25, 1])];
-  const { objects } = told(points, pointNumbers(skeleton), boxes, (rest) =>
+  const { objects } = told(keypoints, keypointChannels(skeleton), boxes, (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0, , isNear = 0, , wayX = 0, wayY = 0]) => [
       x + 0.2,
       y - 0.1,
@@ -92,34 +95,34 @@ test('each object gets its own keypoints, despite inexact estimates and a nearby
 });
 
 test('a keypoint without votes stays at its estimate, with a score of 0', () => {
-  const { objects } = told(points, pointNumbers(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
+  const { objects } = told(keypoints, keypointChannels(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0]) => [x, y, logit(0), 0, 0]),
   );
   assert.deepEqual(objects[0]?.points[0], { name: 'nose', x: 31, y: 17.5, score: 0 });
 });
 
 test('an object without labeled keypoints does not contribute to the loss', () => {
-  const { parts } = targetOf(points, pointNumbers(skeleton), [posed(20, [0, 0, 0])]);
+  const { parts } = targetOf(keypoints, keypointChannels(skeleton), [posed(20, [0, 0, 0])]);
   const [inside, ofPoints] = parts[4 * grid.width + 2] ?? [];
   const [outside, ofOthers] = parts[4 * grid.width + 9] ?? [];
   assert.deepEqual([inside?.[7], ofPoints?.[4]], [0, 0]);
   assert.deepEqual([outside?.[7], ofOthers?.[4]], [1, 0.5]);
 });
 
-function ellipse(label: number, edges: LabelledBox['edges'], behind?: LabelledBox): LabelledBox {
+function ellipse(label: number, edges: LabeledBox['edges'], behind?: LabeledBox): LabeledBox {
   const [left, top, right, bottom] = edges;
   const [across, down] = [(right - left) / 2, (bottom - top) / 2];
   const covers = (x: number, y: number): boolean =>
     Math.hypot((x + 0.5 - left - across) / across, (y + 0.5 - top - down) / down) < 1 &&
     x < (behind?.edges[0] ?? right);
-  return { label, isIgnored: false, edges, outline: outlineWithin(edges, size.height, covers) };
+  return { label, isIgnored: false, edges, outline: maskWithinBox(edges, size.height, covers) };
 }
 
 test('objects that touch get their own pixels, as run lengths and in one mask', () => {
   const front = { label: 1, isIgnored: false, edges: [160, 8, 300, 120] } as const;
-  const block = { ...front, outline: outlineWithin(front.edges, size.height, () => true) };
+  const block = { ...front, outline: maskWithinBox(front.edges, size.height, () => true) };
   const boxes = [ellipse(0, [20, 12, 200, 110], block), block];
-  const { objects, found } = told(outlines, cellNumbers, boxes, (rest) =>
+  const { objects, found } = told(instanceSegmentation, maskChannels, boxes, (rest) =>
     inGroups(rest, 7).flatMap(([share = 0, , ...distances]) => [8 * (share - 0.5), ...logs(distances.slice(0, 4))]),
   );
   assert.deepEqual(
@@ -127,27 +130,33 @@ test('objects that touch get their own pixels, as run lengths and in one mask', 
     ['cat', 'dog'],
   );
   for (const [i, { segmentation, area }] of objects.entries()) {
-    const outline: Outline = outlineOfCounts(runsIn(segmentation.counts), size.height);
-    const overlap = byPixels.overlapOf({ ...front, outline }, boxes[i] as LabelledBox);
+    const outline: InstanceMask = maskFromRleCounts(decodeCocoRle(segmentation.counts), size.height);
+    const overlap = maskIouMeasure.similarityOf({ ...front, outline }, boxes[i] as LabeledBox);
     assert.ok(overlap > 0.95, `object ${i}: overlap ${overlap}`);
-    assert.deepEqual([segmentation.size, area], [[size.height, size.width], pixelsOf(outline)]);
+    assert.deepEqual([segmentation.size, area], [[size.height, size.width], maskArea(outline)]);
   }
-  const { classes } = objectMask(found as Boxes);
+  const { classes } = instanceIdMap(found as Boxes);
   assert.deepEqual([5, 100, 250].map((x) => classes[60 * size.width + x]).sort(), [0, 1, 2]);
 });
 
 test('the cells of a crowd have zero weight', () => {
-  const { parts } = targetOf(outlines, cellNumbers, [{ ...ellipse(0, [20, 12, 200, 110]), isIgnored: true }]);
+  const { parts } = targetOf(instanceSegmentation, maskChannels, [
+    { ...ellipse(0, [20, 12, 200, 110]), isIgnored: true },
+  ]);
   const weightsAt = (place: number) => new Set(inGroups(parts[place]?.[1] ?? [], 7).map(([, counts]) => counts));
   assert.deepEqual(weightsAt(4 * grid.width + 3), new Set([0]));
   assert.deepEqual(weightsAt(4 * grid.width + 10), new Set([Math.fround(1 / (16 * places))]));
 });
 
 test('objects are matched per class, up to the last detected or labeled class', () => {
-  const at = (label: number, isIgnored = false): LabelledBox => ({ label, isIgnored, edges: [0, 0, 1, 1] });
-  const measure = { foundMax: 9, truthOf: ({ isIgnored }: LabelledBox) => ({ isIgnored }), overlapOf: () => 0.5 };
+  const at = (label: number, isIgnored = false): LabeledBox => ({ label, isIgnored, edges: [0, 0, 1, 1] });
+  const measure = {
+    detectionsMax: 9,
+    truthOf: ({ isIgnored }: LabeledBox) => ({ isIgnored }),
+    similarityOf: () => 0.5,
+  };
   const found = [{ ...at(3), score: 0.9 }, { ...at(0), score: 0.8 }]; // biome-ignore format: a table
-  assert.deepEqual(judgedObjects(found, [at(0), at(1), at(1), at(1, true)], measure), [
+  assert.deepEqual(matchObjects(found, [at(0), at(1), at(1), at(1, true)], measure), [
     { found: [{ score: 0.8, right: 1, ignored: 0 }], objects: 1 },
     { found: [], objects: 2 },
     { found: [], objects: 0 },

@@ -4,29 +4,33 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '../../errors/thaw-error.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
-import { movedBoxes } from '../../modalities/moved-labels.ts';
+import { transformBoxes } from '../../modalities/moved-labels.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes, LabelledBox } from '../label.ts';
-import type { Answered, Batch, GridSize, Outputs } from '../objective.ts';
-import type { Judgement } from './detection.ts';
-import type { Finder, FoundBox } from './found-boxes.ts';
-import { lossesOfBoxes } from './losses.ts';
-import { type Judged, judgedBy, overlaps, type Truth } from './match-boxes.ts';
-import { objectsIn, type PlacedObject, targetNumbers } from './places.ts';
+import type { Boxes, LabeledBox } from '../label.ts';
+import type { Batch, EvaluatedSample, GridSize, OutputSpec } from '../objective.ts';
+import type { SampleMatches } from './detection.ts';
+import type { ObjectDecoder, PredictedBox } from './found-boxes.ts';
+import { detectionLosses } from './losses.ts';
+import { type GroundTruthFlags, iouThresholds, type MatchedDetection, matchDetections } from './match-boxes.ts';
+import { type CellDetection, decodeObjects, targetChannels } from './places.ts';
 
 /** The number of extra channels per grid cell. */
-export interface More {
+export interface ExtraChannels {
   readonly outputs: number;
   readonly targets: number;
 }
 
-export function wholeTargetSize({ outputs, grid }: Outputs, more: More): number {
+export function wholeTargetSize({ outputs, grid }: OutputSpec, more: ExtraChannels): number {
   const { height, width } = gridOf(grid);
-  return height * width * (targetNumbers(outputs - more.outputs - 4) + more.targets);
+  return height * width * (targetChannels(outputs - more.outputs - 4) + more.targets);
 }
 
 /** The detector's part of a target, and the rest. */
-export function splitTarget(row: Float32Array, { height, width }: GridSize, more: More): [Float32Array, Float32Array] {
+export function splitTarget(
+  row: Float32Array,
+  { height, width }: GridSize,
+  more: ExtraChannels,
+): [Float32Array, Float32Array] {
   const first = row.length - height * width * more.targets;
   return [row.subarray(0, first), row.subarray(first)];
 }
@@ -40,84 +44,88 @@ export interface SplitBatch {
   readonly targets: tf.Tensor;
 }
 
-export function splitBatch(ops: Ops, { outputs, targets }: Batch, more: More, gamma: number): SplitBatch {
-  const [samples = 0, height = 0, width = 0, numbers = 0] = outputs.shape;
+export function splitBatch(ops: Ops, { outputs, targets }: Batch, more: ExtraChannels, gamma: number): SplitBatch {
+  const [samples = 0, height = 0, width = 0, channels = 0] = outputs.shape;
   const others = height * width * more.targets;
-  const [ownOutputs, otherOutputs] = ops.split(outputs, [numbers - more.outputs, more.outputs], 3);
+  const [ownOutputs, otherOutputs] = ops.split(outputs, [channels - more.outputs, more.outputs], 3);
   const [ownTargets, otherTargets] = ops.split(targets, [targets.size / samples - others, others], 1);
   return {
-    ofBoxes: lossesOfBoxes(ops, { outputs: ownOutputs as tf.Tensor, targets: ownTargets as tf.Tensor }, gamma),
+    ofBoxes: detectionLosses(ops, { outputs: ownOutputs as tf.Tensor, targets: ownTargets as tf.Tensor }, gamma),
     outputs: otherOutputs as tf.Tensor,
     targets: otherTargets as tf.Tensor,
   };
 }
 
-export interface SplitAnswer {
+export interface SplitOutput {
   /** The detections after NMS, in descending confidence. */
-  readonly objects: readonly PlacedObject[];
+  readonly objects: readonly CellDetection[];
   /** The extra outputs: [cells, more.outputs]. */
   readonly rest: Float32Array;
 }
 
-export function splitAnswer(answer: Float32Array, grid: GridSize, more: More): SplitAnswer {
-  const places = grid.height * grid.width;
-  const numbers = answer.length / places;
-  const own = numbers - more.outputs;
-  const [ofBoxes, rest] = [new Float32Array(places * own), new Float32Array(places * more.outputs)];
-  for (let place = 0; place < places; place++) {
-    ofBoxes.set(answer.subarray(place * numbers, place * numbers + own), place * own);
-    rest.set(answer.subarray(place * numbers + own, (place + 1) * numbers), place * more.outputs);
+export function splitOutput(output: Float32Array, grid: GridSize, more: ExtraChannels): SplitOutput {
+  const cells = grid.height * grid.width;
+  const channels = output.length / cells;
+  const own = channels - more.outputs;
+  const [ofBoxes, rest] = [new Float32Array(cells * own), new Float32Array(cells * more.outputs)];
+  for (let cell = 0; cell < cells; cell++) {
+    ofBoxes.set(output.subarray(cell * channels, cell * channels + own), cell * own);
+    rest.set(output.subarray(cell * channels + own, (cell + 1) * channels), cell * more.outputs);
   }
-  return { objects: objectsIn(ofBoxes, grid, true), rest };
+  return { objects: decodeObjects(ofBoxes, grid, true), rest };
 }
 
 /** Defines how detections are matched to the ground truth, in original image coordinates. */
-export interface Measure {
+export interface MatchMeasure {
   /** Maximum detections per class and image. */
-  readonly foundMax: number;
+  readonly detectionsMax: number;
   /** Whether and how an object is ignored. */
-  truthOf(object: LabelledBox): Truth;
+  truthOf(object: LabeledBox): GroundTruthFlags;
   /** Returns the similarity (IoU or OKS) of a detection and a ground-truth object, from 0 to 1. */
-  overlapOf(found: LabelledBox, truth: LabelledBox): number;
+  similarityOf(found: LabeledBox, truth: LabeledBox): number;
 }
 
 /** Matches one image's detections to the ground truth, class by class. */
-export function judgedObjects(
-  found: readonly FoundBox[],
-  truths: readonly LabelledBox[],
-  { foundMax, truthOf, overlapOf }: Measure,
-): { readonly found: readonly Judged[]; readonly objects: number }[] {
+export function matchObjects(
+  found: readonly PredictedBox[],
+  truths: readonly LabeledBox[],
+  { detectionsMax, truthOf, similarityOf }: MatchMeasure,
+): { readonly found: readonly MatchedDetection[]; readonly objects: number }[] {
   const classes = 1 + [...found, ...truths].reduce((most, { label }) => Math.max(most, label), -1);
   return Array.from({ length: classes }, (_, label) => {
     const own = truths.filter((one) => one.label === label).map((object) => ({ object, ...truthOf(object) }));
     const ofClass = found.filter((one) => one.label === label);
     return {
-      found: judgedBy(ofClass, own, { at: overlaps, foundMax, overlapOf: (one, { object }) => overlapOf(one, object) }),
+      found: matchDetections(ofClass, own, {
+        at: iouThresholds,
+        detectionsMax,
+        similarityOf: (one, { object }) => similarityOf(one, object),
+      }),
       objects: own.filter(({ isIgnored }) => !isIgnored).length,
     };
   });
 }
 
-interface InPicture extends Judgement {
-  readonly found: readonly FoundBox[];
-  readonly truths: readonly LabelledBox[];
+interface OriginalImageMatches extends SampleMatches {
+  readonly found: readonly PredictedBox[];
+  readonly truths: readonly LabeledBox[];
 }
 
 /** Evaluates exactly the detections that `thaw predict --score 0` prints, so that users can reproduce the metrics. */
-export function judgeInPicture(
-  { label: { original }, outputs }: Answered<Boxes>,
-  network: Outputs,
-  { find, measure }: { readonly find: Finder; readonly measure: Measure },
-): InPicture {
+export function matchInOriginalImage(
+  { label: { original }, outputs }: EvaluatedSample<Boxes>,
+  model: OutputSpec,
+  { find, measure }: { readonly find: ObjectDecoder; readonly measure: MatchMeasure },
+): OriginalImageMatches {
   invariant(original !== undefined, 'a label has its original annotations');
   const { width, height, placement, boxes: truths } = original;
-  const found = find(outputs, { ...network, size: { width, height }, placement }, 0);
+  const found = find(outputs, { ...model, size: { width, height }, placement }, 0);
   return {
     found,
     truths,
-    classes: judgedObjects(found, truths, measure),
+    classes: matchObjects(found, truths, measure),
     shown: (scoreMin) =>
-      movedBoxes(
+      transformBoxes(
         found.filter(({ score }) => score >= scoreMin),
         placement,
       ).boxes,

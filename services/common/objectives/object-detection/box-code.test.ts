@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { isInOutline, type Outline, pixelsOf } from '../../data/outline.ts';
-import { unmovedPlaces } from '../../modalities/placement.ts';
+import { type InstanceMask, isInMask, maskArea } from '../../data/outline.ts';
+import { identityAffine } from '../../modalities/placement.ts';
 import { keyedStream } from '../../random/stream.ts';
-import { cellNumbers } from '../instance-segmentation/cells.ts';
-import { foundOutlines } from '../instance-segmentation/found-outlines.ts';
-import { outlineCode } from '../instance-segmentation/outline-code.ts';
-import { foundPoints } from '../keypoints/found-points.ts';
-import { pointCode } from '../keypoints/point-code.ts';
-import type { Seen } from '../objective.ts';
-import { boxCode } from './box-code.ts';
-import { type Finder, foundBoxes } from './found-boxes.ts';
+import { maskChannels } from '../instance-segmentation/cells.ts';
+import { decodeInstanceMasks } from '../instance-segmentation/found-outlines.ts';
+import { maskPythonCode } from '../instance-segmentation/outline-code.ts';
+import { decodeKeypoints } from '../keypoints/found-points.ts';
+import { keypointPythonCode } from '../keypoints/point-code.ts';
+import type { PredictionContext } from '../objective.ts';
+import { boxPythonCode } from './box-code.ts';
+import { decodeBoxes, type ObjectDecoder } from './found-boxes.ts';
 
 const hasNumpy = (() => {
   try {
@@ -26,10 +26,10 @@ const grid = { height: 9, width: 12 };
 const size = { height: 70, width: 100 };
 const names = ['cat', 'dog', 'emu'];
 const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
-const seen = { grid, size, skeleton, placement: { ...size, map: unmovedPlaces } } as unknown as Seen;
+const seen = { grid, size, skeleton, placement: { ...size, map: identityAffine } } as unknown as PredictionContext;
 
 interface Asking {
-  readonly find: Finder;
+  readonly find: ObjectDecoder;
   /** The number of extra channels per cell. */
   readonly more?: number;
   readonly argument?: string;
@@ -73,10 +73,10 @@ function assertNear(found: readonly number[], expected: readonly number[], toler
 }
 
 describe('the Python of the model card', { skip: !hasNumpy && 'python3 has no numpy' }, () => {
-  it('finds the same boxes', () => void askBoth(boxCode, { find: foundBoxes }));
+  it('finds the same boxes', () => void askBoth(boxPythonCode, { find: decodeBoxes }));
 
   it('finds the same keypoints', () => {
-    for (const { object, rest } of askBoth(pointCode, { find: foundPoints, more: 10 })) {
+    for (const { object, rest } of askBoth(keypointPythonCode, { find: decodeKeypoints, more: 10 })) {
       const inPixels = rest.flatMap(([x = 0, y = 0, score = 0]) => [x * size.width, y * size.height, score]);
       assertNear(inPixels, object.pose?.points.flat() ?? [], 0.006);
     }
@@ -84,12 +84,12 @@ describe('the Python of the model card', { skip: !hasNumpy && 'python3 has no nu
 
   it('finds the same masks', () => {
     const argument = `, (${size.height}, ${size.width})`;
-    const both = askBoth(outlineCode, { find: foundOutlines, more: cellNumbers.outputs, argument });
-    assert.ok(both.some(({ object }) => pixelsOf(object.outline as Outline) > 100));
+    const both = askBoth(maskPythonCode, { find: decodeInstanceMasks, more: maskChannels.outputs, argument });
+    assert.ok(both.some(({ object }) => maskArea(object.outline as InstanceMask) > 100));
     for (const { object, rest } of both)
       assert.deepEqual(
         rest,
-        rest.map((row, y) => row.map((_, x) => isInOutline(object.outline as Outline, x, y))),
+        rest.map((row, y) => row.map((_, x) => isInMask(object.outline as InstanceMask, x, y))),
       );
   });
 });

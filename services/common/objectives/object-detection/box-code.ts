@@ -1,7 +1,7 @@
 // Python postprocessing code for the model card, which decodes bounding boxes and applies NMS as Thaw does.
 
 /** Functions shared by box, keypoint and mask decoding. */
-export const detectorCode = `import numpy as np
+export const detectorPythonCode = `import numpy as np
 
 
 def iou(a, b):
@@ -29,7 +29,7 @@ def detected(output, names, score_min):
     return found
 `;
 
-export const boxCode = `${detectorCode}
+export const boxPythonCode = `${detectorPythonCode}
 
 def objects(output, names, score_min=0.4):
     """Returns (class, score, box) for one image, best first. Boxes are normalized (left, top, right, bottom)."""

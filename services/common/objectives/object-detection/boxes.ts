@@ -2,19 +2,19 @@
 
 import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
-import type { GridSize, Objective, Seen } from '../objective.ts';
-import { placeLayers, threeConvolutions } from '../place-head.ts';
-import { boxFigures } from './average-precision.ts';
-import { boxCode } from './box-code.ts';
-import { byBoxes } from './detection.ts';
+import type { GridSize, Objective, PredictionContext } from '../objective.ts';
+import { spatialHeadLayers, threeConvolutions } from '../place-head.ts';
+import { boxMetrics } from './average-precision.ts';
+import { boxPythonCode } from './box-code.ts';
+import { boxIouMatching } from './detection.ts';
 import { detectionEvaluation } from './evaluation.ts';
-import { foundBoxes, objectAnswers, shownMin } from './found-boxes.ts';
-import { focalBoxes, lossesOfBoxes } from './losses.ts';
-import { overlaps } from './match-boxes.ts';
-import { addPlaces, objectsIn, targetNumbers } from './places.ts';
+import { decodeBoxes, defaultConfidenceThreshold, objectPredictions } from './found-boxes.ts';
+import { detectionLosses, focalBoxes } from './losses.ts';
+import { iouThresholds } from './match-boxes.ts';
+import { addBoxTargets, decodeObjects, targetChannels } from './places.ts';
 import { suggestBoxes } from './suggest-boxes.ts';
 
-export const boxes: Objective<Boxes> = {
+export const objectDetection: Objective<Boxes> = {
   labels: 'boxes',
   losses: { focalBoxes },
   metrics: {
@@ -22,23 +22,23 @@ export const boxes: Objective<Boxes> = {
     map: { title: 'mAP', better: 'more', shown: 'percent' },
   },
   output: ({ names }) => [{ kind: 'convolution', filters: names.length + 4, size: 1, activation: 'linear' }],
-  grid: { stride: 16, microBatch: 2, layers: placeLayers, head: () => threeConvolutions },
+  grid: { stride: 16, microBatch: 2, layers: spatialHeadLayers, head: () => threeConvolutions },
   learning: {
-    ending: () => 'linear',
-    targetSize: ({ outputs, grid }) => targetNumbers(outputs - 4) * gridOf(grid).height * gridOf(grid).width,
-    addTarget: (row, label, { grid }) => void addPlaces(row, label, grid as GridSize),
-    losses: (ops, batch, { gamma = 2 }) => lossesOfBoxes(ops, batch, Number(gamma)),
+    outputActivation: () => 'linear',
+    targetSize: ({ outputs, grid }) => targetChannels(outputs - 4) * gridOf(grid).height * gridOf(grid).width,
+    addTarget: (row, label, { grid }) => void addBoxTargets(row, label, grid as GridSize),
+    losses: (ops, batch, { gamma = 2 }) => detectionLosses(ops, batch, Number(gamma)),
   },
   evaluation: detectionEvaluation({
     noun: 'object',
-    ...byBoxes({ edges: 4, objectsIn, overlaps }),
-    shownMin,
-    figures: boxFigures,
+    ...boxIouMatching({ edges: 4, decode: decodeObjects, iouThresholds }),
+    defaultConfidenceThreshold,
+    metrics: boxMetrics,
   }),
-  answers: {
+  predictions: {
     output: 'a grid over the image. Each cell has the class logits and the distances to the four box edges',
-    code: boxCode,
-    ...objectAnswers(foundBoxes),
-    suggest: (outputs, names, seen) => suggestBoxes(outputs, names, seen as Seen),
+    code: boxPythonCode,
+    ...objectPredictions(decodeBoxes),
+    suggest: (outputs, names, context) => suggestBoxes(outputs, names, context as PredictionContext),
   },
 };

@@ -2,29 +2,29 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outlineWithin } from '../../data/outline.ts';
-import { unmovedPlaces } from '../../modalities/placement.ts';
+import { maskWithinBox } from '../../data/outline.ts';
+import { identityAffine } from '../../modalities/placement.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import { moments } from '../action-detection/moments.ts';
-import { outlines } from '../instance-segmentation/outlines.ts';
-import { regionsAbout } from '../kept-regions.ts';
-import { points } from '../keypoints/points.ts';
-import type { Boxes, LabelledBox } from '../label.ts';
+import { actionDetection } from '../action-detection/moments.ts';
+import { instanceSegmentation } from '../instance-segmentation/outlines.ts';
+import { decodeRetainedAnnotations } from '../kept-regions.ts';
+import { keypoints } from '../keypoints/points.ts';
+import type { Boxes, LabeledBox } from '../label.ts';
 import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
-import { boxes } from './boxes.ts';
+import { objectDetection } from './boxes.ts';
 
 const ownPlace = outputsOfDistances(0.5, 0.5, 0.5, 0.5);
 
-function shownOf({ sums }: ReturnType<typeof evaluated>): readonly LabelledBox[] {
-  const shown = regionsAbout(sums.kept.mistakes?.samples[0]?.about ?? {});
+function shownOf({ sums }: ReturnType<typeof evaluated>): readonly LabeledBox[] {
+  const shown = decodeRetainedAnnotations(sums.kept.mistakes?.samples[0]?.about ?? {});
   return shown?.kind === 'boxes' ? shown.boxes : [];
 }
 
 /** An image with a 2 x 4 grid. Two cats, a dog and a crowd of dogs each fill one cell. */
 function pets(isTest = true) {
-  const at = (place: number, label: number, isIgnored = false): LabelledBox => {
+  const at = (place: number, label: number, isIgnored = false): LabeledBox => {
     const [left, top] = [20 * (place % 4), 10 * Math.floor(place / 4)];
     return { label, isIgnored, edges: [left, top, left + 20, top + 10] };
   };
@@ -34,7 +34,7 @@ function pets(isTest = true) {
   const outputs = cats.flatMap((cat, place) => [outputOfScore(cat), outputOfScore(dogs[place] as number), ...ownPlace]);
   const empty = { label: { ...label, boxes: [] }, outputs: Array<number>(48).fill(-30), loss: 1 };
   const network = { outputs: 6, grid: { height: 2, width: 4 }, scale, isTest };
-  return evaluated(boxes, network, [empty, { label, outputs, loss: 2 }]);
+  return evaluated(objectDetection, network, [empty, { label, outputs, loss: 2 }]);
 }
 
 test('average precision is the mean over 101 recalls, and a box in a crowd is neither right nor wrong', () => {
@@ -95,7 +95,7 @@ test('a segment counts at the IoU thresholds 0.3, 0.4 … 0.7 that it reaches, a
     const action = { label: 0, isIgnored: false, edges: [20, 0, 20 + 40 * overlap, 1] } as const;
     const label: Boxes = { kind: 'boxes', width: 80, height: 1, boxes: [action] };
     const network = { outputs: 3, grid: { height: 1, width: 8 }, scale };
-    const { metrics, details } = evaluated(moments, network, [{ label, outputs }]);
+    const { metrics, details } = evaluated(actionDetection, network, [{ label, outputs }]);
     assertNear(
       [metrics.momentMap, metrics.map50, details(['run']).worstMistakes?.length],
       [momentMap, map50, mistakes],
@@ -105,27 +105,27 @@ test('a segment counts at the IoU thresholds 0.3, 0.4 … 0.7 that it reaches, a
 
 /** A 64 x 16 image, squashed into a 1 x 2 grid. */
 const twoPlaces = { grid: { height: 1, width: 2 }, scale };
-function squashed(...truths: LabelledBox[]): Boxes {
+function squashed(...truths: LabeledBox[]): Boxes {
   const row = { width: 32, height: 16 };
-  const placement = { ...row, map: { ...unmovedPlaces, xx: 0.5 } };
+  const placement = { ...row, map: { ...identityAffine, xx: 0.5 } };
   return { kind: 'boxes', ...row, boxes: [], original: { width: 64, height: 16, placement, boxes: truths } };
 }
 
 const names = ['nose', 'tail', 'ear'];
 const skeleton = { names, mirrored: [0, 1, 2], sigmas: [0.01, 0.05, 0.01], links: [] };
-const posed = (left: number, sureness = 1): LabelledBox => ({
+const posed = (left: number, sureness = 1): LabeledBox => ({
   ...{ label: 0, isIgnored: false, edges: [left, 0, left + 32, 16] },
   pose: { area: 200, points: [[left + 16, 8, sureness], [left + 18, 8, sureness], [0, 0, 0]] }, // biome-ignore format: a table
 });
 
 /** Each cell regresses all keypoints of its object to its own center. */
-function judgedPoints(scores: readonly number[], ...truths: LabelledBox[]) {
+function judgedPoints(scores: readonly number[], ...truths: LabeledBox[]) {
   const outputs = scores.flatMap((score) => [
     outputOfScore(score),
     ...ownPlace,
     ...names.flatMap(() => [0, 0, -30, 0, 0]),
   ]);
-  return evaluated(points, { ...twoPlaces, outputs: 20, skeleton }, [{ label: squashed(...truths), outputs }]);
+  return evaluated(keypoints, { ...twoPlaces, outputs: 20, skeleton }, [{ label: squashed(...truths), outputs }]);
 }
 
 test('keypoints are evaluated by OKS in original image coordinates', () => {
@@ -164,8 +164,8 @@ test('instance masks are evaluated by mask IoU', () => {
     }).flat();
   const outputs = [outputOfScore(0.9), ...ownPlace, ...cells(8), outputOfScore(0), ...ownPlace, ...cells(-8)];
   const edges = [0, 0, 32, 16] as const;
-  const truth = { label: 0, isIgnored: false, edges, outline: outlineWithin(edges, 16, (_x, y) => y < 10) };
-  const { metrics, problem } = evaluated(outlines, { ...twoPlaces, outputs: 85 }, [
+  const truth = { label: 0, isIgnored: false, edges, outline: maskWithinBox(edges, 16, (_x, y) => y < 10) };
+  const { metrics, problem } = evaluated(instanceSegmentation, { ...twoPlaces, outputs: 85 }, [
     { label: squashed(truth), outputs },
   ]);
   // Ten rows of sixteen are enough at 0.5, 0.55 and 0.6.
@@ -181,7 +181,7 @@ test('a class without objects is excluded from the mean, and a box just above th
     boxes: [{ label: 1, isIgnored: false, edges: [0, 0, 20, 10] }],
   };
   const network = { outputs: 6, grid: { height: 1, width: 1 }, scale };
-  const { metrics, details } = evaluated(boxes, network, [
+  const { metrics, details } = evaluated(objectDetection, network, [
     { label, outputs: [outputOfScore(0), outputOfScore(0.401), ...ownPlace] },
   ]);
   const { worstMistakes, tables: [table] = [] } = details(['cat', 'dog']);

@@ -4,78 +4,91 @@
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
-import { keptProblem } from '../../evaluation/totals.ts';
+import { retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/figures.ts';
-import { aboutRegions } from '../kept-regions.ts';
+import { encodeRetainedAnnotations } from '../kept-regions.ts';
 import type { Boxes } from '../label.ts';
-import type { Asked, Counting, Evaluation, Expected, Outputs } from '../objective.ts';
-import { averagePrecisions, countBoxes, foundIn } from './average-precision.ts';
-import type { Detection } from './detection.ts';
-import { foundMax, type Judged } from './match-boxes.ts';
+import type { Accumulator, Evaluation, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
+import { averagePrecisions, countBoxes, detectionCount } from './average-precision.ts';
+import type { DetectionTask } from './detection.ts';
+import { detectionsMax, type MatchedDetection } from './match-boxes.ts';
 import { detectionDetails } from './test-details.ts';
 
-export function detectionEvaluation(detection: Detection): Evaluation<Boxes> {
+export function detectionEvaluation(detection: DetectionTask): Evaluation<Boxes> {
   return {
-    counting: (asked) => countingOf(detection, asked),
+    accumulator: (request) => accumulatorOf(detection, request),
     problem: (...found) => problemIn(detection, ...found),
     metrics: (...counted) => metricsOf(detection, ...counted),
     details: (...tested) => detectionDetails(detection, ...tested),
   };
 }
 
-function countingOf(detection: Detection, asked: Asked): Counting<Boxes> {
+function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Accumulator<Boxes> {
   return {
-    add(part, answered) {
-      const { classes, shown } = detection.judge(answered, asked, part);
+    add(part, evaluated) {
+      const { classes, shown } = detection.match(evaluated, request, part);
       let wrong = 0;
       for (const [label, ofClass] of classes.entries()) {
         countBoxes(part, label, ofClass);
         wrong += mistakesIn(detection, ofClass.found, ofClass.objects);
       }
-      if (!asked.isTest || wrong === 0) return;
-      const { width, height } = answered.label;
-      const about = aboutRegions({ kind: 'boxes', width, height, boxes: shown(detection.shownMin) });
-      part.keep('mistakes', { sample: answered.sample, rank: wrong, about });
+      if (!request.isTest || wrong === 0) return;
+      const { width, height } = evaluated.label;
+      const about = encodeRetainedAnnotations({
+        kind: 'boxes',
+        width,
+        height,
+        boxes: shown(detection.defaultConfidenceThreshold),
+      });
+      part.keep('mistakes', { sample: evaluated.sample, rank: wrong, about });
     },
     counts: () => ({}),
   };
 }
 
 /** Counts an image's false negatives and false positives at IoU 0.5 and the default confidence threshold. */
-function mistakesIn({ half, shownMin }: Detection, found: readonly Judged[], objects: number): number {
-  const bit = 1 << half;
-  const sure = found.filter(({ score }) => score >= shownMin);
-  const right = sure.filter((one) => one.right & bit).length;
-  const ignored = sure.filter((one) => one.ignored & bit).length;
-  return objects - right + (sure.length - right - ignored);
+function mistakesIn(
+  { iou50Index, defaultConfidenceThreshold }: DetectionTask,
+  found: readonly MatchedDetection[],
+  objects: number,
+): number {
+  const bit = 1 << iou50Index;
+  const confident = found.filter(({ score }) => score >= defaultConfidenceThreshold);
+  const right = confident.filter((one) => one.right & bit).length;
+  const ignored = confident.filter((one) => one.ignored & bit).length;
+  return objects - right + (confident.length - right - ignored);
 }
 
 /** The number of histogram cells: one per float32 bit pattern from 0 to 1. */
 const cellsMax = 0x3f800001;
 
-function problemIn({ edges }: Detection, { parts }: Evaluated__Output, { samples, outputs }: Expected): string | null {
+function problemIn(
+  { edges }: DetectionTask,
+  { parts }: Evaluated__Output,
+  { samples, outputs }: Expected,
+): string | null {
   for (const { part, count, sums, counts, kept } of parts) {
     const odd = Object.entries(counts).flatMap(([name, one]) => {
       const problem = sparseProblem(one, name === 'objects' ? outputs - edges : cellsMax);
       return problem ? [`has ${name} with ${problem}`] : [];
     })[0];
-    const found = foundIn(counts);
-    const foundAtMost = foundMax * count * (outputs - edges);
+    const found = detectionCount(counts);
+    const foundAtMost = detectionsMax * count * (outputs - edges);
     const problem =
       (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
       odd ??
       (found > foundAtMost ? `has ${found} boxes for ${count} samples; expected at most ${foundAtMost}` : null) ??
-      keptProblem(kept.mistakes?.samples ?? [], samples);
+      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;
   }
   return null;
 }
 
 function metricsOf(
-  { edges, figures }: Detection,
+  { edges, metrics }: DetectionTask,
   { sums, counts, count }: EvaluationSums,
-  { outputs }: Outputs,
+  { outputs }: OutputSpec,
 ): Metrics {
   const known = averagePrecisions(counts, outputs - edges).filter((one) => one !== null);
-  return { loss: count === 0 ? 0 : (sums.loss ?? 0) / 2 ** 24 / count, ...figures(known), count };
+  return { loss: count === 0 ? 0 : (sums.loss ?? 0) / 2 ** 24 / count, ...metrics(known), count };
 }

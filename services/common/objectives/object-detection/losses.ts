@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { notNegative } from '../../job/schema/fields.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { Batch } from '../objective.ts';
-import { scoreShift, usualDistance } from './places.ts';
+import { baseDistance, priorBias } from './places.ts';
 
 export const focalBoxes = z
   .strictObject({ gamma: notNegative('Focal-loss gamma. Higher values down-weight easy examples.').default(2) })
@@ -15,19 +15,19 @@ export const focalBoxes = z
  * Sigmoid focal loss (Lin et al., ICCV 2017) plus GIoU loss (Rezatofighi et al., CVPR 2019), both normalized by the
  * number of positive cells.
  */
-export function lossesOfBoxes(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
-  const [samples = 0, height = 0, width = 0, numbers = 0] = outputs.shape;
-  const classes = numbers - 4;
+export function detectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
+  const [samples = 0, height = 0, width = 0, channels = 0] = outputs.shape;
+  const classes = channels - 4;
   const targets = ops.reshape(flat, [samples, height, width, classes + 6]);
   const part = (of: tf.Tensor, from: number, size: number) =>
     ops.slice(of, [0, 0, 0, from], [samples, height, width, size]);
   const focal = focalLosses(ops, { outputs: part(outputs, 0, classes), wanted: part(targets, 0, classes), gamma });
   const ofClasses = ops.mul(ops.sum(focal, -1, true), part(targets, classes + 5, 1));
-  const errors = boxErrors(ops, part(outputs, classes, 4), part(targets, classes, 4));
+  const errors = giouLosses(ops, part(outputs, classes, 4), part(targets, classes, 4));
   return ops.sum(ops.add(ofClasses, ops.mul(errors, part(targets, classes + 4, 1))), [1, 2, 3]);
 }
 
-interface Told {
+interface FocalInputs {
   readonly outputs: tf.Tensor;
   /** 1 for positives, 0 for negatives. */
   readonly wanted: tf.Tensor;
@@ -35,8 +35,8 @@ interface Told {
 }
 
 /** Returns the elementwise sigmoid focal loss, with alpha 0.25. */
-export function focalLosses(ops: Ops, { outputs, wanted, gamma }: Told): tf.Tensor {
-  const logits = ops.sub(outputs, scoreShift);
+export function focalLosses(ops: Ops, { outputs, wanted, gamma }: FocalInputs): tf.Tensor {
+  const logits = ops.sub(outputs, priorBias);
   const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
   const scores = ops.sigmoid(logits);
   const wrong = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
@@ -48,17 +48,17 @@ export function focalLosses(ops: Ops, { outputs, wanted, gamma }: Told): tf.Tens
  * Returns 1 - GIoU for boxes that share a cell. `outputs` encode the distances to the left, top, right and bottom
  * edges, and `wanted` has the true distances: [samples, height, width, 4].
  */
-export function boxErrors(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
-  const found = ops.mul(usualDistance, ops.exp(ops.clipByValue(outputs, -6, 6)));
-  const [samples = 0, height = 0, width = 0] = found.shape;
+export function giouLosses(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
+  const predicted = ops.mul(baseDistance, ops.exp(ops.clipByValue(outputs, -6, 6)));
+  const [samples = 0, height = 0, width = 0] = predicted.shape;
   const areaOf = (distances: tf.Tensor): tf.Tensor => {
     const [left, top, right, bottom] = [0, 1, 2, 3].map((edge) =>
       ops.slice(distances, [0, 0, 0, edge], [samples, height, width, 1]),
     ) as [tf.Tensor, tf.Tensor, tf.Tensor, tf.Tensor];
     return ops.mul(ops.add(left, right), ops.add(top, bottom));
   };
-  const common = areaOf(ops.minimum(found, wanted));
-  const union = ops.sub(ops.add(areaOf(found), areaOf(wanted)), common);
-  const hull = areaOf(ops.maximum(found, wanted));
+  const common = areaOf(ops.minimum(predicted, wanted));
+  const union = ops.sub(ops.add(areaOf(predicted), areaOf(wanted)), common);
+  const hull = areaOf(ops.maximum(predicted, wanted));
   return ops.add(ops.sub(1, ops.div(common, union)), ops.div(ops.sub(hull, union), hull));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Box, judged, judgedBy, type Truth } from './match-boxes.ts';
+import { type Box, type GroundTruthFlags, matchBoxes, matchDetections } from './match-boxes.ts';
 
 test("boxes match by IoU, and by intersection over the detection's area for a crowd", () => {
   const small: Box = [1, 2, 4, 6];
@@ -13,21 +13,21 @@ test("boxes match by IoU, and by intersection over the detection's area for a cr
     [large, small, true, 12 / 35],
   ] as const) {
     const bits = isIgnored ? { right: 0, ignored: 0b01 } : { right: 0b01, ignored: 0 };
-    assert.deepEqual(judged([{ box: found, score: 1 }], [{ box, isIgnored }], [overlap, overlap + 1e-6]), [
+    assert.deepEqual(matchBoxes([{ box: found, score: 1 }], [{ box, isIgnored }], [overlap, overlap + 1e-6]), [
       { score: 1, ...bits },
     ]);
   }
-  const apart = judged([{ box: [0, 0, 1, 1], score: 1 }], [{ box: [2, 2, 1, 1], isIgnored: false }]);
+  const apart = matchBoxes([{ box: [0, 0, 1, 1], score: 1 }], [{ box: [2, 2, 1, 1], isIgnored: false }]);
   assert.deepEqual(apart, [{ score: 1, right: 0, ignored: 0 }]);
 });
 
-const object: Truth = { isIgnored: false };
-const crowd: Truth = { isIgnored: true };
-const hard: Truth = { isIgnored: true, isSingle: true };
+const object: GroundTruthFlags = { isIgnored: false };
+const crowd: GroundTruthFlags = { isIgnored: true };
+const hard: GroundTruthFlags = { isIgnored: true, isSingle: true };
 
 /** `found` lists each detection's IoU with every ground-truth object, in descending confidence. */
 // biome-ignore format: a table
-const cases: readonly (readonly [what: string, truths: Truth[], found: number[][], verdicts: string])[] = [
+const cases: readonly (readonly [what: string, truths: GroundTruthFlags[], found: number[][], verdicts: string])[] = [
   ['an object is taken once', [object], [[0.6], [0.9]], 'right wrong'],
   ['a detection matches the object with the highest IoU', [object, object, object], [[0.6, 0.9, 0.7], [0.6, 0, 0], [0, 0, 0.6]], 'right right right'],
   ['an object is taken before a crowd that fits better', [crowd, object], [[0.9, 0.6], [0.9, 0.6]], 'right ignored'],
@@ -39,10 +39,10 @@ const cases: readonly (readonly [what: string, truths: Truth[], found: number[][
 
 for (const [what, truths, found, verdicts] of cases) {
   test(what, () => {
-    const results = judgedBy(
+    const results = matchDetections(
       found.map((overlaps, i) => ({ overlaps, score: 1 - i / 10 })).reverse(),
       truths.map((truth, place) => ({ ...truth, place })),
-      { at: [0.5], foundMax: 3, overlapOf: ({ overlaps }, { place }) => overlaps[place] as number },
+      { at: [0.5], detectionsMax: 3, similarityOf: ({ overlaps }, { place }) => overlaps[place] as number },
     );
     assert.equal(
       results.map(({ right, ignored }) => (right ? 'right' : ignored ? 'ignored' : 'wrong')).join(' '),

@@ -4,23 +4,23 @@
 /** Left, top, width and height, in any unit that all boxes share. */
 export type Box = readonly [number, number, number, number];
 
-export interface FoundBox {
+export interface ScoredBox {
   readonly box: Box;
   readonly score: number;
 }
 
-export interface TrueBox {
+export interface GroundTruthBox {
   readonly box: Box;
   /** Whether the object is a crowd or difficult. Detections that match it are neither true nor false positives. */
   readonly isIgnored: boolean;
 }
 
 /** The IoU thresholds 0.5, 0.55 … 0.95, rounded like numpy's linspace. */
-export const overlaps: readonly number[] = Array.from({ length: 10 }, (_, i) => i * ((0.95 - 0.5) / 9) + 0.5);
+export const iouThresholds: readonly number[] = Array.from({ length: 10 }, (_, i) => i * ((0.95 - 0.5) / 9) + 0.5);
 /** Maximum detections per image and class. */
-export const foundMax = 100;
+export const detectionsMax = 100;
 
-export interface Judged {
+export interface MatchedDetection {
   readonly score: number;
   /** A bit mask of the IoU thresholds at which the detection is a true positive. */
   readonly right: number;
@@ -28,39 +28,47 @@ export interface Judged {
 }
 
 /** Matches the boxes of one class in one image. `at` must contain ten IoU thresholds. */
-export function judged(found: readonly FoundBox[], truths: readonly TrueBox[], at = overlaps): Judged[] {
-  return judgedBy(found, truths, { at, foundMax, overlapOf: ({ box }, truth) => overlapOf(box, truth) });
+export function matchBoxes(
+  found: readonly ScoredBox[],
+  truths: readonly GroundTruthBox[],
+  at = iouThresholds,
+): MatchedDetection[] {
+  return matchDetections(found, truths, {
+    at,
+    detectionsMax,
+    similarityOf: ({ box }, truth) => similarityOf(box, truth),
+  });
 }
 
-export interface Truth {
+export interface GroundTruthFlags {
   readonly isIgnored: boolean;
   /** Set for an ignored object that is not a crowd, so that a second detection of it is a false positive. */
   readonly isSingle?: boolean;
 }
 
-export interface Judging<Found, True> {
+export interface MatchOptions<Found, True> {
   /** The similarity thresholds for matching. */
   readonly at: readonly number[];
   /** Maximum number of detections. */
-  readonly foundMax: number;
+  readonly detectionsMax: number;
   /** Returns the similarity of a detection and a ground-truth object, from 0 to 1. */
-  overlapOf(found: Found, truth: True): number;
+  similarityOf(found: Found, truth: True): number;
 }
 
 /** Matches the detections of one class in one image, with any similarity measure. */
-export function judgedBy<Found extends { readonly score: number }, True extends Truth>(
+export function matchDetections<Found extends { readonly score: number }, True extends GroundTruthFlags>(
   found: readonly Found[],
   truths: readonly True[],
-  { at, foundMax, overlapOf }: Judging<Found, True>,
-): Judged[] {
-  const surest = found.toSorted((a, b) => b.score - a.score).slice(0, foundMax);
+  { at, detectionsMax, similarityOf }: MatchOptions<Found, True>,
+): MatchedDetection[] {
+  const ranked = found.toSorted((a, b) => b.score - a.score).slice(0, detectionsMax);
   const wanted = truths.toSorted((a, b) => Number(a.isIgnored) - Number(b.isIgnored));
-  const shares = surest.map((one) => wanted.map((truth) => overlapOf(one, truth)));
-  const results = surest.map(({ score }) => ({ score, right: 0, ignored: 0 }));
+  const ious = ranked.map((one) => wanted.map((truth) => similarityOf(one, truth)));
+  const results = ranked.map(({ score }) => ({ score, right: 0, ignored: 0 }));
   for (const [bit, least] of at.entries()) {
     const taken = new Set<number>();
-    for (const [place, result] of results.entries()) {
-      const match = bestOf(shares[place] as number[], { wanted, taken, least });
+    for (const [index, result] of results.entries()) {
+      const match = bestOf(ious[index] as number[], { wanted, taken, least });
       if (match < 0) continue;
       taken.add(match);
       if (wanted[match]?.isIgnored) result.ignored |= 1 << bit;
@@ -72,7 +80,7 @@ export function judgedBy<Found extends { readonly score: number }, True extends 
 
 interface Choice {
   /** The true boxes, with ignored ones last. */
-  readonly wanted: readonly Truth[];
+  readonly wanted: readonly GroundTruthFlags[];
   readonly taken: ReadonlySet<number>;
   readonly least: number;
 }
@@ -81,20 +89,20 @@ interface Choice {
  * Returns the index of the best match, or -1. An ignored object matches only if no other does, and a crowd can match
  * repeatedly.
  */
-function bestOf(shares: readonly number[], { wanted, taken, least }: Choice): number {
+function bestOf(ious: readonly number[], { wanted, taken, least }: Choice): number {
   let [best, most] = [-1, Math.min(least, 1 - 1e-10)];
-  for (const [place, { isIgnored, isSingle = !isIgnored }] of wanted.entries()) {
-    if (taken.has(place) && isSingle) continue;
+  for (const [index, { isIgnored, isSingle = !isIgnored }] of wanted.entries()) {
+    if (taken.has(index) && isSingle) continue;
     if (best >= 0 && !wanted[best]?.isIgnored && isIgnored) break;
-    const share = shares[place] as number;
-    if (share < most) continue;
-    [best, most] = [place, share];
+    const iou = ious[index] as number;
+    if (iou < most) continue;
+    [best, most] = [index, iou];
   }
   return best;
 }
 
 /** Returns the IoU of two boxes. For an ignored object, the denominator is the detection's area. */
-function overlapOf([x, y, width, height]: Box, { box, isIgnored }: TrueBox): number {
+function similarityOf([x, y, width, height]: Box, { box, isIgnored }: GroundTruthBox): number {
   const [left, top, trueWidth, trueHeight] = box;
   const across = Math.min(x + width, left + trueWidth) - Math.max(x, left);
   const down = Math.min(y + height, top + trueHeight) - Math.max(y, top);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { LabelledBox } from '../label.ts';
-import { type Seen, unscaled } from '../objective.ts';
-import { boxes } from './boxes.ts';
+import type { LabeledBox } from '../label.ts';
+import { type PredictionContext, unscaled } from '../objective.ts';
+import { objectDetection } from './boxes.ts';
 import type { Box } from './match-boxes.ts';
-import { addPlaces, objectsIn, shareOf } from './places.ts';
+import { addBoxTargets, boxIou, decodeObjects } from './places.ts';
 
 const grid = { height: 4, width: 4 };
 const near = Math.log(1 / 4); // a distance of one cell
@@ -25,7 +25,7 @@ function answerWith(...told: readonly (readonly [place: number, label: number, l
 test('an object decodes to a normalized box around its cell, without duplicates', () => {
   const beside = answerWith([5, 1, 4], [6, 0, 3]);
   assert.deepEqual(
-    objectsIn(beside, grid).map(({ label, score, box }) => [label, ...[score, ...box].map(rounded)]),
+    decodeObjects(beside, grid).map(({ label, score, box }) => [label, ...[score, ...box].map(rounded)]),
     [
       [1, 0.5, 0.125, 0.125, 0.5, 0.5],
       [0, 0.269, 0.375, 0.125, 0.5, 0.5],
@@ -33,9 +33,9 @@ test('an object decodes to a normalized box around its cell, without duplicates'
   );
   // The same box from the cell below: the top edge is two cells away, and the bottom edge zero.
   const twice = (label: number) => answerWith([5, 1, 4], [9, label, 3, near, Math.log(2 / 4), near, -30]);
-  const count = (...asked: Parameters<typeof objectsIn>) => objectsIn(...asked).length;
+  const count = (...asked: Parameters<typeof decodeObjects>) => decodeObjects(...asked).length;
   assert.deepEqual([count(twice(1), grid), count(twice(0), grid), count(twice(0), grid, true)], [1, 2, 1]);
-  const [cut] = objectsIn(answerWith([0, 0, 9, 0, 0, near, near]), grid);
+  const [cut] = decodeObjects(answerWith([0, 0, 9, 0, 0, near, near]), grid);
   assert.deepEqual(cut?.box.map(rounded), [0, 0, 0.375, 0.375]);
   // Scores below 0.02 are dropped.
   assert.equal(count(answerWith([0, 0, 0], [15, 0, 0.2]), grid), 1);
@@ -45,7 +45,7 @@ test('predictions contain the confident objects, in image pixels', () => {
   const map = { xx: 0.5, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
   const seen = { grid, placement: { width: 4, height: 4, map }, size: { width: 8, height: 4 } } as never;
   const answer = (outputs: Float32Array, more: object = {}) =>
-    boxes.answers.answer('a', outputs, ['cat', 'dog'], { ...(seen as object), ...more } as never);
+    objectDetection.predictions.format('a', outputs, ['cat', 'dog'], { ...(seen as object), ...more } as never);
   const outputs = answerWith([5, 1, 4], [6, 0, 3]);
   assert.deepEqual(answer(outputs).fields, { objects: [{ class: 'dog', score: 0.5, box: [1, 0.5, 4, 2] }] });
   assert.deepEqual(answer(outputs, { scoreMin: 0.2 }).shown, [
@@ -58,7 +58,7 @@ test("cells near an object's center learn its class and edge distances", () => {
   const target = (...told: readonly (readonly [label: number, edges: readonly number[], isIgnored?: boolean])[]) => {
     const row = new Float32Array(16 * 8);
     const all = told.map(([label, edges, isIgnored = false]) => ({ label, edges, isIgnored }));
-    addPlaces(row, { kind: 'boxes', width: 8, height: 8, boxes: all } as never, grid);
+    addBoxTargets(row, { kind: 'boxes', width: 8, height: 8, boxes: all } as never, grid);
     return (place: number) => [...row.subarray(8 * place, 8 * (place + 1))];
   };
   const one = target([1, [0, 0, 4, 4]]);
@@ -88,9 +88,9 @@ test("cells near an object's center learn its class and edge distances", () => {
  * Returns the target of a 7 x 5 grid of one-pixel cells, and a text map of it: a class, . for background, - for
  * ignored.
  */
-function targetOf(...all: readonly LabelledBox[]) {
+function targetOf(...all: readonly LabeledBox[]) {
   const row = new Float32Array(35 * 8);
-  const told = addPlaces(row, { kind: 'boxes', width: 7, height: 5, boxes: all }, { width: 7, height: 5 });
+  const told = addBoxTargets(row, { kind: 'boxes', width: 7, height: 5, boxes: all }, { width: 7, height: 5 });
   const signs = Array.from({ length: 35 }, (_, place) => told.get(place)?.label ?? (row[8 * place + 7] ? '.' : '-'));
   return { row, lines: signs.join('').match(/.{7}/g)?.join(' ') };
 }
@@ -98,7 +98,7 @@ const aBox = (label: number, ...edges: [number, number, number, number]) => ({ l
 const aCrowd = (...edges: [number, number, number, number]) => ({ ...aBox(0, ...edges), isIgnored: true });
 
 // biome-ignore format: a table
-const tellers: readonly (readonly [what: string, boxes: LabelledBox[], lines: string])[] = [
+const tellers: readonly (readonly [what: string, boxes: LabeledBox[], lines: string])[] = [
   ['within 1.5 cells of its center', [aBox(0, 0, 0, 6, 6)], '....... .0000.. .0000.. .0000.. .0000..'],
   ['whose middles are within it', [aBox(0, 1.5, 0.5, 4.5, 3.5)], '....... ..00... ..00... ....... .......'],
   ['that it begins in', [aBox(0, 1.4, 0.4, 2.6, 1.6)], '.00.... .00.... ....... ....... .......'],
@@ -120,34 +120,37 @@ test('a cell whose center is outside a tiny object learns small distances instea
 test('computes box IoU', () => {
   const small: Box = [1, 2, 4, 6];
   const large: Box = [2, 4, 5, 7];
-  assert.deepEqual([shareOf(small, large), shareOf(large, small), shareOf(small, [6, 9, 1, 1])], [12 / 47, 12 / 47, 0]);
+  assert.deepEqual([boxIou(small, large), boxIou(large, small), boxIou(small, [6, 9, 1, 1])], [12 / 47, 12 / 47, 0]);
 });
 
 test('NMS suppresses boxes above IoU 0.4, and keeps at most 100 per image', () => {
   const neighbours = (width: number) => {
     const side = Math.log(width / 2 / 4);
-    return objectsIn(answerWith([5, 0, 4, side, near, side, near], [6, 0, 3, side, near, side, near]), grid).length;
+    return decodeObjects(answerWith([5, 0, 4, side, near, side, near], [6, 0, 3, side, near, side, near]), grid).length;
   };
   // They overlap by 1.3 of 3.3, and by 1.4 of 3.4.
   assert.deepEqual([neighbours(2.3), neighbours(2.4)], [2, 1]);
   const crowded = Float32Array.from(
     Array.from({ length: 101 }, (_, place) => [4 + place / 100, -3, -3, -3, -3]).flat(),
   );
-  const found = objectsIn(crowded, { height: 1, width: 101 });
-  assert.deepEqual([found.length, found[0]?.place, found.at(-1)?.place], [100, 100, 1]);
+  const found = decodeObjects(crowded, { height: 1, width: 101 });
+  assert.deepEqual([found.length, found[0]?.cell, found.at(-1)?.cell], [100, 100, 1]);
 });
 
 /** A 20 x 10 image inside a square input, padded on all sides. */
-const padded: Seen = {
+const padded: PredictionContext = {
   ...{ outputs: 6, scale: unscaled, grid, size: { width: 20, height: 10 } },
   placement: { width: 8, height: 8, map: { xx: 0.25, xy: 0, yx: 0, yy: 0.25, left: 1.5, top: 2.75 } },
 };
 
 test('a box that extends beyond the image is clipped', () => {
-  assert.deepEqual(boxes.answers.found?.(answerWith([5, 1, 4, 0, 0, 0, 0]), { ...padded, scoreMin: 0.5 }), {
-    ...{ kind: 'boxes', width: 20, height: 10 },
-    boxes: [{ label: 1, score: 0.5, edges: [0, 0, 20, 10], isIgnored: false }],
-  });
+  assert.deepEqual(
+    objectDetection.predictions.found?.(answerWith([5, 1, 4, 0, 0, 0, 0]), { ...padded, scoreMin: 0.5 }),
+    {
+      ...{ kind: 'boxes', width: 20, height: 10 },
+      boxes: [{ label: 1, score: 0.5, edges: [0, 0, 20, 10], isIgnored: false }],
+    },
+  );
 });
 
 test('a suggested box is most uncertain near the confidence threshold', () => {
@@ -157,7 +160,10 @@ test('a suggested box is most uncertain near the confidence threshold', () => {
     [0.5, 1, [dog]],
     [0.8, 0.5 / 0.8, []],
   ] as const) {
-    const found = boxes.answers.suggest?.(answerWith([5, 1, 4, 0, 0, 0, 0]), ['cat', 'dog'], { ...padded, scoreMin });
+    const found = objectDetection.predictions.suggest?.(answerWith([5, 1, 4, 0, 0, 0, 0]), ['cat', 'dog'], {
+      ...padded,
+      scoreMin,
+    });
     assertNear([found?.doubt], [doubt]);
     assert.deepEqual(found?.label, { kind: 'boxes', width: 20, height: 10, boxes: shown });
   }

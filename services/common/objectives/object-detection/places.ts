@@ -2,31 +2,31 @@
 // center predict its class and the distances to its edges. There are no anchors, and no matching step between the
 // forward and backward pass.
 
-import type { Boxes, LabelledBox } from '../label.ts';
+import type { Boxes, LabeledBox } from '../label.ts';
 import type { GridSize } from '../objective.ts';
-import type { Box, FoundBox } from './match-boxes.ts';
+import type { Box, ScoredBox } from './match-boxes.ts';
 
 /** The center-sampling radius, in grid cells. */
 const radius = 1.5;
 /** Prior bias subtracted from class logits, so that initial scores are near 1/50, because few cells are positive. */
-export const scoreShift = 4;
+export const priorBias = 4;
 /** The distance in grid cells that an output of 0 represents. */
-export const usualDistance = 4;
+export const baseDistance = 4;
 
 /** Target values per cell: one per class, four distances, and the weights of the box and class losses. */
-export const targetNumbers = (classes: number): number => classes + 6;
+export const targetChannels = (classes: number): number => classes + 6;
 
 /**
  * Writes boxes into a target of shape [height, width, classes + 6]. Distances are in grid cells, independent of the
  * image size. Returns the box assigned to each positive cell.
  */
-export function addPlaces(row: Float32Array, label: Boxes, grid: GridSize): ReadonlyMap<number, LabelledBox> {
+export function addBoxTargets(row: Float32Array, label: Boxes, grid: GridSize): ReadonlyMap<number, LabeledBox> {
   const { boxes, width, height } = label;
-  const numbers = row.length / (grid.height * grid.width);
-  const classes = numbers - 6;
+  const channels = row.length / (grid.height * grid.width);
+  const classes = channels - 6;
   const [across, down] = [grid.width / width, grid.height / height];
-  const told = new Map<number, { readonly box: LabelledBox; readonly distances: readonly number[] }>();
-  const passed = new Set<number>();
+  const positives = new Map<number, { readonly box: LabeledBox; readonly distances: readonly number[] }>();
+  const ignored = new Set<number>();
   const scaled = boxes.map((box) => {
     const [left, top, right, bottom] = box.edges;
     return { box, left: left * across, top: top * down, right: right * across, bottom: bottom * down };
@@ -36,26 +36,26 @@ export function addPlaces(row: Float32Array, label: Boxes, grid: GridSize): Read
   for (const { box, left, top, right, bottom } of scaled.sort((a, b) => area(b) - area(a))) {
     const { isIgnored } = box;
     for (const { x, y, cell } of cellsInside({ left, top, right, bottom, isWhole: isIgnored }, grid)) {
-      if (isIgnored) passed.add(cell);
+      if (isIgnored) ignored.add(cell);
       else
-        told.set(cell, {
+        positives.set(cell, {
           box,
           distances: [x - left, y - top, right - x, bottom - y].map((one) => Math.max(0.05, one)),
         });
     }
   }
-  const part = 1 / Math.max(1, told.size);
-  for (let place = 0; place < grid.height * grid.width; place++) {
-    const at = place * numbers;
-    const one = told.get(place);
+  const part = 1 / Math.max(1, positives.size);
+  for (let cell = 0; cell < grid.height * grid.width; cell++) {
+    const at = cell * channels;
+    const one = positives.get(cell);
     if (one) {
       row[at + one.box.label] = 1;
       row.set(one.distances, at + classes);
       row[at + classes + 4] = part;
     } else row.fill(1, at + classes, at + classes + 4);
-    row[at + classes + 5] = !one && passed.has(place) ? 0 : part;
+    row[at + classes + 5] = !one && ignored.has(cell) ? 0 : part;
   }
-  return new Map(Array.from(told, ([place, { box }]) => [place, box]));
+  return new Map(Array.from(positives, ([cell, { box }]) => [cell, box]));
 }
 
 interface Edges {
@@ -83,44 +83,52 @@ function cellsInside({ left, top, right, bottom, isWhole }: Edges, { width, heig
   return [{ x: column + 0.5, y: row + 0.5, cell: row * width + column }];
 }
 
-export interface FoundObject extends FoundBox {
+export interface DetectedObject extends ScoredBox {
   readonly label: number;
 }
 
-export interface PlacedObject extends FoundObject {
+export interface CellDetection extends DetectedObject {
   /** The index of the grid cell that predicted the object. */
-  readonly place: number;
+  readonly cell: number;
 }
 
 const scoreMin = 0.02;
-const foundMax = 100;
+const detectionsMax = 100;
 /** The IoU threshold for NMS. */
-const overlapMax = 0.4;
+const nmsIouThreshold = 0.4;
 
 /**
- * Decodes an output, [height, width, classes + 4], to normalized boxes in descending confidence. `isOneThing` selects
+ * Decodes an output, [height, width, classes + 4], to normalized boxes in descending confidence. `isClassAgnostic` selects
  * class-agnostic NMS for display; evaluation uses per-class NMS.
  */
-export function objectsIn(answer: Float32Array, { width, height }: GridSize, isOneThing = false): PlacedObject[] {
-  const numbers = answer.length / (height * width);
-  const classes = numbers - 4;
-  const all: PlacedObject[] = [];
-  for (let place = 0; place < height * width; place++) {
-    const [x, y] = [(place % width) + 0.5, Math.floor(place / width) + 0.5];
+export function decodeObjects(
+  output: Float32Array,
+  { width, height }: GridSize,
+  isClassAgnostic = false,
+): CellDetection[] {
+  const channels = output.length / (height * width);
+  const classes = channels - 4;
+  const all: CellDetection[] = [];
+  for (let cell = 0; cell < height * width; cell++) {
+    const [x, y] = [(cell % width) + 0.5, Math.floor(cell / width) + 0.5];
     for (let label = 0; label < classes; label++) {
-      const score = scoreOf(answer[place * numbers + label] as number);
+      const score = scoreOf(output[cell * channels + label] as number);
       if (!(score >= scoreMin)) continue;
-      const far = (i: number): number => distanceOf(answer[place * numbers + classes + i] as number);
+      const far = (i: number): number => distanceOf(output[cell * channels + classes + i] as number);
       const within = (value: number, size: number): number => Math.min(size, Math.max(0, value)) / size;
       const [left, top] = [within(x - far(0), width), within(y - far(1), height)];
       const box = [left, top, within(x + far(2), width) - left, within(y + far(3), height) - top] as const;
-      all.push({ label, score, place, box });
+      all.push({ label, score, cell, box });
     }
   }
-  const kept: PlacedObject[] = [];
+  const kept: CellDetection[] = [];
   for (const one of all.sort((a, b) => b.score - a.score)) {
-    if (kept.length === foundMax) break;
-    if (!kept.some((other) => (isOneThing || other.label === one.label) && shareOf(other.box, one.box) > overlapMax))
+    if (kept.length === detectionsMax) break;
+    if (
+      !kept.some(
+        (other) => (isClassAgnostic || other.label === one.label) && boxIou(other.box, one.box) > nmsIouThreshold,
+      )
+    )
       kept.push(one);
   }
   return kept;
@@ -128,16 +136,16 @@ export function objectsIn(answer: Float32Array, { width, height }: GridSize, isO
 
 /** Converts an output to a confidence from 0 to 1. */
 export function scoreOf(output: number): number {
-  return Math.fround(1 / (1 + Math.exp(scoreShift - output)));
+  return Math.fround(1 / (1 + Math.exp(priorBias - output)));
 }
 
 /** Converts an output to a distance in grid cells. */
 export function distanceOf(output: number): number {
-  return usualDistance * Math.exp(Math.min(6, output));
+  return baseDistance * Math.exp(Math.min(6, output));
 }
 
 /** The intersection over union of two boxes. */
-export function shareOf([x, y, width, height]: Box, [left, top, across, down]: Box): number {
+export function boxIou([x, y, width, height]: Box, [left, top, across, down]: Box): number {
   const common = [
     Math.min(x + width, left + across) - Math.max(x, left),
     Math.min(y + height, top + down) - Math.max(y, top),

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addTotals, newTally } from '../../evaluation/totals.ts';
 import { keyedStream } from '../../random/stream.ts';
-import type { RightAnswer } from '../label.ts';
-import { answerCounting, answerMetrics } from './answer-figures.ts';
-import { joinWindows, readWindow, textOf, windowOf } from './read-windows.ts';
-import { judgeAnswer } from './squad-figures.ts';
+import type { AnswerSpan } from '../label.ts';
+import { answerAccumulator, answerMetrics } from './answer-figures.ts';
+import { bestAnswer, bestSpanIn, textOf, windowOf } from './read-windows.ts';
+import { scoreAnswer } from './squad-figures.ts';
 
 const [width, wordsOfWindow] = [12, 8];
 
 interface DrawnRow {
-  readonly label: RightAnswer;
+  readonly label: AnswerSpan;
   readonly outputs: Float32Array;
 }
 
@@ -32,8 +32,8 @@ test("a question's windows are scored together, whichever trainers evaluated the
   const questions = Array.from({ length: 300 }, (_, seed) => drawnQuestion(seed));
   const rows = questions.flat();
   const expected = questions.map((own) => {
-    const { read } = joinWindows(own.map(({ label, outputs }) => readWindow(outputs, windowOf(label))));
-    return judgeAnswer(textOf(read), own[0]?.label.right ?? []);
+    const { read } = bestAnswer(own.map(({ label, outputs }) => bestSpanIn(outputs, windowOf(label))));
+    return scoreAnswer(textOf(read), own[0]?.label.right ?? []);
   });
   const mean = (pick: (one: { exact: number; f1: number }) => number): number =>
     expected.reduce((sum, one) => sum + pick(one), 0) / expected.length;
@@ -41,7 +41,7 @@ test("a question's windows are scored together, whichever trainers evaluated the
     const parts = Array.from({ length: Math.ceil(rows.length / size) }, (_, part) => {
       const tally = newTally();
       for (const [i, { label, outputs }] of rows.slice(part * size, (part + 1) * size).entries()) {
-        answerCounting({ isTest: true }).add(tally, { sample: part * size + i, label, loss: 0, outputs });
+        answerAccumulator({ isTest: true }).add(tally, { sample: part * size + i, label, loss: 0, outputs });
       }
       return tally.totals();
     });
@@ -61,9 +61,9 @@ test('a span never ends before it starts, and its probability combines start and
   outputs[2 * 4 + 1] = 9;
   outputs[2 * 3] = 8;
   outputs[2 * 7 + 1] = 5;
-  const { start, end } = readWindow(outputs, windowOf(label));
+  const { start, end } = bestSpanIn(outputs, windowOf(label));
   assert.deepEqual([start, end], [3, 8]);
-  const alone = joinWindows([readWindow(outputs, { ...windowOf(label), mayLack: false })]);
+  const alone = bestAnswer([bestSpanIn(outputs, { ...windowOf(label), mayLack: false })]);
   const share = (own: number, other: number): number => Math.exp(own) / (Math.exp(own) + Math.exp(other));
   assert.ok(Math.abs(alone.probability - share(8, 9) * share(9, 5)) < 1e-6, String(alone.probability));
 });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packRegions } from '../../data/regions.ts';
+import { packAnnotations } from '../../data/regions.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { AskedWindow, RightAnswer } from '../label.ts';
-import { type Seen, unscaled as scale } from '../objective.ts';
+import type { AnswerSpan, ContextWindow } from '../label.ts';
+import { type PredictionContext, unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
-import { oneAnswer } from './one-answer.ts';
+import { questionAnswering } from './one-answer.ts';
 
 /** Three one-token words, after the no-answer token. */
-function aWindow(text: string, more: Partial<AskedWindow> = {}): AskedWindow {
+function aWindow(text: string, more: Partial<ContextWindow> = {}): ContextWindow {
   const words = Array.from(text.matchAll(/\S+/g), ({ 0: word, index }, i) => {
     return { start: index, end: index + word.length, token: 1 + i, tokens: 1 };
   });
@@ -19,8 +19,10 @@ function aWindow(text: string, more: Partial<AskedWindow> = {}): AskedWindow {
 const pointingAt = (first: number, last: number): number[] =>
   [0, 1, 2, 3].flatMap((token) => [first, last].map((end) => (end === token ? Math.log(7) : 0)));
 
-function answerTo(windows: readonly AskedWindow[], ...outputs: number[][]) {
-  return oneAnswer.answers.answer('a', Float32Array.from(outputs.flat()), [], { windows } as Seen);
+function answerTo(windows: readonly ContextWindow[], ...outputs: number[][]) {
+  return questionAnswering.predictions.format('a', Float32Array.from(outputs.flat()), [], {
+    windows,
+  } as PredictionContext);
 }
 
 test('answer offsets refer to the whole context, in code points', () => {
@@ -38,7 +40,7 @@ test('predicts no answer if the first token scores highest', () => {
 });
 
 test('wrong answers are reported with the references, worst first', () => {
-  const asked = (...right: string[]): RightAnswer => {
+  const asked = (...right: string[]): AnswerSpan => {
     return { kind: 'answer', width: 4, height: 1, first: 0, last: 0, right, window: aWindow('was Ada Byron') };
   };
   const answers = [
@@ -47,9 +49,9 @@ test('wrong answers are reported with the references, worst first', () => {
     { label: asked(), outputs: pointingAt(1, 1), loss: 3 },
     { label: asked('Byron'), outputs: pointingAt(0, 0), loss: 4 },
   ];
-  const { metrics, details } = evaluated(oneAnswer, { outputs: 2, scale }, answers);
+  const { metrics, details } = evaluated(questionAnswering, { outputs: 2, scale }, answers);
   assertNear([metrics.exactMatch, metrics.answerF1, metrics.loss, metrics.count], [1 / 4, (1 + 2 / 3) / 4, 2.5, 4]);
-  const { worstMistakes = [] } = details([], { regions: answers.map(({ label }) => packRegions(label)) });
+  const { worstMistakes = [] } = details([], { regions: answers.map(({ label }) => packAnnotations(label)) });
   assert.deepEqual(
     worstMistakes.map(({ id, truth, prediction }) => [id, truth, prediction]),
     [
@@ -73,7 +75,7 @@ function twoWindows(outputs: readonly number[][], right: string, mayLack = true)
   return [ofAda, ofHim].map((text, place) => {
     const window = aWindow(text, { place, count: 2, mayLack });
     const asked = { first: 3 * place, last: 3 * place, right: right === '' ? [] : [right], window };
-    const label: RightAnswer = { kind: 'answer', width: 4, height: 1, ...asked };
+    const label: AnswerSpan = { kind: 'answer', width: 4, height: 1, ...asked };
     return { label, outputs: outputs[place] as number[] };
   });
 }
@@ -90,9 +92,9 @@ const windowCases: readonly (readonly [what: string, outputs: number[][], answer
 for (const [what, outputs, answer, mayLack] of windowCases) {
   test(`of two windows ${what}`, () => {
     const rows = twoWindows(outputs, answer, mayLack);
-    const windows = rows.map(({ label }) => label.window as AskedWindow);
+    const windows = rows.map(({ label }) => label.window as ContextWindow);
     assert.equal(answerTo(windows, ...outputs).fields.answer, answer);
-    const judged = (given: typeof rows) => evaluated(oneAnswer, { outputs: 2, scale }, given).metrics;
+    const judged = (given: typeof rows) => evaluated(questionAnswering, { outputs: 2, scale }, given).metrics;
     assert.deepEqual(judged(rows), { loss: 0, exactMatch: 1, answerF1: 1, count: 1 });
     assert.deepEqual(judged(twoWindows(outputs, 'Babbage', mayLack)), {
       loss: 0,
@@ -106,14 +108,14 @@ for (const [what, outputs, answer, mayLack] of windowCases) {
 test('of several windows only that with the answer can be a mistake, and only in the test set', () => {
   const rows = twoWindows([pointingAt(1, 1), pointingAt(1, 1)], 'him');
   const mistakes = (isTest: boolean) =>
-    evaluated(oneAnswer, { outputs: 2, scale, isTest }, rows)
+    evaluated(questionAnswering, { outputs: 2, scale, isTest }, rows)
       .details([], { ids: [] })
       .worstMistakes.map(({ id }) => id);
   assert.deepEqual([mistakes(true), mistakes(false)], [['sample 1'], []]);
 });
 
 test('a set without questions has metrics of 0', () => {
-  const { metrics } = evaluated(oneAnswer, { outputs: 2, scale }, []);
+  const { metrics } = evaluated(questionAnswering, { outputs: 2, scale }, []);
   assert.deepEqual(metrics, { loss: 0, exactMatch: 0, answerF1: 0, count: 0 });
 });
 
@@ -131,6 +133,6 @@ test('a text without words has no answer, even where every question has one', ()
 });
 
 test('the last layer has a bias, as the heads of published models have', () => {
-  const layers = oneAnswer.output({ names: [], values: [] }, { kind: 'crossEntropy' });
+  const layers = questionAnswering.output({ names: [], values: [] }, { kind: 'crossEntropy' });
   assert.deepEqual(layers, [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }]);
 });

@@ -10,12 +10,12 @@ import { shareText } from '../../text/number-text.ts';
 import { type Quote, quoteAround } from '../../text/quote-around.ts';
 import { type ClassLoss, classLosses, lossesOfClasses } from '../classification/losses.ts';
 import { gridOf } from '../grid-of.ts';
-import type { RightAnswer } from '../label.ts';
-import type { Answer, Batch, Objective } from '../objective.ts';
-import { answerCounting, answerDetails, answerMetrics, answerProblem } from './answer-figures.ts';
-import { type FoundAnswer, joinWindows, readWindow, textOf } from './read-windows.ts';
+import type { AnswerSpan } from '../label.ts';
+import type { Batch, FormattedPrediction, Objective } from '../objective.ts';
+import { answerAccumulator, answerDetails, answerMetrics, answerProblem } from './answer-figures.ts';
+import { bestAnswer, bestSpanIn, type PredictedAnswer, textOf } from './read-windows.ts';
 
-export const oneAnswer: Objective<RightAnswer> = {
+export const questionAnswering: Objective<AnswerSpan> = {
   labels: 'answers',
   losses: { crossEntropy: classLosses.crossEntropy },
   metrics: {
@@ -25,26 +25,31 @@ export const oneAnswer: Objective<RightAnswer> = {
   output: () => [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }],
   grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
   learning: {
-    ending: () => 'linear',
+    outputActivation: () => 'linear',
     targetSize: ({ grid }) => 2 * gridOf(grid).width,
     addTarget(row, { first, last }, { share }) {
-      const places = row.length / 2;
+      const positions = row.length / 2;
       row[first] = (row[first] as number) + share;
-      row[places + last] = (row[places + last] as number) + share;
+      row[positions + last] = (row[positions + last] as number) + share;
     },
-    losses: lossesOfAnswers,
+    losses: spanLosses,
   },
-  evaluation: { counting: answerCounting, problem: answerProblem, metrics: answerMetrics, details: answerDetails },
-  answers: {
+  evaluation: {
+    accumulator: answerAccumulator,
+    problem: answerProblem,
+    metrics: answerMetrics,
+    details: answerDetails,
+  },
+  predictions: {
     output: 'a start logit and an end logit for each token, [tokens, 2]',
     headings: [['answer', 'prob.']],
-    answer(sample, outputs, _names, seen) {
+    format(sample, outputs, _names, context) {
       if (!outputs.every(Number.isFinite))
         throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
-      const windows = seen?.windows ?? [];
+      const windows = context?.windows ?? [];
       const size = outputs.length / windows.length;
-      const read = windows.map((window, i) => readWindow(outputs.subarray(i * size, (i + 1) * size), window));
-      return answerOf(joinWindows(read), windows[0]?.question ?? '');
+      const read = windows.map((window, i) => bestSpanIn(outputs.subarray(i * size, (i + 1) * size), window));
+      return answerOf(bestAnswer(read), windows[0]?.question ?? '');
     },
   },
 };
@@ -52,12 +57,12 @@ export const oneAnswer: Objective<RightAnswer> = {
 const quotedAround = 60;
 
 /** Formats an answer. Offsets count Unicode code points, as in Python. */
-function answerOf({ read, probability }: FoundAnswer, question: string): Answer {
-  const figure = shareText(probability);
+function answerOf({ read, probability }: PredictedAnswer, question: string): FormattedPrediction {
+  const confidence = shareText(probability);
   if (!read)
     return {
       fields: { question, answer: '', probability },
-      shown: [['(no answer)', figure]],
+      shown: [['(no answer)', confidence]],
       quote: { question, ...nothing },
     };
   const { window, start, end } = read;
@@ -65,7 +70,7 @@ function answerOf({ read, probability }: FoundAnswer, question: string): Answer 
   const first = window.start + charactersIn(window.text.slice(0, start));
   return {
     fields: { question, answer, start: first, end: first + charactersIn(answer), probability },
-    shown: [[answer, figure]],
+    shown: [[answer, confidence]],
     quote: { question, ...quoteAround(window.text, start, end, quotedAround) },
   };
 }
@@ -73,11 +78,11 @@ function answerOf({ read, probability }: FoundAnswer, question: string): Answer 
 const nothing: Quote = { before: '', found: '', after: '' };
 
 /** Returns the mean of the start and end cross-entropies, each over all positions of the sequence. */
-function lossesOfAnswers(ops: Ops, { outputs, targets }: Batch, loss: Loss): tf.Tensor {
-  const [samples = 0, places = 0] = outputs.shape;
+function spanLosses(ops: Ops, { outputs, targets }: Batch, loss: Loss): tf.Tensor {
+  const [samples = 0, positions = 0] = outputs.shape;
   const flat = {
-    outputs: ops.reshape(ops.transpose(outputs, [0, 2, 1]), [2 * samples, places]),
-    targets: ops.reshape(targets, [2 * samples, places]),
+    outputs: ops.reshape(ops.transpose(outputs, [0, 2, 1]), [2 * samples, positions]),
+    targets: ops.reshape(targets, [2 * samples, positions]),
   };
   return ops.mul(ops.sum(ops.reshape(lossesOfClasses(ops, flat, loss as ClassLoss), [samples, 2]), 1), 1 / 2);
 }

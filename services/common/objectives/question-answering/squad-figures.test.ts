@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeAnswer } from './squad-figures.ts';
+import { scoreAnswer } from './squad-figures.ts';
 
 const cases: readonly (readonly [what: string, answer: string, right: readonly string[], exact: number, f1: number])[] =
   [
@@ -19,5 +19,5 @@ const cases: readonly (readonly [what: string, answer: string, right: readonly s
   ];
 
 for (const [what, answer, right, exact, f1] of cases) {
-  test(what, () => assert.deepEqual(judgeAnswer(answer, right), { exact, f1 }));
+  test(what, () => assert.deepEqual(scoreAnswer(answer, right), { exact, f1 }));
 }

@@ -2,7 +2,7 @@
 // Case, punctuation and articles are ignored.
 
 /** The metrics of one answer. `exact` is 1 or 0. */
-export interface AnswerFigures {
+export interface SquadMetrics {
   readonly exact: number;
   readonly f1: number;
 }
@@ -11,30 +11,30 @@ export interface AnswerFigures {
 const punctuation = /[!-/:-@[-`{-~]/g;
 const articles = /(?<![\p{L}\p{N}])(?:an?|the)(?![\p{L}\p{N}])/gu;
 /** The whitespace that Python's split() uses. */
-const blanks = /\p{White_Space}+/u;
+const whitespace = /\p{White_Space}+/u;
 
 /** Scores an answer against the references in `right`. Without references, the empty answer is correct. */
-export function judgeAnswer(answer: string, right: readonly string[]): AnswerFigures {
+export function scoreAnswer(answer: string, right: readonly string[]): SquadMetrics {
   const found = wordsOf(answer);
   const known = right.map(wordsOf).filter(({ length }) => length > 0);
-  const figures = (known.length > 0 ? known : [[]]).map((one) => compare(found, one));
-  return { exact: Math.max(...figures.map(({ exact }) => exact)), f1: Math.max(...figures.map(({ f1 }) => f1)) };
+  const metrics = (known.length > 0 ? known : [[]]).map((one) => compare(found, one));
+  return { exact: Math.max(...metrics.map(({ exact }) => exact)), f1: Math.max(...metrics.map(({ f1 }) => f1)) };
 }
 
 function wordsOf(text: string): string[] {
   const plain = text.toLowerCase().replace(punctuation, '').replace(articles, ' ');
-  return plain.split(blanks).filter((word) => word !== '');
+  return plain.split(whitespace).filter((word) => word !== '');
 }
 
-function compare(found: readonly string[], right: readonly string[]): AnswerFigures {
+function compare(found: readonly string[], right: readonly string[]): SquadMetrics {
   const exact = Number(found.join(' ') === right.join(' '));
   if (found.length === 0 || right.length === 0) return { exact, f1: exact };
   const left = [...right];
   let common = 0;
   for (const word of found) {
-    const place = left.indexOf(word);
-    if (place < 0) continue;
-    left.splice(place, 1);
+    const index = left.indexOf(word);
+    if (index < 0) continue;
+    left.splice(index, 1);
     common += 1;
   }
   return { exact, f1: (2 * common) / (found.length + right.length) };

@@ -3,8 +3,8 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
-import { errorCounting, errorDetails, errorMetrics, errorProblem, errorsAtScale } from './errors.ts';
-import { oneNumber } from './one-number.ts';
+import { errorAccumulator, errorDetails, errorMetrics, errorProblem, errorsAtScale } from './errors.ts';
+import { regression } from './one-number.ts';
 
 const scale = { scale: 250, offset: 1000 };
 const network = { outputs: 1, scale };
@@ -12,7 +12,7 @@ const network = { outputs: 1, scale };
 /** Counts errors in the way of a trainer. */
 function evaluated(labels: readonly number[], answers: readonly number[]) {
   const part = newTally();
-  const counting = errorCounting({ ...network, temperatures: [], isTest: true, samples: 1 });
+  const counting = errorAccumulator({ ...network, temperatures: [], isTest: true, samples: 1 });
   for (const [sample, label] of labels.entries()) {
     counting.add(part, { sample, label, loss: 0, outputs: Float32Array.of(answers[sample] as number) });
   }
@@ -82,11 +82,11 @@ it('rejects a NaN prediction and invalid totals', () => {
 });
 
 it('standardizes the targets, and rejects constant labels', () => {
-  const [dense, rescaling] = oneNumber.output({ names: [], values: [10, 20, 30, 40] }, { kind: 'mse' });
+  const [dense, rescaling] = regression.output({ names: [], values: [10, 20, 30, 40] }, { kind: 'mse' });
   assert.deepEqual(dense, { kind: 'dense', units: 1, activation: 'linear', useBias: true });
   assert.deepEqual(rescaling, { kind: 'rescaling', scale: Math.sqrt(125), offset: 25 });
   const target = new Float32Array(1);
-  oneNumber.learning.addTarget?.(target, 1250, { share: 0.5, scale });
+  regression.learning.addTarget?.(target, 1250, { share: 0.5, scale });
   assert.equal(target[0], 0.5);
-  assert.throws(() => oneNumber.output({ names: [], values: [7, 7] }, { kind: 'mse' }), { code: 'DataInvalid' });
+  assert.throws(() => regression.output({ names: [], values: [7, 7] }, { kind: 'mse' }), { code: 'DataInvalid' });
 });

@@ -5,27 +5,27 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { type SparseCounts, sparseOfMap, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
-import { keptProblem, noCounts } from '../../evaluation/totals.ts';
+import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/figures.ts';
-import type { FigureTable, TestDetails } from '../../results/report.ts';
-import { figureText } from '../../text/number-text.ts';
+import type { MetricTable, TestDetails } from '../../results/report.ts';
+import { metricValueText } from '../../text/number-text.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { Asked, Counting, Expected, OutputScale, Outputs, TestedSamples } from '../objective.ts';
+import type { Accumulator, EvaluationRequest, Expected, OutputScale, OutputSpec, TestedSamples } from '../objective.ts';
 
 /** Maximum error in standard deviations. Larger squares could not be summed exactly over a large split. */
 const deviationsMax = 2 ** 10;
 /** The error histogram has eight cells per octave, starting at 2^-10 standard deviations. */
-const cellsInDoubling = 8;
-const cells = 1 + 20 * cellsInDoubling;
+const cellsPerOctave = 8;
+const cells = 1 + 20 * cellsPerOctave;
 const sums = ['absoluteError', 'squaredError', 'label', 'squaredLabel'] as const;
 
-export function errorCounting({ scale: { scale, offset }, isTest }: Asked): Counting<number> {
+export function errorAccumulator({ scale: { scale, offset }, isTest }: EvaluationRequest): Accumulator<number> {
   return {
     add(part, { sample, label, outputs: [prediction = Number.NaN] }) {
       const error = Math.abs(prediction - label) / scale;
       const deviation = (label - offset) / scale;
       if (!(error <= deviationsMax && Math.abs(deviation) <= deviationsMax))
-        throw farOff({ sample, label, prediction });
+        throw outOfRangeError({ sample, label, prediction });
       part.add('absoluteError', error);
       part.add('squaredError', error ** 2);
       part.add('label', deviation);
@@ -38,7 +38,15 @@ export function errorCounting({ scale: { scale, offset }, isTest }: Asked): Coun
   };
 }
 
-function farOff({ sample, label, prediction }: { sample: number; label: number; prediction: number }): ThawError {
+function outOfRangeError({
+  sample,
+  label,
+  prediction,
+}: {
+  sample: number;
+  label: number;
+  prediction: number;
+}): ThawError {
   return new ThawError(
     'NonFinite',
     `sample ${sample} has the label ${label} and the prediction ${prediction}; expected both within ${deviationsMax} standard ` +
@@ -47,7 +55,7 @@ function farOff({ sample, label, prediction }: { sample: number; label: number; 
 }
 
 function cellOf(error: number): number {
-  return Math.min(cells - 1, Math.max(0, Math.ceil(cellsInDoubling * (Math.log2(error) + 10))));
+  return Math.min(cells - 1, Math.max(0, Math.ceil(cellsPerOctave * (Math.log2(error) + 10))));
 }
 
 export function errorProblem({ parts }: Evaluated__Output, { samples }: Expected): string | null {
@@ -58,14 +66,14 @@ export function errorProblem({ parts }: Evaluated__Output, { samples }: Expected
       (count > 0 && missing ? `has no sum of ${missing}` : null) ??
       sparseProblem(errors, cells) ??
       (totalOf(errors) > count ? `has ${totalOf(errors)} errors for ${count} samples` : null) ??
-      keptProblem(kept.mistakes?.samples ?? [], samples);
+      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;
   }
   return null;
 }
 
 /** Returns MAE and the coefficient of determination, R². R² is 0 if all labels of the split are equal. */
-export function errorMetrics({ sums, count }: EvaluationSums, { scale }: Outputs): Metrics {
+export function errorMetrics({ sums, count }: EvaluationSums, { scale }: OutputSpec): Metrics {
   const mean = (name: string): number => (count === 0 ? 0 : (sums[name] ?? 0) / fixedPointScale / count);
   const variance = mean('squaredLabel') - mean('label') ** 2;
   return {
@@ -90,7 +98,7 @@ export function errorsAtScale(
     label: label * ratio + all * shift,
     squaredLabel: squaredLabel * ratio ** 2 + 2 * label * ratio * shift + all * shift ** 2,
   };
-  const moved = Math.round(cellsInDoubling * Math.log2(ratio));
+  const moved = Math.round(cellsPerOctave * Math.log2(ratio));
   const { errors = noCounts } = counts;
   const cellAt = (cell: number): number => Math.min(cells - 1, Math.max(0, cell + moved));
   const found = new Map<number, number>();
@@ -109,7 +117,7 @@ export function errorDetails({ kept, counts, count }: EvaluationSums, { ids, sca
     worstMistakes: samples.map(({ sample, about: { truth = Number.NaN, prediction = Number.NaN } }) => ({
       id: ids.at(sample) ?? `sample ${sample}`,
       truth: String(truth),
-      prediction: figureText(prediction),
+      prediction: metricValueText(prediction),
     })),
     tables: [errorTable(counts.errors ?? noCounts, { count, unit: scale.scale })],
   };
@@ -118,15 +126,15 @@ export function errorDetails({ kept, counts, count }: EvaluationSums, { ids, sca
 function errorTable(
   errors: SparseCounts,
   { count, unit }: { readonly count: number; readonly unit: number },
-): FigureTable {
+): MetricTable {
   const rows = [0.5, 0.9, 0.99].map((share) => {
     let seen = 0;
     const last = errors.counts.findIndex((samples) => {
       seen += samples;
       return seen >= share * count;
     });
-    const most = 2 ** ((errors.cells[last] ?? 0) / cellsInDoubling - 10) * unit;
-    return [`${share * 100} % of the samples`, figureText(most)];
+    const most = 2 ** ((errors.cells[last] ?? 0) / cellsPerOctave - 10) * unit;
+    return [`${share * 100} % of the samples`, metricValueText(most)];
   });
   return {
     title: 'Absolute error quantiles (accurate to 10 %)',

@@ -3,12 +3,12 @@
 // to the original unit.
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import { figureText } from '../../text/number-text.ts';
+import { metricValueText } from '../../text/number-text.ts';
 import { type ErrorLoss, errorLosses, lossOfErrors } from '../error-losses.ts';
 import type { Objective, OutputScale, TrainingLabels } from '../objective.ts';
-import { errorCounting, errorDetails, errorMetrics, errorProblem, errorsAtScale } from './errors.ts';
+import { errorAccumulator, errorDetails, errorMetrics, errorProblem, errorsAtScale } from './errors.ts';
 
-export const oneNumber: Objective<number> = {
+export const regression: Objective<number> = {
   labels: 'numbers',
   losses: errorLosses,
   metrics: {
@@ -20,21 +20,21 @@ export const oneNumber: Objective<number> = {
     { kind: 'rescaling', ...scaleOf(labels) },
   ],
   learning: {
-    ending: () => 'Rescaling',
+    outputActivation: () => 'Rescaling',
     addTarget(row, label, { share, scale: { scale, offset } }) {
       row[0] = (row[0] as number) + (share * (label - offset)) / scale;
     },
     losses: (ops, { outputs, targets }, loss) => lossOfErrors(ops, ops.sub(outputs, targets), loss as ErrorLoss),
   },
   evaluation: {
-    ...{ counting: errorCounting, problem: errorProblem, metrics: errorMetrics, details: errorDetails },
+    ...{ accumulator: errorAccumulator, problem: errorProblem, metrics: errorMetrics, details: errorDetails },
     atScale: errorsAtScale,
   },
-  answers: {
+  predictions: {
     output: 'the predicted value, in the unit of the labels',
     headings: [['prediction', '']],
-    answer(sample, [value = Number.NaN]) {
-      if (Number.isFinite(value)) return { fields: { value }, shown: [[figureText(value), '']] };
+    format(sample, [value = Number.NaN]) {
+      if (Number.isFinite(value)) return { fields: { value }, shown: [[metricValueText(value), '']] };
       throw new ThawError('NonFinite', `${sample}: the prediction is ${value}`);
     },
   },

@@ -2,23 +2,23 @@
 // cell is its class distribution, so the loss does not need the full resolution. Predictions and evaluation are
 // upsampled to pixels.
 
-import { packRegions } from '../../data/regions.ts';
+import { packAnnotations } from '../../data/regions.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Mask } from '../label.ts';
-import { unlabelled } from '../label.ts';
-import type { GridSize, Objective, Seen } from '../objective.ts';
-import { placeLayers, threeConvolutions } from '../place-head.ts';
-import { doubtOfClasses } from '../suggestion.ts';
-import { enlargedTensor } from './enlarge.ts';
-import { foundMask } from './found-mask.ts';
-import { maskCounting, maskDetails, maskMetrics, maskProblem } from './overlap.ts';
+import { ignoreIndex } from '../label.ts';
+import type { GridSize, Objective, PredictionContext } from '../objective.ts';
+import { spatialHeadLayers, threeConvolutions } from '../place-head.ts';
+import { marginUncertainty } from '../suggestion.ts';
+import { upsampleTensor } from './enlarge.ts';
+import { decodeMask } from './found-mask.ts';
+import { maskAccumulator, maskDetails, maskMetrics, maskProblem } from './overlap.ts';
 
 /** The loss upsamples the output grid by this factor, which gains 2 points of mean IoU. */
-const finer = 4;
+const lossUpscale = 4;
 
-export const classPerPlace: Objective<Mask> = {
+export const semanticSegmentation: Objective<Mask> = {
   labels: 'masks',
   losses: { crossEntropy: classLosses.crossEntropy },
   metrics: {
@@ -26,30 +26,35 @@ export const classPerPlace: Objective<Mask> = {
     pixelAccuracy: { title: 'pixel accuracy', better: 'more', shown: 'percent' },
   },
   output: ({ names }) => [{ kind: 'convolution', filters: names.length, size: 1, activation: 'softmax' }],
-  grid: { stride: 16, microBatch: 2, layers: placeLayers, head: (isOfTokens) => (isOfTokens ? [] : threeConvolutions) },
+  grid: {
+    stride: 16,
+    microBatch: 2,
+    layers: spatialHeadLayers,
+    head: (isOfTokens) => (isOfTokens ? [] : threeConvolutions),
+  },
   learning: {
-    ending: () => 'softmax',
-    targetSize: ({ outputs, grid }) => gridOf(grid).height * gridOf(grid).width * finer ** 2 * outputs,
+    outputActivation: () => 'softmax',
+    targetSize: ({ outputs, grid }) => gridOf(grid).height * gridOf(grid).width * lossUpscale ** 2 * outputs,
     addTarget(row, mask, { share, grid }) {
       const { height, width } = gridOf(grid);
-      addShares(row, mask, { share, grid: { height: height * finer, width: width * finer } });
+      addSoftTargets(row, mask, { share, grid: { height: height * lossUpscale, width: width * lossUpscale } });
     },
     losses(ops, { outputs: coarse, targets }) {
-      const outputs = enlargedTensor(ops, coarse, finer);
+      const outputs = upsampleTensor(ops, coarse, lossUpscale);
       const [samples = 0, height = 0, width = 0, classes = 0] = outputs.shape;
-      const places = height * width;
+      const cells = height * width;
       const flat = {
-        outputs: ops.reshape(outputs, [samples * places, classes]),
-        targets: ops.reshape(targets, [samples * places, classes]),
+        outputs: ops.reshape(outputs, [samples * cells, classes]),
+        targets: ops.reshape(targets, [samples * cells, classes]),
       };
-      return ops.mean(ops.reshape(lossesOfClasses(ops, flat, plainCrossEntropy), [samples, places]), 1);
+      return ops.mean(ops.reshape(lossesOfClasses(ops, flat, plainCrossEntropy), [samples, cells]), 1);
     },
   },
-  evaluation: { counting: maskCounting, problem: maskProblem, metrics: maskMetrics, details: maskDetails },
-  answers: {
+  evaluation: { accumulator: maskAccumulator, problem: maskProblem, metrics: maskMetrics, details: maskDetails },
+  predictions: {
     output: 'the class probabilities for each cell of a grid over the image, [height, width, classes]',
     headings: [['class', 'share']],
-    answer(sample, outputs, names) {
+    format(sample, outputs, names) {
       const shares = names.map((_, label) => {
         let sum = 0;
         for (let i = label; i < outputs.length; i += names.length) sum += outputs[i] as number;
@@ -62,11 +67,14 @@ export const classPerPlace: Objective<Mask> = {
         shown: shown.map(([name, share]) => [name, share.toFixed(3)]),
       };
     },
-    suggest(outputs, names, seen) {
-      const label = { kind: 'masks', packed: packRegions(foundMask(outputs, seen as Seen)) } as const;
-      return { doubt: doubtOfPlaces(outputs, names.length), label };
+    suggest(outputs, names, context) {
+      const label = {
+        kind: 'masks',
+        packed: packAnnotations(decodeMask(outputs, context as PredictionContext)),
+      } as const;
+      return { doubt: meanUncertainty(outputs, names.length), label };
     },
-    found: foundMask,
+    found: decodeMask,
   },
 };
 
@@ -74,7 +82,7 @@ export const classPerPlace: Objective<Mask> = {
  * Adds each cell's class fractions to a target. Unlabeled pixels add nothing, so a cell is weighted by its labeled
  * area.
  */
-function addShares(
+function addSoftTargets(
   row: Float32Array,
   mask: Mask,
   { share, grid }: { readonly share: number; readonly grid: GridSize },
@@ -85,7 +93,7 @@ function addShares(
     const line = Math.floor((y * grid.height) / mask.height) * grid.width;
     for (let x = 0; x < mask.width; x++) {
       const label = mask.classes[y * mask.width + x] as number;
-      if (label === unlabelled) continue;
+      if (label === ignoreIndex) continue;
       const at = (line + Math.floor((x * grid.width) / mask.width)) * classes + label;
       row[at] = (row[at] as number) + part;
     }
@@ -93,8 +101,8 @@ function addShares(
 }
 
 /** Returns the mean uncertainty over all cells, so large ambiguous regions count more than thin class boundaries. */
-function doubtOfPlaces(outputs: Float32Array, classes: number): number {
+function meanUncertainty(outputs: Float32Array, classes: number): number {
   let sum = 0;
-  for (let at = 0; at < outputs.length; at += classes) sum += doubtOfClasses(outputs.subarray(at, at + classes));
+  for (let at = 0; at < outputs.length; at += classes) sum += marginUncertainty(outputs.subarray(at, at + classes));
   return (sum * classes) / outputs.length;
 }

@@ -5,26 +5,26 @@ import type { Ops } from '../../layers/layer-kind.ts';
 import type { GridSize } from '../objective.ts';
 
 /** Returns, for each output position, its two source positions and the weight of the second. */
-function between(
-  places: number,
+function interpolationTaps(
+  inputSize: number,
   size: number,
 ): { readonly first: number; readonly second: number; readonly near: number }[] {
   return Array.from({ length: size }, (_, at) => {
-    const place = Math.min(places - 1, Math.max(0, ((at + 0.5) * places) / size - 0.5));
-    const first = Math.floor(place);
-    return { first, second: Math.min(places - 1, first + 1), near: place - first };
+    const position = Math.min(inputSize - 1, Math.max(0, ((at + 0.5) * inputSize) / size - 0.5));
+    const first = Math.floor(position);
+    return { first, second: Math.min(inputSize - 1, first + 1), near: position - first };
   });
 }
 
 /**
  * Upsamples `probabilities`, [height, width, classes], and returns the argmax per pixel. Ties go to the first class.
  */
-export function enlarged(
+export function upsampledArgmax(
   probabilities: Float32Array,
   { height, width, classes }: GridSize & { readonly classes: number },
   size: GridSize,
 ): Uint8Array {
-  const [rows, columns] = [between(height, size.height), between(width, size.width)];
+  const [rows, columns] = [interpolationTaps(height, size.height), interpolationTaps(width, size.width)];
   const found = new Uint8Array(size.height * size.width);
   const line = new Float64Array(width * classes);
   for (const [y, { first: top, second: bottom, near: down }] of rows.entries()) {
@@ -48,11 +48,14 @@ export function enlarged(
 /**
  * Upsamples [samples, height, width, classes] by a factor, using two matmuls so that every engine can differentiate it.
  */
-export function enlargedTensor(ops: Ops, x: tf.Tensor, times: number): tf.Tensor {
+export function upsampleTensor(ops: Ops, x: tf.Tensor, times: number): tf.Tensor {
   const [samples = 0, height = 0, width = 0, classes = 0] = x.shape;
-  const along = (of: tf.Tensor, places: number, shape: number[]): tf.Tensor => {
-    const flat = ops.reshape(of, [places, -1]) as tf.Tensor2D;
-    return ops.reshape(ops.matMul(ops.tensor2d(shares(places, times), [places * times, places]), flat), shape);
+  const along = (of: tf.Tensor, inputSize: number, shape: number[]): tf.Tensor => {
+    const flat = ops.reshape(of, [inputSize, -1]) as tf.Tensor2D;
+    return ops.reshape(
+      ops.matMul(ops.tensor2d(interpolationMatrix(inputSize, times), [inputSize * times, inputSize]), flat),
+      shape,
+    );
   };
   const rows = along(ops.transpose(x, [1, 0, 2, 3]), height, [height * times, samples, width, classes]);
   const both = along(ops.transpose(rows, [2, 1, 0, 3]), width, [width * times, samples, height * times, classes]);
@@ -60,14 +63,14 @@ export function enlargedTensor(ops: Ops, x: tf.Tensor, times: number): tf.Tensor
 }
 
 /** Returns the interpolation matrix, [output size, input size]. */
-function shares(places: number, times: number): Float32Array {
-  const given = new Float32Array(places * times * places);
-  for (const [at, { first, second, near }] of between(places, places * times).entries()) {
-    for (const [place, share] of [
+function interpolationMatrix(inputSize: number, times: number): Float32Array {
+  const given = new Float32Array(inputSize * times * inputSize);
+  for (const [at, { first, second, near }] of interpolationTaps(inputSize, inputSize * times).entries()) {
+    for (const [position, share] of [
       [first, 1 - near],
       [second, near],
     ] as const) {
-      given[at * places + place] = (given[at * places + place] as number) + share;
+      given[at * inputSize + position] = (given[at * inputSize + position] as number) + share;
     }
   }
   return given;

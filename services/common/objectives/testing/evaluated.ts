@@ -3,9 +3,9 @@
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
 import type { Label } from '../label.ts';
-import type { Asked, Objective, Outputs } from '../objective.ts';
+import type { EvaluationRequest, Objective, OutputSpec } from '../objective.ts';
 
-interface GivenAnswer<L> {
+interface GivenPrediction<L> {
   readonly label: L;
   readonly outputs: readonly number[];
   readonly loss?: number;
@@ -14,23 +14,23 @@ interface GivenAnswer<L> {
 /** The samples have the IDs a, b, c and so on. They form a test set unless `isTest` is false. */
 export function evaluated<L extends Label>(
   { evaluation }: Objective<L>,
-  network: Outputs & Partial<Pick<Asked, 'isTest'>>,
-  answers: readonly GivenAnswer<L>[],
+  model: OutputSpec & Partial<Pick<EvaluationRequest, 'isTest'>>,
+  predictions: readonly GivenPrediction<L>[],
 ) {
-  const asked = { temperatures: [], isTest: true, samples: answers.length, ...network };
-  const [part, counting] = [newTally(), evaluation.counting(asked)];
-  for (const [sample, { label, outputs, loss = 0 }] of answers.entries()) {
+  const request = { temperatures: [], isTest: true, samples: predictions.length, ...model };
+  const [part, accumulator] = [newTally(), evaluation.accumulator(request)];
+  for (const [sample, { label, outputs, loss = 0 }] of predictions.entries()) {
     part.add('loss', loss);
-    counting.add(part, { sample, label, loss, outputs: Float32Array.from(outputs) });
+    accumulator.add(part, { sample, label, loss, outputs: Float32Array.from(outputs) });
   }
-  const parts = [{ part: 0, count: answers.length, badSamples: 0, ...part.totals() }];
-  const reported = { parts, counts: counting.counts() };
+  const parts = [{ part: 0, count: predictions.length, badSamples: 0, ...part.totals() }];
+  const reported = { parts, counts: accumulator.counts() };
   const sums = sumEvaluated([reported]);
   return {
     sums,
-    problem: evaluation.problem(reported, asked),
-    metrics: evaluation.metrics(sums, network),
+    problem: evaluation.problem(reported, request),
+    metrics: evaluation.metrics(sums, model),
     details: (names: readonly string[], more: object = {}) =>
-      evaluation.details(sums, { ...network, names, ids: [...'abcdefgh'], ...more }),
+      evaluation.details(sums, { ...model, names, ids: [...'abcdefgh'], ...more }),
   };
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unmovedPlaces } from '../../modalities/placement.ts';
+import { identityAffine } from '../../modalities/placement.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
-import { classPerToken } from './class-per-token.ts';
+import { tokenClassification } from './class-per-token.ts';
 import { tagsOf, typesIn } from './tags.ts';
 
 const names = tagsOf(['LOC', 'PER']);
@@ -27,7 +27,7 @@ test('an entity is correct if its type, first word and last word match', () => {
   ] as const) {
     // Every later class is as probable, and loses to the first.
     const outputs = numbersOf(told).flatMap((tag) => names.map((_, other) => (other >= tag ? 0.2 : 0)));
-    const { metrics, sums } = evaluated(classPerToken, { outputs: 5, scale }, [{ label, outputs }]);
+    const { metrics, sums } = evaluated(tokenClassification, { outputs: 5, scale }, [{ label, outputs }]);
     assertNear(
       [metrics.entityF1, metrics.tokenAccuracy, sums.kept.mistakes?.samples[0]?.rank ?? 0],
       [f1, accuracy, mistakes],
@@ -48,12 +48,12 @@ test("an entity's confidence comes from its words, and a text's uncertainty from
     ...[0.25, 0.5, 0, 0.25, 0],
   );
   const size = { width: 4, height: 1 };
-  const seen = { outputs: 5, scale, size, placement: { ...size, map: unmovedPlaces }, words };
+  const seen = { outputs: 5, scale, size, placement: { ...size, map: identityAffine }, words };
   const entities = [
     { class: 'PER', text: 'Ada', start: 0, end: 3, score: 0.75 },
     { class: 'LOC', text: 'Rome', start: 7, end: 11, score: 0.5 },
   ];
-  const { answer, suggest } = classPerToken.answers;
+  const { format: answer, suggest } = tokenClassification.predictions;
   assert.deepEqual(answer('a', outputs, names, seen), {
     fields: { entities },
     shown: [
@@ -67,7 +67,7 @@ test("an entity's confidence comes from its words, and a text's uncertainty from
 });
 
 test('the last layer matches the transformers classifier, and its tags give the entity types', () => {
-  assert.deepEqual(classPerToken.output({ names, values: [] }, { kind: 'crossEntropy' }), [
+  assert.deepEqual(tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }), [
     { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 },
   ]);
   assert.deepEqual(typesIn(names), ['LOC', 'PER']);

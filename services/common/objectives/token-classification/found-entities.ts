@@ -11,7 +11,7 @@ export interface Word {
   readonly token: number;
 }
 
-export interface FoundEntity {
+export interface PredictedEntity {
   readonly class: string;
   readonly text: string;
   readonly start: number;
@@ -21,7 +21,11 @@ export interface FoundEntity {
 }
 
 /** Decodes the entities from probabilities of shape [tokens, classes]. */
-export function foundEntities(outputs: Float32Array, names: readonly string[], words: readonly Word[]): FoundEntity[] {
+export function decodeEntities(
+  outputs: Float32Array,
+  names: readonly string[],
+  words: readonly Word[],
+): PredictedEntity[] {
   const best = words.map(({ token }) => {
     const own = outputs.subarray(token * names.length, (token + 1) * names.length);
     const tag = own.reduce((most, one, i) => (one > (own[most] as number) ? i : most), 0);

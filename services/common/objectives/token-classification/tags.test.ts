@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { foundEntities } from './found-entities.ts';
+import { decodeEntities } from './found-entities.ts';
 import { entitiesIn, tagsOf, typesIn } from './tags.ts';
 
 const names = tagsOf(['LOC', 'PER']);
@@ -36,7 +36,7 @@ test('a predicted entity is the text span of its words', () => {
   ];
   const outputs = new Float32Array(7 * names.length);
   for (const [token, tag] of [[1, 3], [3, 4], [4, 4], [5, 0]] as const) outputs[token * names.length + tag] = 0.5; // biome-ignore format: a table
-  assert.deepEqual(foundEntities(outputs, names, words), [
+  assert.deepEqual(decodeEntities(outputs, names, words), [
     { class: 'PER', text: 'Ada King-', start: 0, end: 10, score: 0.5 },
   ]);
 });

@@ -38,12 +38,12 @@ export interface Entity {
 export function entitiesIn(tags: readonly number[]): Entity[] {
   const found: Entity[] = [];
   let open: { type: number; start: number } | null = null;
-  for (const [place, tag] of [...tags, 0].entries()) {
+  for (const [position, tag] of [...tags, 0].entries()) {
     const type = typeOf(tag);
-    const goesOn = open !== null && type === open.type && tag !== tagOf(type, true);
-    if (goesOn) continue;
-    if (open) found.push({ ...open, end: place });
-    open = type < 0 ? null : { type, start: place };
+    const continues = open !== null && type === open.type && tag !== tagOf(type, true);
+    if (continues) continue;
+    if (open) found.push({ ...open, end: position });
+    open = type < 0 ? null : { type, start: position };
   }
   return found;
 }

@@ -19,7 +19,7 @@ const retryDelayMilliseconds = 200;
 /** Reply timeout. A store that has just started reads the whole blob before it replies. */
 const keepMilliseconds = 60_000;
 
-export interface Patience {
+export interface RetryWindow {
   /** Seconds to keep retrying an unreachable peer. Default: 1; use more if the peer may restart. */
   readonly patienceSeconds?: number | undefined;
 }
@@ -31,7 +31,7 @@ export interface Patience {
 export async function fetchBlob(
   client: BlobsClient,
   digest: string,
-  { patienceSeconds }: Patience = {},
+  { patienceSeconds }: RetryWindow = {},
 ): Promise<Uint8Array<ArrayBuffer>> {
   const blob: PartialBlob = { bytes: null, received: 0 };
   await retried(`fetching ${digest}`, {
@@ -54,7 +54,7 @@ export async function fetchBlob(
 export async function storeBlob(
   client: BlobsClient,
   bytes: Uint8Array,
-  { patienceSeconds }: Patience = {},
+  { patienceSeconds }: RetryWindow = {},
 ): Promise<{ readonly digest: Digest; readonly bytes: number }> {
   // Hash while sending, because hashing a large state at once would block this thread.
   const sending = { bytes, hash: createHash('sha256') };
@@ -76,7 +76,7 @@ export async function storeBlob(
 /**
  * Whether the store still has a blob; if so, the blob stays as if it had been stored again. Throws as storeBlob does.
  */
-export function keepBlob(client: BlobsClient, digest: string, { patienceSeconds }: Patience = {}): Promise<boolean> {
+export function keepBlob(client: BlobsClient, digest: string, { patienceSeconds }: RetryWindow = {}): Promise<boolean> {
   return retried(`keeping ${digest}`, { attempt: () => askToKeep(client, digest), received: () => 0, patienceSeconds });
 }
 
@@ -118,7 +118,7 @@ export async function retried<T>(what: string, { attempt, received, patienceSeco
       return await attempt();
     } catch (thrown) {
       idleAttempts = received() > before ? 0 : idleAttempts + 1;
-      const attemptsMax = isAway(thrown) ? awayAttemptsMax : idleAttemptsMax;
+      const attemptsMax = isUnavailable(thrown) ? awayAttemptsMax : idleAttemptsMax;
       if (!isTransient(thrown) || idleAttempts >= attemptsMax) throw asThawError(thrown, what);
       await delay(retryDelayMilliseconds);
     }
@@ -196,11 +196,11 @@ function asThawError(thrown: unknown, what: string): ThawError {
   return new ThawError(known ?? 'CoordinatorLost', `${what}: ${details ?? message}`, { cause: thrown });
 }
 
-function isAway(thrown: unknown): boolean {
+function isUnavailable(thrown: unknown): boolean {
   return (thrown as Partial<ServiceError>).code === status.UNAVAILABLE;
 }
 
 function isTransient(thrown: unknown): boolean {
   const { code } = thrown as Partial<ServiceError>;
-  return isAway(thrown) || code === status.INTERNAL || code === status.CANCELLED;
+  return isUnavailable(thrown) || code === status.INTERNAL || code === status.CANCELLED;
 }

@@ -4,14 +4,14 @@ import type { FeatureFile__Output } from '@thaw/proto/gen/thaw/v1/FeatureFile.ts
 import type { FeatureFiles__Output } from '@thaw/proto/gen/thaw/v1/FeatureFiles.ts';
 import type { FeaturePlace } from '@thaw/proto/gen/thaw/v1/FeaturePlace.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
-import { type Patience, retried } from './blob-client.ts';
+import { type RetryWindow, retried } from './blob-client.ts';
 
 const locateMilliseconds = 60_000;
 
 export function listFeatures(
   client: FeaturesClient,
   key: string,
-  { patienceSeconds }: Patience,
+  { patienceSeconds }: RetryWindow,
 ): Promise<readonly FeatureFile__Output[]> {
   const attempt = async (): Promise<FeatureFile__Output[]> => {
     const found: FeatureFile__Output[] = [];
@@ -24,13 +24,13 @@ export function listFeatures(
 /** Returns a presigned URL for a feature file, valid for an hour. */
 export function locateFeatures(
   client: FeaturesClient,
-  place: Required<FeaturePlace>,
-  { patienceSeconds }: Patience,
+  location: Required<FeaturePlace>,
+  { patienceSeconds }: RetryWindow,
 ): Promise<string> {
   const attempt = (): Promise<string> =>
     new Promise((resolve, reject) => {
       const deadline = new Date(Date.now() + locateMilliseconds);
-      client.locate(place, { deadline }, (error, reply) => (error ? reject(error) : resolve(reply?.url ?? '')));
+      client.locate(location, { deadline }, (error, reply) => (error ? reject(error) : resolve(reply?.url ?? '')));
     });
   return retried('looking for shared features', { attempt, received: () => 0, patienceSeconds });
 }

@@ -28,7 +28,7 @@ export async function fetchPieces(
   const call = client.fetch({ digest, offset });
   try {
     for await (const chunk of call as AsyncIterable<FetchChunk__Output>) {
-      checkPlace(chunk, { digest, at: at + filled, totalBytes });
+      checkOffset(chunk, { digest, at: at + filled, totalBytes });
       for (let used = 0; used < chunk.data.length; ) {
         const length = Math.min(pieceBytes, totalBytes - at);
         const part = chunk.data.subarray(used, used + length - filled);
@@ -51,7 +51,7 @@ export async function fetchPieces(
   if (at < totalBytes) throw new ThawError('BlobCorrupt', `${digest}: ended after ${at} of ${totalBytes} bytes`);
 }
 
-function checkPlace(
+function checkOffset(
   chunk: FetchChunk__Output,
   { digest, at, totalBytes }: { readonly digest: string; readonly at: number; readonly totalBytes: number },
 ): void {

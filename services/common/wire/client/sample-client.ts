@@ -5,7 +5,7 @@ import type { SamplePart__Output } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SamplesChunk__Output } from '@thaw/proto/gen/thaw/v1/SamplesChunk.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { type Patience, retried } from './blob-client.ts';
+import { type RetryWindow, retried } from './blob-client.ts';
 
 export interface WantedSamples {
   /** Digest of the manifest that the rows belong to. */
@@ -15,7 +15,7 @@ export interface WantedSamples {
 }
 
 /** A URL from which a sample can be read for an hour. */
-export interface SampleAddress {
+export interface SampleUrl {
   readonly url: string;
   /** The file stamp that the server's ETag must match; empty if unknown. */
   readonly look: string;
@@ -28,7 +28,7 @@ export interface SampleAddress {
 export type FetchedSample = Uint8Array<ArrayBuffer> | { readonly code: string; readonly message: string };
 
 interface Progress {
-  readonly whole: (FetchedSample | SampleAddress)[];
+  readonly whole: (FetchedSample | SampleUrl)[];
   /** The partially received sample that follows those in `whole`. */
   part: Uint8Array<ArrayBuffer> | null;
   partBytes: number;
@@ -42,7 +42,7 @@ interface Progress {
 export async function fetchSamples(
   client: SamplesClient,
   wanted: WantedSamples,
-  patience: Patience = {},
+  patience: RetryWindow = {},
 ): Promise<readonly FetchedSample[]> {
   return (await fetchOrLocate(client, { ...wanted, wantsBytes: true }, patience)) as readonly FetchedSample[];
 }
@@ -53,8 +53,8 @@ export async function fetchSamples(
 export async function fetchOrLocate(
   client: SamplesClient,
   wanted: WantedSamples & { readonly wantsBytes: boolean },
-  { patienceSeconds }: Patience = {},
-): Promise<readonly (FetchedSample | SampleAddress)[]> {
+  { patienceSeconds }: RetryWindow = {},
+): Promise<readonly (FetchedSample | SampleUrl)[]> {
   const progress: Progress = { whole: [], part: null, partBytes: 0, received: 0 };
   await retried(`fetching ${wanted.rows.length} samples of the ${wanted.set} split`, {
     attempt: () => fetchFrom(client, wanted, progress),

@@ -1,7 +1,7 @@
 // Parses the nats-server URL that the coordinator distributes: nats://[token@ | user:password@]host[:port], or tls://…
 // for a TLS-first server.
 
-import { addressOf, isEverywhere } from '../../environment/address.ts';
+import { addressOf, isWildcardHost } from '../../environment/address.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 
 export interface ServerAddress {
@@ -40,6 +40,6 @@ function credentialsOf(user: string, pass: string): Credentials {
 
 /** Replaces a wildcard host in the URL with `host` (without brackets), so that other machines can connect. */
 export function reachedAt(url: string, host: string): string {
-  const { host: said, port } = parseServerAddress(url);
-  return isEverywhere(said) ? url.replace(addressOf(said, port), addressOf(host, port)) : url;
+  const { host: urlHost, port } = parseServerAddress(url);
+  return isWildcardHost(urlHost) ? url.replace(addressOf(urlHost, port), addressOf(host, port)) : url;
 }

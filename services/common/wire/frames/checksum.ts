@@ -9,7 +9,7 @@ interface Kernel extends KernelMemory {
   mix(end: number): void;
 }
 
-interface Workplace {
+interface Scratch {
   readonly kernel: Kernel;
   readonly sums: Uint32Array;
   readonly block: Uint8Array;
@@ -19,20 +19,20 @@ interface Workplace {
 const rowBytes = 64;
 const multiplier = 0x9e3779b1;
 
-let ownWorkplace: Workplace | null = null;
+let cachedScratch: Scratch | null = null;
 
-function workplace(): Workplace {
-  if (ownWorkplace) return ownWorkplace;
+function scratch(): Scratch {
+  if (cachedScratch) return cachedScratch;
   const kernel = instantiateKernels<Kernel>(checksumKernelBase64);
   const { buffer } = kernel.memory;
   const sums = new Uint32Array(buffer, 0, rowBytes / Uint32Array.BYTES_PER_ELEMENT);
-  ownWorkplace = { kernel, sums, block: new Uint8Array(buffer, rowBytes, pageBytes - rowBytes) };
-  return ownWorkplace;
+  cachedScratch = { kernel, sums, block: new Uint8Array(buffer, rowBytes, pageBytes - rowBytes) };
+  return cachedScratch;
 }
 
 /** A 32-bit checksum that detects every single-word error and nearly all others. */
 export function payloadChecksum(payload: Uint8Array): number {
-  const { kernel, sums, block } = workplace();
+  const { kernel, sums, block } = scratch();
   sums.fill(0);
   for (let from = 0; from < payload.length; from += block.length) {
     const part = payload.subarray(from, from + block.length);

@@ -5,7 +5,7 @@
 import { promisify } from 'node:util';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Certificates } from '../../certificates/read-certificates.ts';
-import { listenPatiently } from '../../environment/listen-patiently.ts';
+import { listenWithRetries } from '../../environment/listen-patiently.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { messageBytesMax } from '../message-size.ts';
 import { type CallerOptions, checkCallers } from './check-callers.ts';
@@ -42,7 +42,7 @@ export async function startServer(
 
 async function bind(server: Server, address: string, credentials: ServerCredentials): Promise<number> {
   const binding = () => promisify(server.bindAsync.bind(server))(address, credentials);
-  return listenPatiently(binding).catch((cause: Error) => {
+  return listenWithRetries(binding).catch((cause: Error) => {
     throw new ThawError('SettingInvalid', `cannot listen on ${address}: ${cause.message}`, { cause });
   });
 }

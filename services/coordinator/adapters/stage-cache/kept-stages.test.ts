@@ -6,21 +6,21 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { type Digest, digestOfJson, fileNameOf } from '@thaw/common/data/digest.ts';
 import { statesOf } from '../../core/state/kept-stage.ts';
 import type { StageResult } from '../../core/state/state.ts';
-import type { StageResults } from '../../runtime/ports.ts';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import type { StageCache } from '../../runtime/ports.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { type BlobStore, diskBlobStore } from '../blob-store.ts';
-import { type KeptStagesOptions, keptStages, stageMillisecondsMax } from './kept-stages.ts';
-import { beyondLimits } from './limits.ts';
+import { createStageCache, type StageCacheOptions, stageMillisecondsMax } from './kept-stages.ts';
+import { entriesToEvict } from './limits.ts';
 import { filesToRemove, listStages, removeFiles, resultFile, stageFolder } from './stage-folder.ts';
 
 const now = Date.UTC(2026, 0, 5);
 const epochsKey = `sha256:${'e'.repeat(64)}` as const;
 const bad = [{ split: 'train', id: 'yes/7.png', reason: 'truncated' }];
 /** Two stages as the real core caches them. `aJob` adds their states. */
-const [first, second] = new Play(aPlan({ stages: [aStage(), aStage({ name: 'block' })] }))
+const [first, second] = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'block' })] }))
   .gather(2)
-  .playOn([6, 5, 7, 8])
-  .kept() as [StageResult, StageResult];
+  .runToEnd([6, 5, 7, 8])
+  .cachedStages() as [StageResult, StageResult];
 
 let folder = '';
 let cacheDirectory = '';
@@ -35,14 +35,14 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 interface Job {
   readonly blobs: BlobStore;
-  readonly stages: StageResults;
+  readonly stages: StageCache;
 }
 
-function aJob(name: string, changes: Partial<KeptStagesOptions> = {}): Job {
+function aJob(name: string, changes: Partial<StageCacheOptions> = {}): Job {
   const blobs = diskBlobStore(path.join(folder, name));
   const log = { info: () => undefined, warn: (about: object) => warnings.push(about) };
   const options = { cacheDirectory, bytesMax: 1e6, since: 0, blobs, log, wall: () => now, ...changes };
-  return { blobs, stages: keptStages(options as KeptStagesOptions) };
+  return { blobs, stages: createStageCache(options as StageCacheOptions) };
 }
 
 /** The stage with states that are really there: `size` bytes each, their content named by `what`. */
@@ -348,7 +348,7 @@ describe('the oldest stages', () => {
 async function removable(millisecondsMax: number): Promise<string[]> {
   const kept = stageFolder(cacheDirectory);
   const all = await listStages(kept);
-  const going = beyondLimits(all, { bytesMax: Number.POSITIVE_INFINITY, millisecondsMax, now });
+  const going = entriesToEvict(all, { bytesMax: Number.POSITIVE_INFINITY, millisecondsMax, now });
   return filesToRemove(kept, { all, going, now });
 }
 

@@ -4,13 +4,13 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import { statesAfter, statesOf } from '../../core/state/kept-stage.ts';
 import type { StageResult } from '../../core/state/state.ts';
-import type { StageKeys, StageResults } from '../../runtime/ports.ts';
+import type { StageCache, StageKeys } from '../../runtime/ports.ts';
 import { type BlobStore, diskBlobStore } from '../blob-store.ts';
-import { beyondLimits } from './limits.ts';
+import { entriesToEvict } from './limits.ts';
 import { decodeStageFile, encodeStageFile, type StageFile } from './stage-file.ts';
 import {
   filesToRemove,
@@ -22,7 +22,7 @@ import {
   touch,
 } from './stage-folder.ts';
 
-export interface KeptStagesOptions {
+export interface StageCacheOptions {
   readonly cacheDirectory: string;
   /** Size limit of the stage cache in bytes. 0 disables both reads and writes. */
   readonly bytesMax: number;
@@ -40,9 +40,9 @@ export const stageBytesDefault = 10 * 1024 ** 3;
 /** Time after which an unused stage is evicted, even if the cache is not full. */
 export const stageMillisecondsMax = 30 * 24 * 3_600_000;
 
-const badSamplesKeptMax = 50_000;
+const cachedBadSamplesMax = 50_000;
 
-export function keptStages(options: KeptStagesOptions): StageResults {
+export function createStageCache(options: StageCacheOptions): StageCache {
   const { cacheDirectory, bytesMax, log } = options;
   const folder = stageFolder(cacheDirectory);
   const nothing = { results: [], badSamples: [] };
@@ -59,11 +59,11 @@ export function keptStages(options: KeptStagesOptions): StageResults {
     keep: (result, badSamples) =>
       bytesMax === 0
         ? Promise.resolve()
-        : guarded('could not cache a stage', () => keep(folder, options, { result, badSamples }), undefined),
+        : guarded('could not cache a stage', () => storeStage(folder, options, { result, badSamples }), undefined),
   };
 }
 
-async function find(folder: StageFolder, options: KeptStagesOptions, keys: StageKeys) {
+async function find(folder: StageFolder, options: StageCacheOptions, keys: StageKeys) {
   const { blobs, log, wall } = options;
   const files: StageFile[] = [];
   const resultsOf = (): StageResult[] => files.map(({ result }) => result);
@@ -73,13 +73,13 @@ async function find(folder: StageFolder, options: KeptStagesOptions, keys: Stage
     if (!file) break;
     files.push(file);
   }
-  const kept = diskBlobStore(folder.states);
+  const cached = diskBlobStore(folder.states);
   const epochsKey = keys.nextEpochs(resultsOf());
   const shorter = epochsKey === null ? null : await readResult(folder, epochsKey, options);
   if (shorter) {
     try {
       for (const digest of [...statesOf(shorter.result), ...(files.length > 0 ? statesAfter(resultsOf()) : [])])
-        await copyBlob(digest, kept, blobs);
+        await copyBlob(digest, cached, blobs);
       for (const { key } of [...resultsOf(), shorter.result]) await touch(resultFile(folder, key), wall());
       const badSamples = shorter.badSamples as BadSamples__Output['samples'];
       return { results: resultsOf(), shorter: shorter.result, badSamples };
@@ -90,7 +90,7 @@ async function find(folder: StageFolder, options: KeptStagesOptions, keys: Stage
   while (files.length > 0) {
     const { result, badSamples } = files.at(-1) as StageFile;
     try {
-      for (const digest of statesAfter(resultsOf())) await copyBlob(digest, kept, blobs);
+      for (const digest of statesAfter(resultsOf())) await copyBlob(digest, cached, blobs);
       for (const { key } of resultsOf()) await touch(resultFile(folder, key), wall());
       return { results: resultsOf(), badSamples: badSamples as BadSamples__Output['samples'] };
     } catch (error) {
@@ -107,7 +107,7 @@ async function find(folder: StageFolder, options: KeptStagesOptions, keys: Stage
 async function readResult(
   folder: StageFolder,
   key: string,
-  { since, log }: Pick<KeptStagesOptions, 'since' | 'log'>,
+  { since, log }: Pick<StageCacheOptions, 'since' | 'log'>,
 ): Promise<StageFile | null> {
   const file = resultFile(folder, key);
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
@@ -121,33 +121,33 @@ async function readResult(
   return null;
 }
 
-async function keep(folder: StageFolder, options: KeptStagesOptions, file: StageFile): Promise<void> {
+async function storeStage(folder: StageFolder, options: StageCacheOptions, file: StageFile): Promise<void> {
   const { blobs, bytesMax, log, wall } = options;
   const { key, stageName } = file.result;
   const digests = statesOf(file.result);
   const bytes = await sizeOf(blobs, digests);
-  if (bytes > bytesMax || file.badSamples.length > badSamplesKeptMax) {
+  if (bytes > bytesMax || file.badSamples.length > cachedBadSamplesMax) {
     const badSamples = file.badSamples.length;
     log.warn({ key, stage: stageName, bytes, bytesMax, badSamples }, 'stage is too large to cache');
     return;
   }
-  const kept = diskBlobStore(folder.states);
-  for (const digest of digests) await copyBlob(digest, blobs, kept);
-  await writeFileWhole(resultFile(folder, key), encodeStageFile(file), 'caching a stage');
+  const cached = diskBlobStore(folder.states);
+  for (const digest of digests) await copyBlob(digest, blobs, cached);
+  await writeFileAtomic(resultFile(folder, key), encodeStageFile(file), 'caching a stage');
   const { epochsKey, rolledBack } = file.result.record;
   if (epochsKey && !rolledBack) {
     const sameEpochs = { ...file, result: { ...file.result, key: epochsKey } };
-    await writeFileWhole(resultFile(folder, epochsKey), encodeStageFile(sameEpochs), "caching a stage's epochs");
+    await writeFileAtomic(resultFile(folder, epochsKey), encodeStageFile(sameEpochs), "caching a stage's epochs");
   }
   // A concurrent eviction may have deleted a state before any result file referenced it.
-  const seenAnew = diskBlobStore(folder.states);
-  for (const digest of digests) await copyBlob(digest, blobs, seenAnew);
+  const reopened = diskBlobStore(folder.states);
+  for (const digest of digests) await copyBlob(digest, blobs, reopened);
   log.info({ key, stage: stageName, bytes }, 'cached a stage');
   const all = await listStages(folder);
   const limits = { bytesMax, millisecondsMax: stageMillisecondsMax, now: wall() };
-  const going = beyondLimits(all, limits);
-  await removeFiles(await filesToRemove(folder, { all, going, now: limits.now }));
-  for (const old of going) log.info({ key: old.key }, 'evicted an old stage from the cache');
+  const evicted = entriesToEvict(all, limits);
+  await removeFiles(await filesToRemove(folder, { all, going: evicted, now: limits.now }));
+  for (const old of evicted) log.info({ key: old.key }, 'evicted an old stage from the cache');
 }
 
 async function sizeOf(blobs: BlobStore, digests: readonly string[]): Promise<number> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { beyondLimits } from './limits.ts';
+import { entriesToEvict } from './limits.ts';
 
 const some = fc.array(fc.record({ bytes: fc.nat(100), usedAt: fc.nat(1000) }), { maxLength: 20 });
 
@@ -9,7 +9,7 @@ it('the remaining entries fit and have not expired, and older entries are evicte
   const limits = fc.record({ bytesMax: fc.nat(500), millisecondsMax: fc.nat(1000), now: fc.constant(1000) });
   fc.assert(
     fc.property(some, limits, (things, { bytesMax, millisecondsMax, now }) => {
-      const going = beyondLimits(things, { bytesMax, millisecondsMax, now });
+      const going = entriesToEvict(things, { bytesMax, millisecondsMax, now });
       const staying = things.filter((thing) => !going.includes(thing));
       const bytes = staying.reduce((sum, thing) => sum + thing.bytes, 0);
       assert.ok(bytes <= bytesMax);
@@ -24,7 +24,7 @@ it('nothing is evicted while everything fits', () => {
   fc.assert(
     fc.property(some, (things) => {
       const bytesMax = things.reduce((sum, { bytes }) => sum + bytes, 0);
-      assert.deepEqual(beyondLimits(things, { bytesMax, millisecondsMax: 1000, now: 1000 }), []);
+      assert.deepEqual(entriesToEvict(things, { bytesMax, millisecondsMax: 1000, now: 1000 }), []);
     }),
   );
 });

@@ -8,22 +8,25 @@ export interface Limits {
   readonly now: number;
 }
 
-export interface Used {
+export interface EvictableEntry {
   readonly bytes: number;
   /** Time of last use, in Unix milliseconds. */
   readonly usedAt: number;
 }
 
 /** Returns the entries to evict. Once an entry does not fit, all older entries are evicted too. */
-export function beyondLimits<T extends Used>(things: readonly T[], { bytesMax, millisecondsMax, now }: Limits): T[] {
+export function entriesToEvict<T extends EvictableEntry>(
+  entries: readonly T[],
+  { bytesMax, millisecondsMax, now }: Limits,
+): T[] {
   let bytes = 0;
   let isFull = false;
-  return [...things]
+  return [...entries]
     .sort((a, b) => b.usedAt - a.usedAt)
-    .filter((thing) => {
-      if (now - thing.usedAt > millisecondsMax) return true;
-      isFull ||= bytes + thing.bytes > bytesMax;
-      if (!isFull) bytes += thing.bytes;
+    .filter((entry) => {
+      if (now - entry.usedAt > millisecondsMax) return true;
+      isFull ||= bytes + entry.bytes > bytesMax;
+      if (!isFull) bytes += entry.bytes;
       return isFull;
     });
 }

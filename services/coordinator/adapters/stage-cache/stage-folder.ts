@@ -6,7 +6,7 @@ import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
 import { statesOf } from '../../core/state/kept-stage.ts';
-import type { Used } from './limits.ts';
+import type { EvictableEntry } from './limits.ts';
 import { decodeStageFile, type ReadStage } from './stage-file.ts';
 
 export interface StageFolder {
@@ -23,7 +23,7 @@ export function resultFile({ results }: StageFolder, key: string): string {
   return path.join(results, `${fileNameOf(key)}.json`);
 }
 
-export interface KeptStage extends Used {
+export interface CachedStage extends EvictableEntry {
   readonly key: string;
   readonly read: ReadStage;
   /** Size of the stage's file and of its states, without states that a more recently used stage has too. */
@@ -35,8 +35,8 @@ export interface KeptStage extends Used {
 const namedByDigest = /^sha256-([0-9a-f]{64})\.json$/;
 
 /** Lists the cached stages, most recently used first. */
-export async function listStages(folder: StageFolder): Promise<KeptStage[]> {
-  const found: KeptStage[] = [];
+export async function listStages(folder: StageFolder): Promise<CachedStage[]> {
+  const found: CachedStage[] = [];
   for (const name of await readdir(folder.results).catch(() => [])) {
     const hex = namedByDigest.exec(name)?.[1];
     const stage = hex === undefined ? null : await readStage(path.join(folder.results, name), `sha256:${hex}`);
@@ -53,7 +53,7 @@ export async function listStages(folder: StageFolder): Promise<KeptStage[]> {
 }
 
 /** Reads one cached stage. Returns null if it was just removed. */
-async function readStage(file: string, key: string): Promise<KeptStage | null> {
+async function readStage(file: string, key: string): Promise<CachedStage | null> {
   const found = await Promise.all([readFile(file, 'utf8'), stat(file)]).catch(() => null);
   if (!found) return null;
   const [text, { mtimeMs: usedAt, size: bytes }] = found;
@@ -63,7 +63,7 @@ async function readStage(file: string, key: string): Promise<KeptStage | null> {
 }
 
 /** Grace period for unreferenced files, which another process may still be writing. */
-const unnamedMilliseconds = 3_600_000;
+const orphanGraceMilliseconds = 3_600_000;
 
 /**
  * Lists the files to remove: the results of the stages in `going`, then the states that only they reference and the
@@ -75,16 +75,16 @@ export async function filesToRemove(
     all,
     going,
     now,
-  }: { readonly all: readonly KeptStage[]; readonly going: readonly KeptStage[]; readonly now: number },
+  }: { readonly all: readonly CachedStage[]; readonly going: readonly CachedStage[]; readonly now: number },
 ): Promise<string[]> {
   const staying = all.filter((stage) => !going.includes(stage));
   const named = new Set(staying.flatMap(({ states }) => states));
   const gone = new Set(going.flatMap(({ states }) => states));
   // Stages cached by another Thaw version also reference states, but this version cannot determine which.
   const hasUnknown = staying.some(({ read }) => read.kind === 'unknown');
-  const goes = (state: string, changedAt: number): boolean =>
-    !named.has(state) && (gone.has(state) || (!hasUnknown && now - changedAt > unnamedMilliseconds));
-  const states = [...(await filesOf(folder.states))].filter(([state, { changedAt }]) => goes(state, changedAt));
+  const isRemovable = (state: string, changedAt: number): boolean =>
+    !named.has(state) && (gone.has(state) || (!hasUnknown && now - changedAt > orphanGraceMilliseconds));
+  const states = [...(await filesOf(folder.states))].filter(([state, { changedAt }]) => isRemovable(state, changedAt));
   return [
     ...going.map(({ key }) => resultFile(folder, key)),
     ...states.map(([state]) => path.join(folder.states, state)),

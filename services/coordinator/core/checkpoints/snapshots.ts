@@ -9,15 +9,15 @@ import { chosenMembers } from '../membership/choose-members.ts';
 import { directedMembers } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
 import { formGeneration } from '../membership/generation.ts';
-import { isTakingOver } from '../membership/state-transfer.ts';
+import { isReceivingState } from '../membership/state-transfer.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { followedBy } from '../state/events.ts';
 import { referenced } from '../state/references.ts';
 import { scheduleOf, statesIn } from '../state/snapshot.ts';
-import type { RestorePoint, Schedule, Snapshot } from '../state/state.ts';
+import type { Checkpoint, RestorePoint, Schedule } from '../state/state.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
-import { whoDiffers } from './divergence.ts';
+import { describeDivergence } from './divergence.ts';
 
 /** Number of restore points to retain: the newest, and the previous one in case the newest is corrupt. */
 export const restorePointsMax = 2;
@@ -26,12 +26,12 @@ export const restorePointsMax = 2;
 export const schedulesKeptMax = 4;
 
 /** Asks for a checkpoint after the next step that all members can agree on; only one plan is open at a time. */
-export function openSnapshotPlan(state: JobState): Decision {
+export function openCheckpointPlan(state: JobState): Decision {
   if (state.openPlan || state.directive?.work.kind !== 'train' || isTerminal(state)) return { state, effects: [] };
   const number = state.plansIssued + 1;
   const to = directedMembers(state);
   const { train } = state.directive.work;
-  const member = to.findIndex((incarnation) => !isTakingOver(train, incarnation));
+  const member = to.findIndex((incarnation) => !isReceivingState(train, incarnation));
   const opened: JobState = { ...state, plansIssued: number, openPlan: { number, kind: 'snapshot', member } };
   return { state: opened, effects: [{ kind: 'plan', to }] };
 }
@@ -71,7 +71,7 @@ export function withSchedule(state: JobState): JobState {
   return withDropped({ ...state, pending: { ...pending, schedules: kept, snapshots } }, late);
 }
 
-export function onSnapshotTaken(state: JobState, now: number, from: string, taken: SnapshotTaken__Output): Decision {
+export function onCheckpointTaken(state: JobState, now: number, from: string, taken: SnapshotTaken__Output): Decision {
   const members = state.generation?.members ?? [];
   const isMember = members.some(({ incarnation }) => incarnation === from);
   const isWritten = state.pending.writing.some(({ step }) => step === taken.step);
@@ -105,7 +105,7 @@ function onAllTaken(
   const names = state.generation?.members.filter(holding).map(({ name }) => name) ?? [];
   const all = answers.filter(holding);
   const [{ step, plan, digest, sums }] = all as [SnapshotTaken__Output];
-  const difference = whoDiffers(
+  const difference = describeDivergence(
     names,
     all.map((one) => `${one.digest} (${canonicalJson(one.sums)})`),
   );
@@ -121,13 +121,13 @@ function onAllTaken(
   const { jobDigest } = state.plan;
   const of = { digest: digest as Digest, bytes: stored.bytes };
   const pauseSeconds = Math.max(...all.map((one) => one.pauseSeconds));
-  const snapshot: Snapshot = { jobDigest, state: of, step, sums, schedule, pauseSeconds, at: now };
+  const snapshot: Checkpoint = { jobDigest, state: of, step, sums, schedule, pauseSeconds, at: now };
   const pending = { ...state.pending, writing: [...state.pending.writing, snapshot] };
   return { state: { ...state, openPlan, pending }, effects: [{ kind: 'keepSnapshot', snapshot }] };
 }
 
 /** Drops the open plan and all unfinished checkpoints when their generation ends. Later reports are ignored. */
-export function dropUnanswered(state: JobState): JobState {
+export function dropPendingCheckpoints(state: JobState): JobState {
   const answers = state.pending.snapshots.flatMap((one) => Object.values(one.answers));
   const pending = { ...state.pending, snapshots: [], schedules: [] };
   return withDropped({ ...state, openPlan: null, pending }, answers);
@@ -152,7 +152,7 @@ function discardDropped(state: JobState, upTo: number): Decision {
 }
 
 /** Advances the restore point once the checkpoint's file is on disk. No other function advances it. */
-export function onSnapshotKept(
+export function onCheckpointStored(
   state: JobState,
   now: number,
   { digest, snapshot }: Extract<CoreEvent, { readonly kind: 'snapshotKept' }>,
@@ -171,11 +171,11 @@ export function onSnapshotKept(
   const schedules = state.pending.schedules.filter((one) => one.schedule.cursor.step >= schedule.cursor.step);
   const pending = { ...state.pending, writing, schedules };
   const { bytes } = snapshot.state;
-  const place = { stage, epoch, step };
-  const { state: rid, effects } = discardDropped({ ...state, restorePoints, pending }, step);
-  const moved = record(rid, now, {
+  const position = { stage, epoch, step };
+  const { state: cleaned, effects } = discardDropped({ ...state, restorePoints, pending }, step);
+  const moved = record(cleaned, now, {
     kind: 'snapshotStored',
-    ...place,
+    ...position,
     digest,
     bytes,
     pauseSeconds,

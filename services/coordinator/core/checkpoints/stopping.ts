@@ -7,7 +7,7 @@ import { cancel } from '../membership/failing.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { allResults } from '../state/pending.ts';
 import { scheduleOf } from '../state/snapshot.ts';
-import type { JobState, Snapshot, TrainWork } from '../state/state.ts';
+import type { Checkpoint, JobState, TrainWork } from '../state/state.ts';
 
 /** Starts a graceful shutdown by setting `stopping`, which halts training. */
 export function onStop(
@@ -45,15 +45,15 @@ export function isStoredUpTo(state: JobState, step: number): 'stored' | 'being s
 }
 
 /** Makes a checkpoint of the state that one member has stored while all of them are halted. */
-export function snapshotOfHalt(
+export function checkpointOfHalt(
   state: JobState,
   now: number,
-  { train, stored }: { readonly train: TrainWork; readonly stored: Snapshot['state'] },
+  { train, stored }: { readonly train: TrainWork; readonly stored: Checkpoint['state'] },
 ): Decision {
   const { jobDigest } = state.plan;
   const sums = train.soFar ?? noSums;
   const step = train.firstStep - 1;
-  const snapshot: Snapshot = {
+  const snapshot: Checkpoint = {
     ...{ jobDigest, state: { ...stored, digest: stored.digest as Digest }, step, sums },
     ...{ schedule: scheduleOf(state), pauseSeconds: 0, at: now },
   };

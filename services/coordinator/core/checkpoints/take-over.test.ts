@@ -4,7 +4,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { aHello, aPlan, aReady, aStage, aTaken, incarnationOf, Play, type Script } from '../../testing/builders.ts';
+import {
+  aCheckpointReport,
+  aHello,
+  aPlan,
+  aReady,
+  aStage,
+  incarnationOf,
+  JobDriver,
+  type Script,
+} from '../../testing/builders.ts';
 import type { Effect } from '../state/events.ts';
 import type { JobState } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
@@ -20,23 +29,23 @@ const script: Script = [6, 5, 7, 7, 8, 4, 9, 5];
 const members = 3;
 
 /** Lets another process take over, which knows only what is stored. */
-function replaced(play: Play): readonly Effect[] {
+function replaced(play: JobDriver): readonly Effect[] {
   const stored = decodeState(encodeState(play.state));
   play.state = { ...stored, term: stored.term + 1 };
-  return play.tell({ kind: 'tookOver' });
+  return play.dispatch({ kind: 'tookOver' });
 }
 
 /** Every trainer reconnects and sends Hello and Ready. */
-function comeBack(play: Play): void {
+function comeBack(play: JobDriver): void {
   for (let i = 0; i < members; i++) {
-    play.tell({ kind: 'hello', hello: aHello(i) });
-    play.tell({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
+    play.dispatch({ kind: 'hello', hello: aHello(i) });
+    play.dispatch({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
   }
 }
 
 /** Plays to the end; another coordinator takes over before each of these reports, counted over the whole job. */
-function playReplaced(at: ReadonlySet<number>): Play {
-  const play = new Play(plan).gather(members);
+function playReplaced(at: ReadonlySet<number>): JobDriver {
+  const play = new JobDriver(plan).gather(members);
   let told = 0;
   for (let turns = 0; turns < 1000 && play.kind() !== 'finish'; turns++) {
     const { directive } = play.state;
@@ -48,7 +57,7 @@ function playReplaced(at: ReadonlySet<number>): Play {
         assert.deepEqual(play.state.directive, directive, 'nobody is halted');
         break;
       }
-      play.tell({ kind: 'report', from, report });
+      play.dispatch({ kind: 'report', from, report });
     }
   }
   return play;
@@ -76,11 +85,11 @@ describe('a coordinator that is replaced', () => {
   });
 
   it('logs the failover and welcomes the known trainers', () => {
-    const play = new Play(plan).gather(members);
+    const play = new JobDriver(plan).gather(members);
     assert.deepEqual(replaced(play), []);
     const entry = play.state.outbox.at(-1)?.entry;
     assert.deepEqual(entry, { kind: 'coordinatorReplaced', term: 2 });
-    const effects = play.tell({ kind: 'hello', hello: aHello(1) });
+    const effects = play.dispatch({ kind: 'hello', hello: aHello(1) });
     assert.deepEqual(effects, [
       { kind: 'welcome', to: incarnationOf(1) },
       { kind: 'direct', to: [incarnationOf(1)] },
@@ -88,12 +97,14 @@ describe('a coordinator that is replaced', () => {
   });
 
   it('stores a checkpoint that members report again', () => {
-    const play = new Play(plan).gather(members);
-    play.tell({ kind: 'snapshotDue' });
-    const answers = Array.from({ length: members }, (_, member) => aTaken(play.state, { step: 2, member }));
-    play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken: answers[0] as (typeof answers)[0] });
+    const play = new JobDriver(plan).gather(members);
+    play.dispatch({ kind: 'snapshotDue' });
+    const answers = Array.from({ length: members }, (_, member) => aCheckpointReport(play.state, { step: 2, member }));
+    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: answers[0] as (typeof answers)[0] });
     replaced(play);
-    const effects = answers.flatMap((taken, i) => play.tell({ kind: 'snapshotTaken', from: incarnationOf(i), taken }));
+    const effects = answers.flatMap((taken, i) =>
+      play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken }),
+    );
     assert.deepEqual(
       effects.map(({ kind }) => kind),
       ['keepSnapshot'],
@@ -101,10 +112,10 @@ describe('a coordinator that is replaced', () => {
   });
 
   it('opens another plan though nobody answers for the one before', () => {
-    const play = new Play(plan).gather(members);
-    play.tell({ kind: 'snapshotDue' });
+    const play = new JobDriver(plan).gather(members);
+    play.dispatch({ kind: 'snapshotDue' });
     replaced(play);
-    const due = play.tell({ kind: 'snapshotDue' });
+    const due = play.dispatch({ kind: 'snapshotDue' });
     assert.deepEqual(
       due.map(({ kind }) => kind),
       ['plan'],
@@ -113,24 +124,24 @@ describe('a coordinator that is replaced', () => {
   });
 
   it('continues looking for stages that were trained before', () => {
-    const play = new Play(plan, null).gather(members);
+    const play = new JobDriver(plan, null).gather(members);
     assert.deepEqual(replaced(play), [{ kind: 'findStages' }]);
   });
 
   it('ends a job whose outcome was stored but not announced', () => {
-    const play = new Play(plan).gather(members);
-    play.tell({ kind: 'cancel', reason: 'enough' });
+    const play = new JobDriver(plan).gather(members);
+    play.dispatch({ kind: 'cancel', reason: 'enough' });
     assert.deepEqual(replaced(play), [{ kind: 'ended' }]);
     assert.equal(play.state.phase, 'Cancelled');
   });
 
   it('loses in-memory data: the test metrics and a checkpoint being loaded', () => {
-    const play = new Play(plan).gather(members);
+    const play = new JobDriver(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
-    const tested = new Play(plan).gather(members).playOn(script);
+    const tested = new JobDriver(plan).gather(members).runToEnd(script);
     assert.deepEqual([tested.state.phase, isLostWithProcess(tested.state)], ['Exporting', true]);
-    for (let i = 0; i < members; i++) play.tell({ kind: 'lost', from: incarnationOf(i), reason: 'gone' });
+    for (let i = 0; i < members; i++) play.dispatch({ kind: 'lost', from: incarnationOf(i), reason: 'gone' });
     assert.deepEqual([play.state.phase, isLostWithProcess(play.state)], ['Gathering', true]);
-    assert.equal(isLostWithProcess(new Play(plan, null).gather(members).state), false);
+    assert.equal(isLostWithProcess(new JobDriver(plan, null).gather(members).state), false);
   });
 });

@@ -5,7 +5,7 @@
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
-import { dropUnanswered, withSchedule } from './snapshots.ts';
+import { dropPendingCheckpoints, withSchedule } from './snapshots.ts';
 
 export function onTookOver(state: JobState, now: number): Decision {
   // The previous process stored the job's outcome but did not announce it.
@@ -13,7 +13,7 @@ export function onTookOver(state: JobState, now: number): Decision {
   const { term, engine, reuseKnown } = state;
   // Members still execute an open checkpoint plan, but their reports are lost, so the plan might never close.
   const openPlan = state.openPlan?.kind === 'halt' ? state.openPlan : null;
-  const unanswered: JobState = { ...dropUnanswered(state), openPlan };
+  const unanswered: JobState = { ...dropPendingCheckpoints(state), openPlan };
   // Members may report their end-of-epoch checkpoint only after the next directive.
   const known = state.directive?.work.kind === 'train' ? withSchedule(unanswered) : unanswered;
   const next = record(known, now, { kind: 'coordinatorReplaced', term });

@@ -19,15 +19,18 @@ export function stopText({ next, reason }: Stopping): string {
 
 /** Describes a membership change. `before` has the previously requested number of trainers. */
 export function changeText(state: JobState, before: Pick<JobState, 'wanted'>): string {
-  const come = chosenMembers(state).filter((member) => !isTraining(state, member));
-  const names = come.map(({ name }) => name).join(', ');
+  const joining = chosenMembers(state).filter((member) => !isTraining(state, member));
+  const names = joining.map(({ name }) => name).join(', ');
   const scaled = state.wanted === before.wanted ? '' : ` (${state.wanted} requested)`;
-  const parts = [...(gone(state) ? [`without ${gone(state)}`] : []), ...(names ? [`with ${names}`] : [])];
+  const parts = [
+    ...(departingNames(state) ? [`without ${departingNames(state)}`] : []),
+    ...(names ? [`with ${names}`] : []),
+  ];
   return `${parts.join(', ') || 'with the same trainers'}${scaled}`;
 }
 
 /** Names of the members that are leaving the generation. */
-export function gone(state: JobState): string {
+export function departingNames(state: JobState): string {
   const chosen = new Set(chosenMembers(state).map(({ incarnation }) => incarnation));
   const left = state.generation?.members.filter(({ incarnation }) => !chosen.has(incarnation)) ?? [];
   return left.map(({ name }) => name).join(', ');

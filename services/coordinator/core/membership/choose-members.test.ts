@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aHello, aPlan, aReady, incarnationOf, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { training } from '../../testing/moves.ts';
 import type { Member } from '../state/state.ts';
 import { areAllLeaving, chosenMembers, isGeneration, surplusMembers, wantedMembers } from './choose-members.ts';
 
 const namesOf = (members: readonly Member[]): string[] => members.map(({ name }) => name);
 
-function greet(play: Play, index: number, changes: Parameters<typeof aHello>[1]): void {
-  play.tell({ kind: 'hello', hello: aHello(index, changes) });
-  play.tell({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
+function greet(play: JobDriver, index: number, changes: Parameters<typeof aHello>[1]): void {
+  play.dispatch({ kind: 'hello', hello: aHello(index, changes) });
+  play.dispatch({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
 }
 
 it('the lowest-numbered trainers stay regardless of incarnation, and a guest displaces none', () => {
-  const play = new Play(aPlan({ replicas: 4 })).gather(0);
+  const play = new JobDriver(aPlan({ replicas: 4 })).gather(0);
   for (const [index, name] of ['trainer-10', 'trainer-2', 'trainer-1'].entries()) greet(play, index, { name });
   greet(play, 3, { name: 'a-guest', isGuest: true });
   const fewer = { ...play.state, wanted: 2 };
@@ -24,7 +24,7 @@ it('the lowest-numbered trainers stay regardless of incarnation, and a guest dis
 
 it('while training is stopped, all its members stay and nobody joins them', () => {
   const play = training(2);
-  play.tell({ kind: 'scale', replicas: 3 });
+  play.dispatch({ kind: 'scale', replicas: 3 });
   const state = { ...play.join(1, 5).state, stopping: { reason: 'SIGINT', next: 'end' } as const };
   assert.deepEqual(namesOf(wantedMembers(state)), ['trainer-0', 'trainer-1', 'trainer-5']);
   for (const wanted of [1, 3])

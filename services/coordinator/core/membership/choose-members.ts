@@ -4,19 +4,19 @@
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { JobState, Member } from '../state/state.ts';
-import { isPassDue, trainersUsed } from './first-pass.ts';
-import { isTakingOver } from './state-transfer.ts';
+import { isPassDue, usableTrainers } from './first-pass.ts';
+import { isReceivingState } from './state-transfer.ts';
 
 /** Compares names by the numbers in them: trainer-2 comes before trainer-10. */
 export const { compare: compareNumbered } = new Intl.Collator('en', { numeric: true });
 
-type Standing = Pick<
+type MembershipState = Pick<
   JobState,
   'members' | 'generation' | 'directive' | 'preparation' | 'wanted' | 'stopping' | 'suspended' | 'isPassOver'
 > & { readonly plan: Pick<JobPlan, 'trainersMin' | 'trainersMax' | 'shards' | 'artifacts'> };
 
 /** The members that should train now, sorted by incarnation like a generation. */
-export function chosenMembers(state: Standing): readonly Member[] {
+export function chosenMembers(state: MembershipState): readonly Member[] {
   const training = readyMembers(state).filter((member) => isTraining(state, member));
   // While training stops, members stay until their state is stored, and no trainer joins.
   if (state.stopping !== null) return sorted(training);
@@ -29,30 +29,30 @@ export function chosenMembers(state: Standing): readonly Member[] {
 }
 
 /** The members that will train once all new ones are prepared, sorted by incarnation. */
-export function wantedMembers(state: Standing): readonly Member[] {
+export function wantedMembers(state: MembershipState): readonly Member[] {
   return sorted([...stayingMembers(state), ...joiningMembers(state)]);
 }
 
 /** The members that keep training, up to the requested number. Members that hold the state come first. */
-function stayingMembers(state: Standing): readonly Member[] {
+function stayingMembers(state: MembershipState): readonly Member[] {
   const training = readyMembers(state).filter((member) => isTraining(state, member));
   const holding = training.filter((member) => holdsState(state, member));
   return wantedOf(state, [...holding, ...training.filter((member) => !holding.includes(member))]);
 }
 
 /** Ready trainers that are not training yet, up to the number of free slots. */
-export function joiningMembers(state: Standing): readonly Member[] {
+export function joiningMembers(state: MembershipState): readonly Member[] {
   const staying = stayingMembers(state);
   const others = readyMembers(state).filter((member) => !isTraining(state, member));
   return wantedOf(state, [...staying, ...others]).filter((member) => !staying.includes(member));
 }
 
 /** The first members that are not leaving, up to the requested number, plus guests. */
-function wantedOf(state: Standing, members: readonly Member[]): readonly Member[] {
+function wantedOf(state: MembershipState, members: readonly Member[]): readonly Member[] {
   const willing = members.filter(({ leaving }) => leaving === undefined);
   const own = willing.filter(({ isGuest }) => !isGuest).slice(0, wantedNow(state));
   const guests = state.suspended === null ? willing.filter(({ isGuest }) => isGuest) : [];
-  return [...own, ...guests].slice(0, trainersUsed(state));
+  return [...own, ...guests].slice(0, usableTrainers(state));
 }
 
 function readyMembers({ members }: Pick<JobState, 'members'>): readonly Member[] {
@@ -63,7 +63,7 @@ function readyMembers({ members }: Pick<JobState, 'members'>): readonly Member[]
  * Whether new trainers may join now. While training runs, all of them must be prepared. They also wait for any state
  * transfer to finish, because it would otherwise restart.
  */
-function mayJoin(state: Standing): boolean {
+function mayJoin(state: MembershipState): boolean {
   const { directive, preparation, plan } = state;
   const staying = stayingMembers(state);
   if (directive === null || isPassDue(state) || staying.length < plan.trainersMin) return true;
@@ -72,14 +72,14 @@ function mayJoin(state: Standing): boolean {
 }
 
 /** Whether a member holds the state. In halted training, only members that did the interrupted work do. */
-function holdsState({ directive }: Standing, { incarnation }: Member): boolean {
+function holdsState({ directive }: MembershipState, { incarnation }: Member): boolean {
   const work = directive?.work;
   if (!work || !('train' in work)) return true;
-  return 'from' in work ? work.from.includes(incarnation) : !isTakingOver(work.train, incarnation);
+  return 'from' in work ? work.from.includes(incarnation) : !isReceivingState(work.train, incarnation);
 }
 
 /** Members to release: they are ready and not wanted, or want to leave and are not needed. */
-export function surplusMembers(state: Standing): readonly Member[] {
+export function surplusMembers(state: MembershipState): readonly Member[] {
   const chosen = state.suspended === null ? chosenMembers(state) : [];
   const wanted = wantedMembers(state);
   return state.members.filter((one) => {
@@ -88,8 +88,8 @@ export function surplusMembers(state: Standing): readonly Member[] {
 }
 
 /** Number of trainers that the job should have now, excluding guests. */
-export function wantedNow(state: Pick<Standing, 'wanted' | 'suspended' | 'isPassOver' | 'plan'>): number {
-  return state.suspended === null ? Math.min(state.wanted, trainersUsed(state)) : 0;
+export function wantedNow(state: Pick<MembershipState, 'wanted' | 'suspended' | 'isPassOver' | 'plan'>): number {
+  return state.suspended === null ? Math.min(state.wanted, usableTrainers(state)) : 0;
 }
 
 /** Whether all these members are leaving, so that their state must be stored first. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aHello, aPlan, aStage, incarnationOf, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { lose, training } from '../../testing/moves.ts';
 import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
 it('members that restore a state are identified by their indices in the generation', () => {
-  const play = new Play(aPlan({ replicas: 3 })).gather(3);
+  const play = new JobDriver(aPlan({ replicas: 3 })).gather(3);
   const restoring = (...indices: number[]) => {
     const train = { ...play.work('train').train, restoring: indices.map(incarnationOf) };
     return directiveMessage(issueDirective(play.state, { kind: 'train', train }).state)?.train?.restoring;
@@ -36,7 +36,7 @@ it('the directive for each kind of work has all required fields', () => {
   ];
   for (const [i, work] of works.entries()) {
     assert.deepEqual(directiveFor(play.state, incarnationOf(1)), { ...head, revision: i + 1, ...work });
-    play.answer();
+    play.reportAll();
   }
   assert.deepEqual(directiveMessage(lose(play, 0).state)?.halt, { reason: 'without trainer-0' });
 });
@@ -55,15 +55,15 @@ for (const [event, finish, failure] of [
 ] as const) {
   it(`a job that ends as ${finish.outcome} reports why to every trainer, also to one that does not train yet`, () => {
     const play = training(1);
-    play.tell({ kind: 'hello', hello: aHello(5) });
+    play.dispatch({ kind: 'hello', hello: aHello(5) });
     assert.equal(directiveFor(play.state, incarnationOf(5)), null);
-    assert.deepEqual(play.tell(event), [{ kind: 'direct', to: [0, 5].map(incarnationOf) }, { kind: 'ended' }]);
+    assert.deepEqual(play.dispatch(event), [{ kind: 'direct', to: [0, 5].map(incarnationOf) }, { kind: 'ended' }]);
     assert.deepEqual([directiveFor(play.state, incarnationOf(5))?.finish, play.state.failure], [finish, failure]);
   });
 }
 
 it('a plan for a checkpoint outlasts the directive under which it was made', () => {
   const play = training(2);
-  play.tell({ kind: 'snapshotDue' });
-  assert.equal(play.answer().state.openPlan?.kind, 'snapshot');
+  play.dispatch({ kind: 'snapshotDue' });
+  assert.equal(play.reportAll().state.openPlan?.kind, 'snapshot');
 });

@@ -82,7 +82,7 @@ export function directedMembers({ directive, generation, members }: JobState): r
 }
 
 /** The directive revision to send to each trainer, by incarnation. Trainers without work are omitted. */
-export function revisionsToTell(state: JobState): ReadonlyMap<string, number> {
+export function revisionsToSend(state: JobState): ReadonlyMap<string, number> {
   const { directive, preparation } = state;
   return new Map([
     ...(preparation?.joining ?? []).map((to) => [to, preparation?.revision ?? 0] as const),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aHello, aPlan, aReady, aStage, incarnationOf, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { membersOf } from '../../testing/moves.ts';
 import { jobStatus } from '../stages/progress.ts';
 import { directiveMessage } from './directive.ts';
@@ -13,73 +13,73 @@ const sharing: Partial<JobPlan> = {
   trainersMax: 4,
 };
 
-function gathered(replicas: number, changes: Partial<JobPlan> = {}): Play {
-  return new Play(aPlan({ ...sharing, replicas, ...changes })).gather(replicas);
+function gathered(replicas: number, changes: Partial<JobPlan> = {}): JobDriver {
+  return new JobDriver(aPlan({ ...sharing, replicas, ...changes })).gather(replicas);
 }
 
-const wantedOf = ({ state }: Play): number => jobStatus(state, [], 0).trainersWanted;
+const wantedOf = ({ state }: JobDriver): number => jobStatus(state, [], 0).trainersWanted;
 
 describe('the first pass', () => {
   it('is assigned to all trainers; afterward one trainer per shard trains and the others are released', () => {
     const play = gathered(3);
     assert.deepEqual([play.kind(), membersOf(play), wantedOf(play)], ['pass', [0, 1, 2], 3]);
     assert.equal(directiveMessage(play.state)?.prepare?.isDealt, true);
-    play.answer();
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play), wantedOf(play)], ['halt', [0], 1]);
     assertMatches(
       play.effects.flatMap((effect) => (effect.kind === 'release' ? [[effect.to, effect.reason]] : [])),
       [1, 2].map((index) => [incarnationOf(index), /shard \(1\)$/]),
     );
-    play.answer();
+    play.reportAll();
     const { train } = play.work('train');
     assert.deepEqual([train.firstStep, train.restoreDigest], [1, 'source']);
     assert.equal(jobStatus(play.state, [], 0).trainersAsked, 3);
-    play.playOn();
+    play.runToEnd();
     assert.equal(play.kind(), 'finish');
   });
 
   it('is made without a halt after it where all of them train on', () => {
     const play = gathered(2, { shards: 8 });
     assert.equal(play.kind(), 'pass');
-    play.answer();
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
   });
 
   it('is reassigned when trainers join or leave', () => {
     const play = gathered(1);
-    play.tell({ kind: 'scale', replicas: 3 });
-    play.join(2, 1).answer();
+    play.dispatch({ kind: 'scale', replicas: 3 });
+    play.join(2, 1).reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['pass', [0, 1, 2]]);
-    play.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
-    play.answer();
+    play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['pass', [1, 2]]);
-    play.tell({ kind: 'leaving', from: incarnationOf(1), reason: 'SIGTERM' });
-    play.answer();
+    play.dispatch({ kind: 'leaving', from: incarnationOf(1), reason: 'SIGTERM' });
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['pass', [2]]);
-    play.answer();
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [2]]);
   });
 
   it('starts again where it was stopped, and is made once', () => {
     const play = gathered(2);
-    play.tell({ kind: 'suspend', reason: 'asked' });
-    play.answer();
+    play.dispatch({ kind: 'suspend', reason: 'asked' });
+    play.reportAll();
     assert.deepEqual([play.state.phase, play.state.isPassOver], ['Suspended', undefined]);
-    const passed = gathered(2).answer().answer();
+    const passed = gathered(2).reportAll().reportAll();
     assert.equal(passed.work('train').train.firstStep, 1);
-    passed.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
+    passed.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([passed.state.phase, passed.state.isPassOver, wantedOf(passed)], ['Gathering', true, 1]);
   });
 
   it('waits for block ranking, which uses at most one trainer per shard', () => {
     const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
-    const kept = gathered(1, { stages }).playOn().kept().slice(0, 1);
-    const play = new Play(aPlan({ ...sharing, replicas: 3, stages }), kept).gather(3);
+    const kept = gathered(1, { stages }).runToEnd().cachedStages().slice(0, 1);
+    const play = new JobDriver(aPlan({ ...sharing, replicas: 3, stages }), kept).gather(3);
     assert.deepEqual([play.kind(), membersOf(play)], ['rank', [0]]);
   });
 
   it('is skipped without a shared cache', () => {
-    const play = new Play(aPlan({ replicas: 2 })).gather(2);
+    const play = new JobDriver(aPlan({ replicas: 2 })).gather(2);
     assert.equal(play.kind(), 'train');
   });
 
@@ -91,9 +91,9 @@ describe('the first pass', () => {
       [{ usualTimes: unfrozen }, false],
     ];
     for (const [changes, isApart] of cases) {
-      const play = new Play(aPlan({ replicas: 1, ...changes })).gather(1);
-      play.tell({ kind: 'hello', hello: aHello(1, { isGuest: true }) });
-      play.tell({ kind: 'ready', from: incarnationOf(1), ready: aReady() });
+      const play = new JobDriver(aPlan({ replicas: 1, ...changes })).gather(1);
+      play.dispatch({ kind: 'hello', hello: aHello(1, { isGuest: true }) });
+      play.dispatch({ kind: 'ready', from: incarnationOf(1), ready: aReady() });
       const ready = play.state.outbox.findLast(({ entry }) => entry.kind === 'trainerReady')?.entry;
       assert.equal(ready !== undefined && 'computesApart' in ready, isApart);
     }

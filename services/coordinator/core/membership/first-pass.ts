@@ -7,23 +7,23 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { JobState } from '../state/state.ts';
 
 /** Whether a joining trainer must recompute features because the job has no shared feature cache. */
-export function computesApart({ plan }: { readonly plan: Pick<JobPlan, 'artifacts' | 'usualTimes'> }): boolean {
+export function recomputesFeatures({ plan }: { readonly plan: Pick<JobPlan, 'artifacts' | 'usualTimes'> }): boolean {
   const hasPass = plan.usualTimes?.stages.some(({ passSeconds }) => passSeconds > 0) ?? true;
   return hasPass && plan.artifacts.sharedFolder === undefined;
 }
 
-type Passing = Pick<JobState, 'isPassOver'> & {
+type FirstPassState = Pick<JobState, 'isPassOver'> & {
   readonly plan: Pick<JobPlan, 'trainersMax' | 'shards'> & {
     readonly artifacts: Pick<JobPlan['artifacts'], 'sharedFolder'>;
   };
 };
 
-export function isPassDue({ plan, isPassOver }: Passing): boolean {
+export function isPassDue({ plan, isPassOver }: FirstPassState): boolean {
   return plan.artifacts.sharedFolder !== undefined && isPassOver !== true;
 }
 
 /** Maximum number of trainers that the job can use now, including guests. */
-export function trainersUsed(state: Passing): number {
+export function usableTrainers(state: FirstPassState): number {
   const { trainersMax, shards } = state.plan;
   return isPassDue(state) ? trainersMax : Math.min(trainersMax, shards);
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aHello, aPlan, aReady, incarnationOf, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { assertIgnored, logged, membersOf, training } from '../../testing/moves.ts';
 import type { CoreEvent } from '../state/events.ts';
 
@@ -23,9 +23,9 @@ function newsOf(index: number): CoreEvent[] {
 
 describe('a joining trainer', () => {
   it('is admitted if job and term match, and is sorted by incarnation', () => {
-    const play = new Play(aPlan());
+    const play = new JobDriver(aPlan());
     const known = { jobDigest: play.state.plan.jobDigest, highestTerm: play.state.term };
-    for (const index of [2, 0, 1]) play.tell({ kind: 'hello', hello: aHello(index, known) });
+    for (const index of [2, 0, 1]) play.dispatch({ kind: 'hello', hello: aHello(index, known) });
     assert.deepEqual(
       play.state.members.map(({ pid }) => pid),
       [100, 101, 102],
@@ -33,8 +33,8 @@ describe('a joining trainer', () => {
   });
 
   it('is ready once, and only with an engine', () => {
-    const play = new Play(aPlan()).gather(1);
-    play.tell({ kind: 'hello', hello: aHello(1) });
+    const play = new JobDriver(aPlan()).gather(1);
+    play.dispatch({ kind: 'hello', hello: aHello(1) });
     assertIgnored(
       play,
       { kind: 'ready', from: incarnationOf(0), ready: aReady({ metricsPort: 1 }) },
@@ -43,7 +43,7 @@ describe('a joining trainer', () => {
   });
 
   it('is refused with another engine class, though its probe is the same', () => {
-    const play = new Play(aPlan()).gather(1);
+    const play = new JobDriver(aPlan()).gather(1);
     const engineClass = {
       engine: 'tensorflow',
       version: '2',
@@ -52,8 +52,8 @@ describe('a joining trainer', () => {
       threads: 4,
       gpu: 'T4',
     };
-    play.tell({ kind: 'hello', hello: aHello(1) });
-    const effects = play.tell({ kind: 'ready', from: incarnationOf(1), ready: aReady({ engineClass }) });
+    play.dispatch({ kind: 'hello', hello: aHello(1) });
+    const effects = play.dispatch({ kind: 'ready', from: incarnationOf(1), ready: aReady({ engineClass }) });
     const message =
       /^trainer-1 .*different engine class.*tensorflow 2 on T4 \[fma\], 4 .*abc.*cpu 1 on cpu \[avx2\], 1 .*abc$/;
     assertMatches(effects, [{ kind: 'refuse', to: incarnationOf(1), code: 'EngineClassMismatch', message }]);
@@ -62,7 +62,7 @@ describe('a joining trainer', () => {
 
   it('is refused with both versions where it speaks another protocol, which is logged by its name', () => {
     const play = training(1);
-    play.tell({ kind: 'hello', hello: aHello(5, { protocolVersion: 999 }) });
+    play.dispatch({ kind: 'hello', hello: aHello(5, { protocolVersion: 999 }) });
     const message = new RegExp(`^trainer-5 .* 999;.* ${protocolVersion}$`);
     assertMatches(logged(play, 'trainerRefused'), [
       { kind: 'trainerRefused', trainer: 'trainer-5', code: 'VersionUnknown', message },
@@ -71,15 +71,15 @@ describe('a joining trainer', () => {
   });
 
   it('fails the job by an error of its own while nothing has been trained', () => {
-    const play = new Play(aPlan()).gather(1);
-    play.tell({ kind: 'failure', from: incarnationOf(0), failure });
+    const play = new JobDriver(aPlan()).gather(1);
+    play.dispatch({ kind: 'failure', from: incarnationOf(0), failure });
     assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
   });
 
   it('as a guest is not waited for, and trains from the first step if it is ready by then', () => {
-    const play = new Play(aPlan()).gather(1);
-    for (const index of [7, 8]) play.tell({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
-    play.tell({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
+    const play = new JobDriver(aPlan()).gather(1);
+    for (const index of [7, 8]) play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
+    play.dispatch({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
     assert.deepEqual([play.state.phase, play.state.reason], ['Gathering', '1 of 2 trainers ready']);
     assert.deepEqual(membersOf(play.join(1, 1)), [0, 1, 7]);
     assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
@@ -91,7 +91,7 @@ describe('a departing trainer', () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
     assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });
-    assert.deepEqual(play.tell(exited)[0], { kind: 'disconnect', to: incarnationOf(1) });
+    assert.deepEqual(play.dispatch(exited)[0], { kind: 'disconnect', to: incarnationOf(1) });
     assert.deepEqual(logged(play, 'trainerLost'), [
       { kind: 'trainerLost', trainer: 'trainer-1', pid: 101, reason: 'SIGKILL' },
     ]);
@@ -99,7 +99,7 @@ describe('a departing trainer', () => {
 
   it('with a goodbye has left, and the others continue without it', () => {
     const play = training(2);
-    play.tell({ kind: 'goodbye', from: incarnationOf(0), reason: 'done' });
+    play.dispatch({ kind: 'goodbye', from: incarnationOf(0), reason: 'done' });
     assert.deepEqual(logged(play, 'trainerLeft'), [
       { kind: 'trainerLeft', trainer: 'trainer-0', pid: 100, reason: 'done' },
     ]);
@@ -109,22 +109,22 @@ describe('a departing trainer', () => {
   for (const code of ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound']) {
     it(`with ${code} has only lost its connection, and does not fail the job`, () => {
       const play = training(2);
-      play.tell({ kind: 'failure', from: incarnationOf(1), failure: { ...failure, code } });
+      play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: { ...failure, code } });
       assert.deepEqual([play.state.failure, logged(play, 'trainerLost')[0]?.reason], [null, `${code}: no addon`]);
     });
   }
 
   it('is released for the reason that it gave first', () => {
-    const play = training(2).answer();
-    play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
+    const play = training(2).reportAll();
+    play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assertIgnored(play, { kind: 'leaving', from: incarnationOf(0), reason: 'SIGINT' });
-    assert.equal(logged(play.answer().answer(), 'trainerLeft')[0]?.reason, 'SIGTERM');
+    assert.equal(logged(play.reportAll().reportAll(), 'trainerLeft')[0]?.reason, 'SIGTERM');
   });
 
   it('before it is ready is released at once', () => {
     const play = training(1);
-    play.tell({ kind: 'hello', hello: aHello(5) });
-    const effects = play.tell({ kind: 'leaving', from: incarnationOf(5), reason: 'SIGTERM' });
+    play.dispatch({ kind: 'hello', hello: aHello(5) });
+    const effects = play.dispatch({ kind: 'leaving', from: incarnationOf(5), reason: 'SIGTERM' });
     assert.deepEqual(effects, [{ kind: 'release', to: incarnationOf(5), revision: 2, reason: 'SIGTERM' }]);
   });
 });
@@ -139,8 +139,8 @@ it('a number of trainers that the job has, or may not have, changes nothing', ()
 
 it('once the job is trained, nobody is admitted and no news of trainers counts', () => {
   const play = training(2);
-  play.tell({ kind: 'hello', hello: aHello(5) });
-  assertIgnored(play.playOn(), ...newsOf(0), ...newsOf(5), { kind: 'scale', replicas: 3 });
+  play.dispatch({ kind: 'hello', hello: aHello(5) });
+  assertIgnored(play.runToEnd(), ...newsOf(0), ...newsOf(5), { kind: 'scale', replicas: 3 });
   const { state } = play;
   const refusal = {
     kind: 'refuse',
@@ -148,12 +148,12 @@ it('once the job is trained, nobody is admitted and no news of trainers counts',
     code: 'ProtocolViolation',
     message: /ended: Exporting/,
   };
-  assertMatches([play.tell({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
+  assertMatches([play.dispatch({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
 });
 
 it('a late trainer has its metrics port recorded, and recomputes features only as a guest', () => {
   const play = training(1);
-  play.tell({ kind: 'scale', replicas: 2 });
+  play.dispatch({ kind: 'scale', replicas: 2 });
   assert.equal(play.join(1, 5).state.members[1]?.metricsPort, 9000);
   assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
 });

@@ -3,7 +3,7 @@
 // does not compute bitwise identical results.
 
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { type ErrorCode, lostTouchCodes } from '@thaw/common/errors/catalogue.ts';
+import { disconnectedCodes, type ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
@@ -13,9 +13,9 @@ import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { isDone, type JobEngine, type JobState, type Member } from '../state/state.ts';
 import { isTraining } from './choose-members.ts';
-import { revisionsToTell } from './directive.ts';
+import { revisionsToSend } from './directive.ts';
 import { fail } from './failing.ts';
-import { computesApart } from './first-pass.ts';
+import { recomputesFeatures } from './first-pass.ts';
 import { failureOf } from './trainer-failure.ts';
 
 export function onHello(state: JobState, now: number, hello: Hello__Output): Decision {
@@ -26,14 +26,16 @@ export function onHello(state: JobState, now: number, hello: Hello__Output): Dec
       state,
       effects: [
         { kind: 'welcome', to: incarnation },
-        ...(revisionsToTell(state).has(incarnation) ? [{ kind: 'direct', to: [incarnation] } as const] : []),
+        ...(revisionsToSend(state).has(incarnation) ? [{ kind: 'direct', to: [incarnation] } as const] : []),
       ],
     };
   }
   const refusal = refusalOf(state, hello);
   if (refusal) return refuse(state, now, { incarnation, name, ...refusal });
   const namesake = state.members.find((other) => other.name === name);
-  const before = namesake ? lose(state, now, namesake, 'replaced by a new process with the same name') : nothing(state);
+  const before = namesake
+    ? removeLostMember(state, now, namesake, 'replaced by a new process with the same name')
+    : noEffects(state);
   const member: Member = { incarnation, name, pid, ready: false, metricsPort: 0, isGuest };
   const members = [...before.state.members, member].sort((a, b) => (a.incarnation < b.incarnation ? -1 : 1));
   const joined = record({ ...before.state, members }, now, { kind: 'trainerJoined', trainer: name, incarnation, pid });
@@ -60,7 +62,7 @@ function refusalOf(state: JobState, hello: Hello__Output): Refusal | null {
 
 export function onReady(state: JobState, now: number, from: string, ready: Ready__Output): Decision {
   const member = memberOf(state, from);
-  if (!member || member.ready || isDone(state) || !ready.engineClass) return nothing(state);
+  if (!member || member.ready || isDone(state) || !ready.engineClass) return noEffects(state);
   const { probeDigest, stageProbeDigests, engineClass, metricsPort } = ready;
   const own: JobEngine = { engineClass, probeDigest, stageProbeDigests };
   const engine = state.engine ?? own;
@@ -68,11 +70,11 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   if (difference) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
     const { name } = member;
-    return refuse(without(state, member), now, { incarnation: from, name, code: 'EngineClassMismatch', message });
+    return refuse(withoutMember(state, member), now, { incarnation: from, name, code: 'EngineClassMismatch', message });
   }
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
   // Trainers on the run's own machine share features through the local cache.
-  const isApart = member.isGuest && state.directive !== null && computesApart(state);
+  const isApart = member.isGuest && state.directive !== null && recomputesFeatures(state);
   const facts = { trainer: member.name, engineClass, probeDigest, ...(isApart && { computesApart: true as const }) };
   const joined = record({ ...state, engine, members }, now, { kind: 'trainerReady', ...facts });
   // Stage cache keys depend on the engine, so the lookup starts as soon as the engine is known.
@@ -103,14 +105,14 @@ function refuse(
   // A trainer that reconnects during the export has finished its work, so its rejection is not logged.
   if (isDone(state)) return { state, effects: [{ kind: 'refuse', to: incarnation, code, message }] };
   const refused = record(state, now, { kind: 'trainerRefused', trainer: name, code, message });
-  const told: JobState = state.phase === 'Gathering' ? { ...refused, reason: `refused: ${message}` } : refused;
-  return { state: told, effects: [{ kind: 'refuse', to: incarnation, code, message }] };
+  const updated: JobState = state.phase === 'Gathering' ? { ...refused, reason: `refused: ${message}` } : refused;
+  return { state: updated, effects: [{ kind: 'refuse', to: incarnation, code, message }] };
 }
 
 /** Removes an unresponsive trainer, unless training has finished. */
 export function onLost(state: JobState, now: number, from: string, reason: string): Decision {
   const member = memberOf(state, from);
-  return member && !isDone(state) ? lose(state, now, member, reason) : nothing(state);
+  return member && !isDone(state) ? removeLostMember(state, now, member, reason) : noEffects(state);
 }
 
 export function onExited(
@@ -119,7 +121,7 @@ export function onExited(
   { name, pid, reason }: Extract<CoreEvent, { readonly kind: 'exited' }>,
 ): Decision {
   const member = state.members.find((one) => one.name === name && one.pid === pid);
-  return member && !isDone(state) ? lose(state, now, member, reason) : nothing(state);
+  return member && !isDone(state) ? removeLostMember(state, now, member, reason) : noEffects(state);
 }
 
 /**
@@ -128,17 +130,17 @@ export function onExited(
  */
 export function onLeaving(state: JobState, now: number, from: string, reason: string): Decision {
   const member = memberOf(state, from);
-  if (!member || member.leaving !== undefined || isDone(state)) return nothing(state);
+  if (!member || member.leaving !== undefined || isDone(state)) return noEffects(state);
   const members = state.members.map((other) => (other === member ? { ...member, leaving: reason } : other));
   const { name: trainer, pid } = member;
-  return nothing(record({ ...state, members }, now, { kind: 'trainerLeaving', trainer, pid, reason }));
+  return noEffects(record({ ...state, members }, now, { kind: 'trainerLeaving', trainer, pid, reason }));
 }
 
 export function onGoodbye(state: JobState, now: number, from: string, reason: string): Decision {
   const member = memberOf(state, from);
-  if (!member || isDone(state)) return nothing(state);
+  if (!member || isDone(state)) return noEffects(state);
   const { name: trainer, pid } = member;
-  return nothing(record(without(state, member), now, { kind: 'trainerLeft', trainer, pid, reason }));
+  return noEffects(record(withoutMember(state, member), now, { kind: 'trainerLeft', trainer, pid, reason }));
 }
 
 /**
@@ -147,21 +149,21 @@ export function onGoodbye(state: JobState, now: number, from: string, reason: st
  */
 export function onFailure(state: JobState, now: number, from: string, failure: Failure__Output): Decision {
   const member = memberOf(state, from);
-  if (!member || isDone(state)) return nothing(state);
+  if (!member || isDone(state)) return noEffects(state);
   const isFirst = state.generation === null;
   const isNeeded = isFirst || (state.directive !== null && isTraining(state, member));
-  if (isNeeded && !lostTouchCodes.some((code) => code === failure.code))
+  if (isNeeded && !disconnectedCodes.some((code) => code === failure.code))
     return fail(state, now, failureOf(member, failure));
-  return lose(state, now, member, `${failure.code}: ${failure.message}`);
+  return removeLostMember(state, now, member, `${failure.code}: ${failure.message}`);
 }
 
-function lose(state: JobState, now: number, member: Member, reason: string): Decision {
+function removeLostMember(state: JobState, now: number, member: Member, reason: string): Decision {
   const { name: trainer, pid, incarnation } = member;
-  const lost = record(without(state, member), now, { kind: 'trainerLost', trainer, pid, reason });
+  const lost = record(withoutMember(state, member), now, { kind: 'trainerLost', trainer, pid, reason });
   return { state: lost, effects: [{ kind: 'disconnect', to: incarnation }] };
 }
 
-export function without(state: JobState, member: Member): JobState {
+export function withoutMember(state: JobState, member: Member): JobState {
   return { ...state, members: state.members.filter((other) => other !== member) };
 }
 
@@ -178,12 +180,12 @@ export function onScale(
   now: number,
   { replicas }: Extract<CoreEvent, { readonly kind: 'scale' }>,
 ): Decision {
-  if (scaleProblem(state, replicas) !== null || replicas === state.wanted) return nothing(state);
+  if (scaleProblem(state, replicas) !== null || replicas === state.wanted) return noEffects(state);
   const { wanted: from } = state;
-  return nothing(record({ ...state, wanted: replicas }, now, { kind: 'trainersScaled', from, to: replicas }));
+  return noEffects(record({ ...state, wanted: replicas }, now, { kind: 'trainersScaled', from, to: replicas }));
 }
 
-function nothing(state: JobState): Decision {
+function noEffects(state: JobState): Decision {
   return { state, effects: [] };
 }
 

@@ -2,20 +2,20 @@
 // works for longer than it takes to start. It speeds up training steps only until gradient exchange dominates. The
 // recommendation never affects the trained weights.
 
-import { exchangeSeconds, exchangeSecondsHere, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
+import { exchangeSeconds, localExchangeSeconds, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 
 export interface ScaleAdvice {
   readonly trainers: number;
   /** Seconds saved on the rest of the feature pass or stage. */
   readonly savedSeconds: number;
-  readonly limit: Limit;
+  readonly limit: Bottleneck;
 }
 
 /** The bottleneck. */
-export type Limit = 'decoding' | 'frozen layers' | 'computing' | 'exchange';
+export type Bottleneck = 'decoding' | 'frozen layers' | 'computing' | 'exchange';
 
-export interface Room {
+export interface ScalingLimits {
   readonly min: number;
   readonly max: number;
   /** Startup time of a new trainer in seconds. */
@@ -27,13 +27,13 @@ export interface Room {
 type PassBeat = Pick<Heartbeat__Output, 'phase' | 'done' | 'total' | 'phaseSeconds' | 'waitedSeconds'>;
 
 /** Recommends a trainer count for a feature pass, given all trainers' heartbeats. Null if no other count is better. */
-export function adviseOnPass(beats: readonly PassBeat[], { max, startSeconds }: Room): ScaleAdvice | null {
+export function adviseOnPass(beats: readonly PassBeat[], { max, startSeconds }: ScalingLimits): ScaleAdvice | null {
   const counting = beats.filter(
     ({ phase, done, phaseSeconds }) => phase === 'features' && done > 0 && phaseSeconds > 0,
   );
   if (counting.length === 0) return null;
-  const pace = sum(counting, ({ done, phaseSeconds }) => done / phaseSeconds) / counting.length;
-  const left = sum(beats, ({ total, done }) => Math.max(0, total - done)) / pace;
+  const throughput = sum(counting, ({ done, phaseSeconds }) => done / phaseSeconds) / counting.length;
+  const left = sum(beats, ({ total, done }) => Math.max(0, total - done)) / throughput;
   const now = beats.length;
   const trainers = Math.min(max, Math.floor(left / startSeconds) - now);
   if (trainers <= now) return null;
@@ -59,15 +59,15 @@ export interface Steps {
 const gainShareMin = 0.05;
 
 /** Recommends a trainer count for training steps, given all members' heartbeats. Null if no other count is better. */
-export function adviseOnSteps(beats: readonly StepBeat[], room: Room, steps: Steps): ScaleAdvice | null {
+export function adviseOnSteps(beats: readonly StepBeat[], limits: ScalingLimits, steps: Steps): ScaleAdvice | null {
   const now = beats.length;
-  const { min, startSeconds, isOneMachine } = room;
-  const [own, exchange] = partsOf(beats);
-  const max = Math.min(room.max, steps.shards);
+  const { min, startSeconds, isOneMachine } = limits;
+  const [own, exchange] = stepTimeParts(beats);
+  const max = Math.min(limits.max, steps.shards);
   const shard = own / Math.ceil(steps.shards / now);
   const bytes = Number(beats[0]?.gradientBytes ?? 0);
   const exchanged = (trainers: number): number => {
-    if (trainers === 1 || now === 1) return (isOneMachine ? exchangeSecondsHere : exchangeSeconds)(trainers, bytes);
+    if (trainers === 1 || now === 1) return (isOneMachine ? localExchangeSeconds : exchangeSeconds)(trainers, bytes);
     return (exchange * sentGradients(trainers)) / sentGradients(now);
   };
   const left = (trainers: number): number => {
@@ -86,7 +86,7 @@ export function adviseOnSteps(beats: readonly StepBeat[], room: Room, steps: Ste
  * Splits the step time into the slowest trainer's compute time and the shortest exchange time, which includes no
  * waiting.
  */
-export function partsOf(beats: readonly StepBeat[]): readonly [own: number, exchange: number] {
+export function stepTimeParts(beats: readonly StepBeat[]): readonly [own: number, exchange: number] {
   return [
     Math.max(...beats.map(({ ownSeconds }) => ownSeconds)),
     Math.min(...beats.map((beat) => beat.exchangeSeconds)),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
-import { aPlan, aTaken, incarnationOf, Play, sumsAfter } from '../../testing/builders.ts';
+import { aCheckpointReport, aPlan, incarnationOf, JobDriver, sumsAfter } from '../../testing/builders.ts';
 import { lose, membersOf, training } from '../../testing/moves.ts';
 import { planMessage } from '../checkpoints/snapshots.ts';
 import { directiveMessage } from './directive.ts';
@@ -10,20 +10,21 @@ import { isTransferredTooSlowly } from './state-transfer.ts';
 const partBytes = 1000;
 
 /** Member 0 has trained alone up to this step, and those numbered from 5 on join it. */
-function joined(count: number, { stateBytes = 3500, step = 2, handOverParts = 1, shards = 8 } = {}): Play {
+function joined(count: number, { stateBytes = 3500, step = 2, handOverParts = 1, shards = 8 } = {}): JobDriver {
   const play = training(1 + count, { handOverBytes: partBytes, handOverParts, shards });
-  for (let index = 1; index <= count; index++) play.tell({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
+  for (let index = 1; index <= count; index++)
+    play.dispatch({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
   stand(play, 0, step, stateBytes);
-  play.answer().join(count, 5).prepared();
-  return play.answer();
+  play.reportAll().join(count, 5).prepared();
+  return play.reportAll();
 }
 
-function stand(play: Play, index: number, appliedStep: number, stateBytes = 3500): void {
+function stand(play: JobDriver, index: number, appliedStep: number, stateBytes = 3500): void {
   const sums = sumsAfter(1);
-  play.places.set(incarnationOf(index), { appliedStep, sums, stateBytes });
+  play.positions.set(incarnationOf(index), { appliedStep, sums, stateBytes });
 }
 
-function told({ state }: Play): StateTransfer {
+function told({ state }: JobDriver): StateTransfer {
   const { handOver } = directiveMessage(state)?.train ?? {};
   assert.ok(handOver, `found ${state.directive?.work.kind}; expected a state that is handed over`);
   return handOver;
@@ -67,7 +68,7 @@ describe('a state that is handed over while others train', () => {
     lose(play, 0);
     stand(play, 5, 4);
     stand(play, 6, 4);
-    play.answer();
+    play.reportAll();
     assert.deepEqual([play.work('train').train.firstStep, told(play).member, told(play).receiving], [5, 0, [1]]);
   });
 
@@ -78,26 +79,26 @@ describe('a state that is handed over while others train', () => {
 
   it('retains only the leaving member that holds it', () => {
     const play = joined(2);
-    for (const index of [0, 5]) play.tell({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
+    for (const index of [0, 5]) play.dispatch({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
   it('admits no replacement for a leaving member without a free shard', () => {
     const play = joined(1, { shards: 2 });
-    play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
+    play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
   });
 
   it('is lost with the only one who holds it', () => {
     const play = lose(joined(1), 0);
     stand(play, 5, 4);
-    play.answer();
+    play.reportAll();
     assert.equal(play.effects.at(-1)?.kind, 'takeUp', 'rolls back to the newest checkpoint');
   });
 
   it('comes to its end before another one joins', () => {
     const play = joined(1);
-    play.tell({ kind: 'scale', replicas: 3 });
+    play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(1, 7).prepared();
     assert.deepEqual([play.kind(), play.state.generation?.members.length], ['train', 2]);
     play.handedOver(5);
@@ -106,35 +107,35 @@ describe('a state that is handed over while others train', () => {
 
   it('passes at once when nobody who holds it wants to stay', () => {
     const play = joined(1);
-    play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
+    play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.equal(play.kind(), 'halt');
     stand(play, 0, 3);
-    play.answer();
+    play.reportAll();
     const { train } = play.work('train');
     assert.deepEqual([train.firstStep, told(play).wholeFrom, told(play).receiving], [4, 4, [1]]);
-    play.tell({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'snapshotDue' });
     assert.equal(play.kind(), 'train', 'once is enough');
   });
 
   it("is checkpointed by a member that holds it, ignoring the receivers' reports", () => {
     const play = joined(1);
-    play.tell({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'snapshotDue' });
     assert.deepEqual(planMessage(play.state)?.snapshot, { member: 0 });
     const plan = play.state.openPlan?.number ?? 0;
-    const nothing = aTaken(play.state, { step: 3, member: 1, plan, digest: '', sums: null });
-    play.tell({ kind: 'snapshotTaken', from: incarnationOf(5), taken: nothing });
-    const taken = aTaken(play.state, { step: 3, member: 0, plan });
-    const [keep] = play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    const nothing = aCheckpointReport(play.state, { step: 3, member: 1, plan, digest: '', sums: null });
+    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(5), taken: nothing });
+    const taken = aCheckpointReport(play.state, { step: 3, member: 0, plan });
+    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
     assert.ok(keep?.kind === 'keepSnapshot' && keep.snapshot.state.digest === taken.digest);
   });
 
   it('retains the member that holds it when scaling down', () => {
-    const play = new Play(aPlan({ replicas: 2, trainersMin: 1, handOverBytes: partBytes })).gather(2);
+    const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, handOverBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);
-    play.answer().join(1, 0).prepared().answer();
+    play.reportAll().join(1, 0).prepared().reportAll();
     assert.deepEqual(told(play).receiving, [0]);
-    play.tell({ kind: 'scale', replicas: 1 });
+    play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual(
       play.state.generation?.members.map(({ name }) => name),
       ['trainer-1'],

@@ -7,7 +7,7 @@ import type { Decision } from '../state/events.ts';
 import type { Generation, JobState, StateTransfer, TrainWork } from '../state/state.ts';
 import { assignShards } from './assignment.ts';
 
-interface Who {
+interface MemberRef {
   readonly incarnation: string;
 }
 
@@ -19,7 +19,7 @@ export function stateTransferOf(
     holding,
     bytes,
     others,
-  }: { readonly holding: readonly Who[]; readonly bytes: number; readonly others: readonly Who[] },
+  }: { readonly holding: readonly MemberRef[]; readonly bytes: number; readonly others: readonly MemberRef[] },
 ): StateTransfer {
   const from = holding.map(({ incarnation }) => incarnation);
   const later = Math.max(1, Math.ceil(bytes / plan.handOverBytes)) - 1;
@@ -47,19 +47,19 @@ export function isTransferredTooSlowly({ directive, generation, members }: JobSt
   const { train } = directive.work;
   if (!train.handOver || train.handOver.wholeFrom === train.firstStep) return false;
   const trained = generation?.members.map(({ incarnation }) => incarnation) ?? [];
-  const holding = trained.filter((one) => !isTakingOver(train, one));
+  const holding = trained.filter((one) => !isReceivingState(train, one));
   return holding.length < trained.length && areLeaving(members, holding);
 }
 
 /** Whether a member trains without holding all of the state, as far as is known. */
-export function isTakingOver({ handOver }: Pick<TrainWork, 'handOver'>, incarnation: string): boolean {
+export function isReceivingState({ handOver }: Pick<TrainWork, 'handOver'>, incarnation: string): boolean {
   if (handOver === null) return false;
   return handOver.to.includes(incarnation) && !handOver.done.includes(incarnation);
 }
 
 export function onStateTransferred(state: JobState, train: TrainWork, from: string): Decision {
   const { directive } = state;
-  if (!directive || !train.handOver || !isTakingOver(train, from)) return { state, effects: [] };
+  if (!directive || !train.handOver || !isReceivingState(train, from)) return { state, effects: [] };
   const handOver = { ...train.handOver, done: [...train.handOver.done, from] };
   return {
     state: { ...state, directive: { ...directive, work: { kind: 'train', train: { ...train, handOver } } } },

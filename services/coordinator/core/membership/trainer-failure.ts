@@ -7,6 +7,6 @@ import type { Member } from '../state/state.ts';
 
 export function failureOf({ name }: Member, failure: Failure__Output): JobFailure {
   const { message, stage, step, tensor } = failure;
-  const place = step > 0 || tensor !== '' ? { stage, step, ...(tensor !== '' && { tensor }) } : {};
-  return { code: errorCodeOf(failure.code), message: `${name}: ${message}`, trainer: name, ...place };
+  const location = step > 0 || tensor !== '' ? { stage, step, ...(tensor !== '' && { tensor }) } : {};
+  return { code: errorCodeOf(failure.code), message: `${name}: ${message}`, trainer: name, ...location };
 }

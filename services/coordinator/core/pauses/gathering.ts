@@ -4,14 +4,14 @@ import { chosenMembers, wantedNow } from '../membership/choose-members.ts';
 import type { JobState } from '../state/state.ts';
 
 /** Number of ready trainers, excluding guests, which the job does not wait for. */
-export function ownReady(state: JobState): number {
+export function readyReplicas(state: JobState): number {
   return chosenMembers(state).filter(({ isGuest }) => !isGuest).length;
 }
 
 /** Updates the state's reason to explain why training has not started. */
 export function stillGathering(state: JobState): JobState {
   const wanted = wantedNow(state);
-  const ready = ownReady(state);
+  const ready = readyReplicas(state);
   // Loading a large model takes minutes, which looks like a hang unless it is reported.
   const loading = state.members.filter((member) => !member.ready && !member.isGuest).length;
   const others = loading > 0 ? `, ${loading} loading and testing the model` : '';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { aTaken, incarnationOf, sumsAfter } from '../../testing/builders.ts';
-import { lose, stand, training } from '../../testing/moves.ts';
+import { aCheckpointReport, incarnationOf, sumsAfter } from '../../testing/builders.ts';
+import { lose, setSteps, training } from '../../testing/moves.ts';
 import { directiveMessage, issueDirective } from '../membership/directive.ts';
 
 it('halted members have to agree on their sums from the first step on, and not before it', () => {
   const haltedAfter = (appliedStep: number) => {
-    const play = stand(lose(training(3), 1), { 0: appliedStep });
-    play.places.set(incarnationOf(2), { appliedStep, sums: sumsAfter(3) });
-    return play.answer();
+    const play = setSteps(lose(training(3), 1), { 0: appliedStep });
+    play.positions.set(incarnationOf(2), { appliedStep, sums: sumsAfter(3) });
+    return play.reportAll();
   };
   assert.equal(haltedAfter(0).work('train').train.firstStep, 1);
   const { failure } = haltedAfter(1).state;
@@ -20,9 +20,9 @@ for (const [what, place] of [
   ['a step without its sums', { appliedStep: 3, sums: null }],
 ] as const) {
   it(`a halted member that names ${what} gets the state from another`, () => {
-    const play = stand(lose(training(3), 1), { 0: 2 });
-    play.places.set(incarnationOf(2), place);
-    const { firstStep, handOver } = play.answer().work('train').train;
+    const play = setSteps(lose(training(3), 1), { 0: 2 });
+    play.positions.set(incarnationOf(2), place);
+    const { firstStep, handOver } = play.reportAll().work('train').train;
     assert.deepEqual([firstStep, handOver?.from, handOver?.to], [3, incarnationOf(0), [incarnationOf(2)]]);
   });
 }
@@ -31,27 +31,27 @@ it('members that had to restore a state are directed to do so again after a halt
   const play = training(3);
   const train = { ...play.work('train').train, restoreDigest: 'sha256:held', restoring: [incarnationOf(2)] };
   play.state = issueDirective(play.state, { kind: 'train', train }).state;
-  assert.deepEqual(stand(lose(play, 1), { 0: 0, 2: 0 }).answer().work('train').train, train);
+  assert.deepEqual(setSteps(lose(play, 1), { 0: 0, 2: 0 }).reportAll().work('train').train, train);
 });
 
 it('a graceful shutdown stores nothing where no halted member holds the state', () => {
-  const play = training(2).answer().answer().answer();
-  play.tell({ kind: 'stop', reason: 'SIGINT' });
-  const { phase, restorePoints } = stand(play, { 0: 0, 1: 0 }).answer().state;
+  const play = training(2).reportAll().reportAll().reportAll();
+  play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+  const { phase, restorePoints } = setSteps(play, { 0: 0, 1: 0 }).reportAll().state;
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
 it('a halted member that names the first step without its sums is not followed', () => {
-  const play = stand(lose(training(3), 1), { 0: 0 });
-  play.places.set(incarnationOf(2), { appliedStep: 1, sums: null });
-  assert.equal(play.answer().work('train').train.firstStep, 1);
+  const play = setSteps(lose(training(3), 1), { 0: 0 });
+  play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
+  assert.equal(play.reportAll().work('train').train.firstStep, 1);
 });
 
 it('a graceful shutdown has the state stored by the member that is ahead', () => {
   const play = training(2);
-  play.tell({ kind: 'stop', reason: 'SIGINT' });
-  assert.deepEqual(directiveMessage(stand(play, { 0: 2, 1: 3 }).answer().state)?.store, { member: 1 });
-  const [keep] = play.answer().state.pending.writing;
+  play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+  assert.deepEqual(directiveMessage(setSteps(play, { 0: 2, 1: 3 }).reportAll().state)?.store, { member: 1 });
+  const [keep] = play.reportAll().state.pending.writing;
   assert.deepEqual([keep?.step, keep?.state.bytes, keep?.sums], [3, 10, sumsAfter(3)]);
 });
 
@@ -60,26 +60,26 @@ it('a checkpoint that is in progress is finished while the same members halt', (
   const [first, second] = [0, 1].map((member) => ({
     kind: 'snapshotTaken' as const,
     from: incarnationOf(member),
-    taken: aTaken(play.state, { step: 2, member }),
+    taken: aCheckpointReport(play.state, { step: 2, member }),
   }));
   assert.ok(first && second);
-  for (const event of [first, { kind: 'suspend', reason: '' } as const, second]) play.tell(event);
+  for (const event of [first, { kind: 'suspend', reason: '' } as const, second]) play.dispatch(event);
   assert.deepEqual([play.kind(), play.state.pending.writing[0]?.step], ['halt', 2]);
 });
 
 describe('members that have started to take steps', () => {
   it('halt at once for a graceful shutdown', () => {
     const play = training(2);
-    play.tell({ kind: 'reached', step: 1 });
-    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'reached', step: 1 });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     assert.deepEqual([play.kind(), play.state.openPlan], ['halt', null]);
   });
 
   it('get the plan to halt under a number that no other plan has', () => {
     const play = training(2);
-    play.tell({ kind: 'reached', step: 1 });
-    play.tell({ kind: 'snapshotDue' });
-    play.tell({ kind: 'scale', replicas: 1 });
+    play.dispatch({ kind: 'reached', step: 1 });
+    play.dispatch({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual(
       [play.state.openPlan, play.state.plansIssued],
       [{ number: 2, kind: 'halt', revision: 1, wanted: 2 }, 2],

@@ -6,19 +6,19 @@
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Halted__Output } from '@thaw/proto/gen/thaw/v1/Halted.ts';
-import { whoDiffers } from '../checkpoints/divergence.ts';
-import { dropUnanswered } from '../checkpoints/snapshots.ts';
-import { isStoredUpTo, snapshotOfHalt } from '../checkpoints/stopping.ts';
+import { describeDivergence } from '../checkpoints/divergence.ts';
+import { dropPendingCheckpoints } from '../checkpoints/snapshots.ts';
+import { checkpointOfHalt, isStoredUpTo } from '../checkpoints/stopping.ts';
 import { isGeneration } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';
 import { failWith } from '../membership/failing.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
-import { isTakingOver, stateTransferOf } from '../membership/state-transfer.ts';
+import { isReceivingState, stateTransferOf } from '../membership/state-transfer.ts';
 import { directTraining } from '../stages/progression.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import type { Generation, Interrupted, JobState, Member, Result, TrainWork, Work } from '../state/state.ts';
-import { goBack, onStoodStill } from './suspending.ts';
+import { onTrainingStopped, rollBackToCheckpoint } from './suspending.ts';
 
 /** The training that is halted, or would be; null while no training is in progress. */
 export function interruptedBy({ directive, generation }: JobState): Omit<Interrupted, 'reason'> | null {
@@ -27,7 +27,7 @@ export function interruptedBy({ directive, generation }: JobState): Omit<Interru
   if ('from' in work) return work;
   if (work.kind !== 'train' && work.kind !== 'pass') return null;
   const { train } = work;
-  const from = generation.members.map(({ incarnation }) => incarnation).filter((one) => !isTakingOver(train, one));
+  const from = generation.members.map(({ incarnation }) => incarnation).filter((one) => !isReceivingState(train, one));
   return { train, from };
 }
 
@@ -40,16 +40,16 @@ export interface Halting {
 }
 
 export function halt(state: JobState, now: number, { interrupted, chosen, reason }: Halting): Decision {
-  if (chosen.length === 0) return goBack(state, now);
+  if (chosen.length === 0) return rollBackToCheckpoint(state, now);
   const { train, from } = interrupted;
-  const formed = formedOf(state, chosen, train);
+  const formed = nextGeneration(state, chosen, train);
   return issueDirective({ ...formed, reason: `pausing training ${reason}` }, { kind: 'halt', reason, train, from });
 }
 
 /** Forms the next generation. Unfinished checkpoints are dropped only if the membership changes. */
-function formedOf(state: JobState, chosen: readonly Member[], { firstStep }: TrainWork): JobState {
+function nextGeneration(state: JobState, chosen: readonly Member[], { firstStep }: TrainWork): JobState {
   const formed = formGeneration(state, chosen, firstStep);
-  return isGeneration(state, chosen) ? formed : dropUnanswered(formed);
+  return isGeneration(state, chosen) ? formed : dropPendingCheckpoints(formed);
 }
 
 /** Continues after all members of the new generation have halted and reported their steps. */
@@ -59,7 +59,7 @@ export function onHalted(
   work: Extract<Work, { kind: 'halt' }>,
   results: readonly Result[],
 ): Decision {
-  return goOnFromPlaces(state, now, work, stepsReached(state.generation as Generation, work, results));
+  return resumeFromPositions(state, now, work, stepsReached(state.generation as Generation, work, results));
 }
 
 /** Continues after the old generation has halted as planned and reported its steps. New trainers hold no state. */
@@ -67,65 +67,70 @@ export function onHaltedAsPlanned(state: JobState, now: number, { interrupted, c
   const trained = state.generation as Generation;
   const results = trained.members.map(({ incarnation }) => state.pending.results[incarnation]);
   const before = stepsReached(trained, interrupted, results);
-  const formed = formedOf(state, chosen, interrupted.train);
-  const places = chosen.map(
+  const formed = nextGeneration(state, chosen, interrupted.train);
+  const positions = chosen.map(
     ({ incarnation, name }) =>
-      before.find((place) => place.incarnation === incarnation) ?? { ...nowhere, incarnation, name },
+      before.find((position) => position.incarnation === incarnation) ?? { ...noPosition, incarnation, name },
   );
-  return goOnFromPlaces(formed, now, { ...interrupted, reason }, places);
+  return resumeFromPositions(formed, now, { ...interrupted, reason }, positions);
 }
 
-/** Continues from the latest step that any member has applied. `places` has one entry per member. */
-function goOnFromPlaces(state: JobState, now: number, work: Interrupted, places: readonly Place[]): Decision {
+/** Continues from the latest step that any member has applied. `positions` has one entry per member. */
+function resumeFromPositions(
+  state: JobState,
+  now: number,
+  work: Interrupted,
+  positions: readonly MemberPosition[],
+): Decision {
   const generation = state.generation as Generation;
-  const ahead = Math.max(...places.map(({ appliedStep }) => appliedStep));
-  const leading = places.filter(({ appliedStep }) => appliedStep === ahead);
-  const difference = whoDiffers(
+  const ahead = Math.max(...positions.map(({ appliedStep }) => appliedStep));
+  const leading = positions.filter(({ appliedStep }) => appliedStep === ahead);
+  const difference = describeDivergence(
     leading.map(({ name }) => name),
     leading.map(({ sums }) => canonicalJson(sums)),
   );
   if (difference && ahead >= work.train.firstStep) {
     return failWith(state, now, 'StateDiverged', `when training paused after step ${ahead}, ${difference}`);
   }
-  const next = ahead < work.train.firstStep ? unchanged(work, places) : movedOn(work, leading);
+  const next = ahead < work.train.firstStep ? unchanged(work, positions) : advanced(work, leading);
   const moved: JobState = { ...state, cursor: { ...state.cursor, step: next.train.firstStep - 1 } };
   if (state.stopping !== null) return storeFirst(moved, now, next);
   if (generation.members.length < state.plan.trainersMin) return pause(moved, now);
-  return goOnFrom(moved, now, next);
+  return resumeFrom(moved, now, next);
 }
 
-interface Place extends Halted__Output {
+interface MemberPosition extends Halted__Output {
   readonly incarnation: string;
   readonly name: string;
 }
 
 const holdsNothing = -1;
-const nowhere = { appliedStep: holdsNothing, sums: null, stateBytes: 0 };
+const noPosition = { appliedStep: holdsNothing, sums: null, stateBytes: 0 };
 
 /** The last step of each member. Reports from members that were not directed to train these steps are ignored. */
 function stepsReached(
   { members }: Generation,
   { train, from }: Omit<Interrupted, 'reason'>,
   results: readonly (Result | undefined)[],
-): readonly Place[] {
+): readonly MemberPosition[] {
   return members.map(({ incarnation, name }, i) => {
-    const { appliedStep, sums, stateBytes } = results[i]?.halted ?? nowhere;
+    const { appliedStep, sums, stateBytes } = results[i]?.halted ?? noPosition;
     const isOwn = appliedStep < train.firstStep || (appliedStep <= train.lastStep && sums !== null);
     const isTrusted = from.includes(incarnation) && isOwn;
     return { incarnation, name, sums, stateBytes, appliedStep: isTrusted ? appliedStep : holdsNothing };
   });
 }
 
-interface Next {
+interface Continuation {
   /** Human-readable reason for the halt. */
   readonly reason: string;
   readonly train: TrainWork;
   /** Members that already hold the state that `train` starts with. */
-  readonly holding: readonly Place[];
+  readonly holding: readonly MemberPosition[];
 }
 
-function movedOn({ train, reason }: Interrupted, leading: readonly Place[]): Next {
-  const [first] = leading as readonly [Place];
+function advanced({ train, reason }: Interrupted, leading: readonly MemberPosition[]): Continuation {
+  const [first] = leading as readonly [MemberPosition];
   return {
     reason,
     train: {
@@ -144,33 +149,35 @@ function movedOn({ train, reason }: Interrupted, leading: readonly Place[]): Nex
 /**
  * The next work if no step was applied. If all members had to restore a state first, it is unknown which of them did.
  */
-function unchanged({ train, reason }: Interrupted, places: readonly Place[]): Next {
+function unchanged({ train, reason }: Interrupted, positions: readonly MemberPosition[]): Continuation {
   const isForAll = train.restoreDigest !== '' && train.restoring.length === 0;
-  const holding = places.filter(
+  const holding = positions.filter(
     ({ appliedStep, incarnation }) =>
       !isForAll && appliedStep === train.firstStep - 1 && !train.restoring.includes(incarnation),
   );
   return { reason, train: { ...train, handOver: null }, holding };
 }
 
-function goOnFrom(state: JobState, now: number, next: Next): Decision {
+function resumeFrom(state: JobState, now: number, next: Continuation): Decision {
   const { train, holding } = next;
   const members = state.generation?.members ?? [];
   const others = members.filter((member) => !holding.some(({ incarnation }) => incarnation === member.incarnation));
   const [holder] = holding;
   // No member holds the state, but perhaps all can restore it from where it is stored.
   if (holder === undefined)
-    return train.restoreDigest === '' ? goBack(state, now) : goOn(state, now, { ...next, train: whole(train) });
-  if (others.length === 0) return goOn(state, now, { ...next, train: restored(train) });
+    return train.restoreDigest === ''
+      ? rollBackToCheckpoint(state, now)
+      : resumeTraining(state, now, { ...next, train: restoredByAll(train) });
+  if (others.length === 0) return resumeTraining(state, now, { ...next, train: restored(train) });
   if (train.restoreDigest !== '') {
     const restoring = others.map(({ incarnation }) => incarnation);
-    return goOn(state, now, { ...next, train: { ...train, restoring } });
+    return resumeTraining(state, now, { ...next, train: { ...train, restoring } });
   }
   const handOver = stateTransferOf(state, train, { holding, bytes: holder.stateBytes, others });
-  return goOn(state, now, { ...next, train: { ...restored(train), handOver } });
+  return resumeTraining(state, now, { ...next, train: { ...restored(train), handOver } });
 }
 
-function whole(train: TrainWork): TrainWork {
+function restoredByAll(train: TrainWork): TrainWork {
   return { ...train, restoring: [] };
 }
 
@@ -180,7 +187,7 @@ function restored(train: TrainWork): TrainWork {
 }
 
 /** Assigns the storing of the halted state to the first member that holds it. */
-function halted(state: JobState, { train, holding, reason }: Next): Interrupted & { readonly member: number } {
+function halted(state: JobState, { train, holding, reason }: Continuation): Interrupted & { readonly member: number } {
   const [holder] = holding;
   const member = state.generation?.members.findIndex(({ incarnation }) => incarnation === holder?.incarnation) ?? 0;
   return { member, reason, train, from: holding.map(({ incarnation }) => incarnation) };
@@ -194,18 +201,22 @@ export function onHaltStored(
 ): Decision {
   invariant(stored != null, 'a member that stores its state must report the digest');
   const { digest, bytes } = stored;
-  return snapshotOfHalt(state, now, { train, stored: { digest: digest as Digest, bytes } });
+  return checkpointOfHalt(state, now, { train, stored: { digest: digest as Digest, bytes } });
 }
 
-function goOn(state: JobState, now: number, { train, reason }: Pick<Next, 'train' | 'reason'>): Decision {
+function resumeTraining(
+  state: JobState,
+  now: number,
+  { train, reason }: Pick<Continuation, 'train' | 'reason'>,
+): Decision {
   const generation = { ...(state.generation as Generation), firstStep: train.firstStep };
   return directTraining(recordGeneration({ ...state, generation }, now, reason), train);
 }
 
-function storeFirst(state: JobState, now: number, next: Next): Decision {
+function storeFirst(state: JobState, now: number, next: Continuation): Decision {
   const stored = isStoredUpTo(state, next.train.firstStep - 1);
   if (stored === 'being stored') return { state, effects: [] };
-  if (stored || next.holding.length === 0) return onStoodStill(state, now);
+  if (stored || next.holding.length === 0) return onTrainingStopped(state, now);
   return issueDirective(state, { kind: 'storeHalted', ...halted(state, next) });
 }
 

@@ -3,50 +3,50 @@ import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aPlan, aStage, aTaken, incarnationOf, Play } from '../../testing/builders.ts';
+import { aCheckpointReport, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { lose } from '../../testing/moves.ts';
 import { isLostWithProcess } from '../checkpoints/take-over.ts';
-import { learnedFigures } from '../stages/progress.ts';
+import { metricsBySplit } from '../stages/progress.ts';
 import type { JobState, Paused } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
-import { asSeen, pausedAt, standingAtPause, withPause } from './pause-point.ts';
+import { displayedState, pausedAt, scoreAtPause, withPause } from './pause-point.ts';
 
 const file = `sha256:${'9'.repeat(64)}` as Digest;
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
 const stages = [aStage({ name: 'head' }), aStage({ name: 'last-block', facts: facts('b'), steps: 16 })];
 
-function paused(pause: PausePoint, trainers = 2): Play {
-  return new Play(aPlan({ replicas: trainers, stages, pause })).gather(trainers);
+function paused(pause: PausePoint, trainers = 2): JobDriver {
+  return new JobDriver(aPlan({ replicas: trainers, stages, pause })).gather(trainers);
 }
 
 /** Trains an epoch, whose checkpoint all members take. Its file is written before the epoch is judged, or afterwards. */
-function trainEpoch(play: Play, isWrittenLate = false): void {
+function trainEpoch(play: JobDriver, isWrittenLate = false): void {
   const { lastStep: step } = play.work('train').train;
   const members = play.state.generation?.members ?? [];
   const taken = members.map(({ incarnation }, member) => ({
     from: incarnation,
-    taken: aTaken(play.state, { step, member }),
+    taken: aCheckpointReport(play.state, { step, member }),
   }));
-  play.answer();
-  for (const one of taken) play.tell({ kind: 'snapshotTaken', ...one });
+  play.reportAll();
+  for (const one of taken) play.dispatch({ kind: 'snapshotTaken', ...one });
   const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
   assert.ok(keep?.kind === 'keepSnapshot' && keep.snapshot.step === step);
-  const write = () => play.tell({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
+  const write = () => play.dispatch({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
   if (!isWrittenLate) write();
   while (play.kind() === 'evaluate' || (play.kind() === 'store' && play.state.phase === 'Storing')) {
     const { revision } = play.state.directive ?? {};
-    play.answer();
+    play.reportAll();
     if (play.state.directive?.revision === revision) break;
   }
   if (isWrittenLate) write();
 }
 
 /** Notifies the core that the newest checkpoint has been read, after the pause. */
-function takeUp(play: Play): void {
+function takeUp(play: JobDriver): void {
   const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
   const snapshot = keep?.kind === 'keepSnapshot' ? keep.snapshot : null;
   const { plan, runToken, restorePoints } = play.state;
-  play.tell({
+  play.dispatch({
     kind: 'resumed',
     plan,
     runToken,
@@ -77,7 +77,7 @@ describe('a run that stops by itself', () => {
     trainEpoch(play);
     assert.deepEqual([play.state.phase, play.state.cursor.step], ['Cancelled', 12]);
     assert.deepEqual(
-      play.kept().map(({ stageName }) => stageName),
+      play.cachedStages().map(({ stageName }) => stageName),
       ['head'],
       'other runs can use what was trained',
     );
@@ -88,17 +88,20 @@ describe('a run that stops by itself', () => {
     while (play.kind() === 'train') trainEpoch(play);
     assert.equal(play.state.phase, 'Cancelled');
     assert.equal(play.state.test, null);
-    assert.equal(play.kept().length, 2);
-    const again = new Play(aPlan({ replicas: 1, stages, pause: { stage: 0, epochs: 100 } }), play.kept()).gather(1);
+    assert.equal(play.cachedStages().length, 2);
+    const again = new JobDriver(
+      aPlan({ replicas: 1, stages, pause: { stage: 0, epochs: 100 } }),
+      play.cachedStages(),
+    ).gather(1);
     assert.deepEqual([again.state.phase, again.state.stages.length, again.state.test], ['Cancelled', 2, null]);
   });
 
   it('waits for no checkpoint that its members will not take', () => {
     const play = paused({ stage: 0, epochs: 1 });
-    play.answer();
-    play.tell({ kind: 'lost', from: incarnationOf(0), reason: 'killed' });
-    play.answer();
-    play.answer();
+    play.reportAll();
+    play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'killed' });
+    play.reportAll();
+    play.reportAll();
     assert.equal(play.state.phase, 'Cancelled');
   });
 });
@@ -110,21 +113,21 @@ describe('a trial whose coordinator outlives its trainers', () => {
     it(`is suspended where it is compared, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused(pause);
       trainEpoch(play, isWrittenLate);
-      assert.deepEqual([play.state.phase, standingAtPause(play.state)?.epochs], ['Suspended', 1]);
+      assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
     });
   }
 
   it('shows the metrics of its last epoch, although its checkpoint does not have them', () => {
     const play = paused(pause);
     trainEpoch(play);
-    const judged = learnedFigures(play.state, []);
-    assert.equal(judged.validation.loss, standingAtPause(play.state)?.loss);
+    const judged = metricsBySplit(play.state, []);
+    assert.equal(judged.validation.loss, scoreAtPause(play.state)?.loss);
     takeUp(play);
     play.state = decodeState(encodeState(play.state));
-    assert.notDeepEqual(learnedFigures(play.state, []), judged);
-    assert.deepEqual(learnedFigures(asSeen(play.state), []), judged);
-    play.tell({ kind: 'resume' });
-    assert.equal(asSeen(play.state), play.state);
+    assert.notDeepEqual(metricsBySplit(play.state, []), judged);
+    assert.deepEqual(metricsBySplit(displayedState(play.state), []), judged);
+    play.dispatch({ kind: 'resume' });
+    assert.equal(displayedState(play.state), play.state);
   });
 
   it('reports its score, even after a failover, and continues to its next pause point', () => {
@@ -132,18 +135,18 @@ describe('a trial whose coordinator outlives its trainers', () => {
     trainEpoch(play);
     takeUp(play);
     play.state = decodeState(encodeState(play.state));
-    play.tell({ kind: 'tookOver' });
-    const standing = standingAtPause(play.state);
+    play.dispatch({ kind: 'tookOver' });
+    const standing = scoreAtPause(play.state);
     assert.deepEqual([play.state.phase, standing?.epochs, standing?.isTrained], ['Suspended', 1, false]);
     assert.equal(standing?.value, play.state.paused?.standing?.value);
     // Another process takes over with the trial's next pause point.
     play.state = withPause(decodeState(encodeState(play.state)), { ...pause, epochs: 2 });
-    play.tell({ kind: 'tookOver' });
-    assert.equal(standingAtPause(play.state), null);
-    play.tell({ kind: 'resume' });
+    play.dispatch({ kind: 'tookOver' });
+    assert.equal(scoreAtPause(play.state), null);
+    play.dispatch({ kind: 'resume' });
     play.join(2, 3);
     while (play.state.phase !== 'Suspended') trainEpoch(play);
-    assert.equal(standingAtPause(play.state)?.epochs, 2);
+    assert.equal(scoreAtPause(play.state)?.epochs, 2);
   });
 
   it('caches its last stage before anything is deleted, and is tested only when resumed', () => {
@@ -152,10 +155,10 @@ describe('a trial whose coordinator outlives its trainers', () => {
     const order = play.effects.map(({ kind }) => kind);
     assert.ok(order.lastIndexOf('keepStage') < order.indexOf('takeUp'), order.join());
     takeUp(play);
-    assert.deepEqual([standingAtPause(play.state)?.isTrained, play.state.test], [true, null]);
-    play.tell({ kind: 'resume' });
+    assert.deepEqual([scoreAtPause(play.state)?.isTrained, play.state.test], [true, null]);
+    play.dispatch({ kind: 'resume' });
     play.join(2, 3);
-    play.playOn();
+    play.runToEnd();
     assert.equal(play.state.phase, 'Exporting');
     assert.notEqual(play.state.test, null);
   });
@@ -165,36 +168,36 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   /** Trains the epoch before the pause. Returns the members' checkpoint reports without delivering them. */
-  function trained(play: Play) {
+  function trained(play: JobDriver) {
     const { lastStep: step } = play.work('train').train;
     const members = play.state.generation?.members ?? [];
     const taken = members.map(({ incarnation: from }, member) => {
-      return { kind: 'snapshotTaken' as const, from, taken: aTaken(play.state, { step, member }) };
+      return { kind: 'snapshotTaken' as const, from, taken: aCheckpointReport(play.state, { step, member }) };
     });
-    play.answer();
+    play.reportAll();
     return taken;
   }
 
   /** Lets another process take over, to which all members come back. */
-  function replaced(play: Play): void {
+  function replaced(play: JobDriver): void {
     const stored = decodeState(encodeState(play.state));
     play.state = { ...stored, term: stored.term + 1 };
-    play.tell({ kind: 'tookOver' });
+    play.dispatch({ kind: 'tookOver' });
     play.join(2);
   }
 
-  const judge = (play: Play): void => {
-    while (play.state.phase !== 'Suspended' && play.state.stopping === null) play.answer();
+  const judge = (play: JobDriver): void => {
+    while (play.state.phase !== 'Suspended' && play.state.stopping === null) play.reportAll();
   };
-  const judgements = (play: Play): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
+  const judgements = (play: JobDriver): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
   it('waits for no checkpoint whose schedule its former coordinator knew', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
-    for (const one of taken) play.tell(one);
+    for (const one of taken) play.dispatch(one);
     judge(play);
-    assert.deepEqual([play.state.phase, standingAtPause(play.state)?.epochs], ['Suspended', 1]);
+    assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
   });
 
   it('keeps the checkpoint of an epoch in which its coordinator was replaced', () => {
@@ -202,7 +205,7 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
     replaced(play);
     const taken = trained(play);
     judge(play);
-    for (const one of taken) play.tell(one);
+    for (const one of taken) play.dispatch(one);
     assert.deepEqual([play.state.phase, play.state.pending.writing[0]?.step], ['Storing', 4]);
   });
 
@@ -216,7 +219,7 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
 
   it('waits for a checkpoint whose file is being written, though a member was lost before the judgment', () => {
     const play = paused(pause);
-    for (const one of trained(play)) play.tell(one);
+    for (const one of trained(play)) play.dispatch(one);
     judge(lose(play, 1));
     assertMatches([play.state.phase, play.state.reason], ['Storing', /checkpoint/]);
   });
@@ -225,16 +228,16 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
     const play = paused(pause);
     const taken = trained(play);
     judge(play);
-    play.tell({ kind: 'lost', from: incarnationOf(1), reason: 'killed' });
+    play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'killed' });
     assert.deepEqual([play.state.phase, judgements(play)], ['Suspended', 1]);
     const stored = paused(pause);
     trained(stored);
     judge(stored);
-    for (const one of taken) stored.tell(one);
-    stored.tell({ kind: 'lost', from: incarnationOf(1), reason: 'killed' });
+    for (const one of taken) stored.dispatch(one);
+    stored.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'killed' });
     const [snapshot] = stored.state.pending.writing;
     assert.ok(snapshot && stored.state.phase !== 'Suspended', 'the file is being written');
-    stored.tell({ kind: 'snapshotKept', digest: file, snapshot });
+    stored.dispatch({ kind: 'snapshotKept', digest: file, snapshot });
     assert.deepEqual(
       [stored.state.phase, stored.state.restorePoints[0]?.step, judgements(stored)],
       ['Suspended', 4, 1],
@@ -247,23 +250,23 @@ describe('a trial that is compared from its second stage on', () => {
 
   /** The state of such a trial at its pause. Its first stage was better than the second one is. */
   function atPause(): JobState {
-    const play = new Play(aPlan({ stages })).gather(2);
-    while (play.state.stages[1]?.epochs[0]?.validation == null) play.answer([9, 9, 6]);
+    const play = new JobDriver(aPlan({ stages })).gather(2);
+    while (play.state.stages[1]?.epochs[0]?.validation == null) play.reportAll([9, 9, 6]);
     return { ...withPause(play.state, pause), suspended: 'paused', paused: pausedAt(play.state, pause) as Paused };
   }
 
   it("is scored on that stage's epochs, and shows each epoch of all stages once", () => {
     const state = atPause();
-    assert.deepEqual(standingAtPause(state), { epochs: 1, value: 0.6, loss: 0.4, hasValue: true, isTrained: false });
-    assert.deepEqual(asSeen(state).stages, state.stages);
+    assert.deepEqual(scoreAtPause(state), { epochs: 1, value: 0.6, loss: 0.4, hasValue: true, isTrained: false });
+    assert.deepEqual(displayedState(state).stages, state.stages);
   });
 
   it('has no score while it trains, or after its pause point changes or is removed', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {
-      assert.equal(standingAtPause(other), null);
-      assert.equal(asSeen(other), other);
+      assert.equal(scoreAtPause(other), null);
+      assert.equal(displayedState(other), other);
     }
   });
 });

@@ -37,7 +37,7 @@ export function pausedAt({ plan, stages }: JobState, at: PausePoint | undefined)
  * The state to display. A paused job has rolled back to its checkpoint, which predates the last epoch's validation.
  * That epoch is added back so that its metrics are shown.
  */
-export function asSeen(state: JobState): JobState {
+export function displayedState(state: JobState): JobState {
   const { paused, stages } = state;
   const stage = stages.at(-1);
   if (!paused?.lastEpoch || !stage || !isAtPause(state)) return state;
@@ -53,7 +53,7 @@ function isAtPause({ suspended, paused, plan }: JobState): boolean {
 }
 
 /** The trial's score at its pause point, or null if the job is not paused there. */
-export function standingAtPause(state: JobState): TrialStanding__Output | null {
+export function scoreAtPause(state: JobState): TrialStanding__Output | null {
   const { paused } = state;
   if (!paused || !isAtPause(state)) return null;
   const { standing, isTrained: hasEnded } = paused;

@@ -3,18 +3,18 @@ import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
-import { aHello, aPlan, aStage, incarnationOf, Play } from '../../testing/builders.ts';
-import { lose, stand, training } from '../../testing/moves.ts';
-import { directiveFor, revisionsToTell } from '../membership/directive.ts';
+import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
+import { lose, setSteps, training } from '../../testing/moves.ts';
+import { directiveFor, revisionsToSend } from '../membership/directive.ts';
 
 /** A job in which one trainer trains, and this many are wanted. */
-function growing(wanted: number, changes: Partial<JobPlan> = {}): Play {
-  const play = new Play(aPlan({ replicas: 1, ...changes })).gather(1);
-  play.tell({ kind: 'scale', replicas: wanted });
+function growing(wanted: number, changes: Partial<JobPlan> = {}): JobDriver {
+  const play = new JobDriver(aPlan({ replicas: 1, ...changes })).gather(1);
+  play.dispatch({ kind: 'scale', replicas: wanted });
   return play;
 }
 
-function trainersOf(play: Play): number {
+function trainersOf(play: JobDriver): number {
   return play.state.generation?.members.length ?? 0;
 }
 
@@ -43,8 +43,8 @@ describe('trainers that join while others train', () => {
 
   it('receive the directive until they report, except for one that is still loading', () => {
     const play = growing(3).join(1, 1);
-    play.tell({ kind: 'hello', hello: aHello(2) });
-    assert.deepEqual(Object.fromEntries(revisionsToTell(play.state)), { [incarnationOf(0)]: 1, [incarnationOf(1)]: 2 });
+    play.dispatch({ kind: 'hello', hello: aHello(2) });
+    assert.deepEqual(Object.fromEntries(revisionsToSend(play.state)), { [incarnationOf(0)]: 1, [incarnationOf(1)]: 2 });
     assert.equal(directiveFor(play.state, incarnationOf(2)), null);
   });
 
@@ -53,7 +53,7 @@ describe('trainers that join while others train', () => {
       .join(2, 1)
       .prepared(...[1, 1, 7].map(incarnationOf));
     const report = { revision: play.state.preparation?.revision, result: 'finished', finished: {} } as Report__Output;
-    play.tell({ kind: 'report', from: incarnationOf(2), report });
+    play.dispatch({ kind: 'report', from: incarnationOf(2), report });
     assert.deepEqual(play.state.preparation?.prepared, [incarnationOf(1)]);
   });
 
@@ -69,14 +69,14 @@ describe('trainers that join while others train', () => {
 
   it('do not wait for one that is gone', () => {
     const play = growing(3).join(2, 1).prepared(incarnationOf(1));
-    play.tell({ kind: 'lost', from: incarnationOf(2), reason: 'gone' });
+    play.dispatch({ kind: 'lost', from: incarnationOf(2), reason: 'gone' });
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 2]);
   });
 
   it('prepare for the stage that has started meanwhile', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4 })];
     const play = growing(2, { stages }).join(1, 1);
-    while (play.state.stages.length < 2) play.answer();
+    while (play.state.stages.length < 2) play.reportAll();
     assert.equal(play.state.preparation?.train.stage, 1);
     play.prepared();
     assert.equal(play.kind(), 'halt');
@@ -84,18 +84,18 @@ describe('trainers that join while others train', () => {
 
   it('are needed at once where nobody trains any more, or too few do', () => {
     const alone = growing(2).join(1, 1);
-    alone.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
+    alone.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([alone.kind(), trainersOf(alone), alone.state.preparation], ['halt', 1, null]);
-    assert.equal(alone.answer().work('train').train.restoreDigest, sourceState, 'nobody else has trained anything');
-    const few = new Play(aPlan({ replicas: 2, trainersMin: 2 })).gather(2);
-    few.tell({ kind: 'lost', from: incarnationOf(1), reason: 'gone' });
-    few.answer().join(1, 5);
+    assert.equal(alone.reportAll().work('train').train.restoreDigest, sourceState, 'nobody else has trained anything');
+    const few = new JobDriver(aPlan({ replicas: 2, trainersMin: 2 })).gather(2);
+    few.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'gone' });
+    few.reportAll().join(1, 5);
     assert.deepEqual([few.kind(), trainersOf(few)], ['halt', 2]);
   });
 
   it('are released where they are not wanted any more', () => {
     const play = growing(2).join(1, 1);
-    const effects = play.tell({ kind: 'scale', replicas: 1 });
+    const effects = play.dispatch({ kind: 'scale', replicas: 1 });
     assert.ok(effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(1)));
     assert.deepEqual([play.kind(), play.state.preparation], ['train', null]);
   });
@@ -103,15 +103,15 @@ describe('trainers that join while others train', () => {
 
 it('a trainer that joins in the middle of an epoch prepares for all of it, and neither restores nor resets anything', () => {
   const play = training(2, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] });
-  while (play.state.stages.length < 2) play.answer();
+  while (play.state.stages.length < 2) play.reportAll();
   const { train } = play.work('train');
-  stand(lose(play, 1), { 0: 6 }).answer().join(1, 5);
+  setSteps(lose(play, 1), { 0: 6 }).reportAll().join(1, 5);
   assert.deepEqual(directiveFor(play.state, incarnationOf(5))?.prepare, { train: { ...train, resetOptimizer: false } });
   assert.equal(play.state.directivesIssued, play.state.preparation?.revision);
 });
 
 it('nobody prepares for training that is being stopped', () => {
   const play = growing(2).join(1, 1);
-  play.tell({ kind: 'stop', reason: 'SIGINT' });
+  play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   assert.equal(directiveFor(play.state, incarnationOf(1)), null);
 });

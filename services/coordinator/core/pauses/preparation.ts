@@ -10,9 +10,10 @@ import { interruptedBy } from './halting.ts';
 
 export function settlePreparation(state: JobState): Decision {
   const joining = joiningMembers(state);
-  if (state.directive === null || state.stopping !== null || joining.length === 0) return given(state, null);
+  if (state.directive === null || state.stopping !== null || joining.length === 0) return withPreparation(state, null);
   const interrupted = interruptedBy(state);
-  if (!interrupted || isFor(state, interrupted.train, joining)) return given(state, state.preparation);
+  if (!interrupted || isPreparationCurrent(state, interrupted.train, joining))
+    return withPreparation(state, state.preparation);
   const { train } = interrupted;
   const formed = formGeneration(state, wantedMembers(state), train.epochFirstStep);
   const revision = state.directivesIssued + 1;
@@ -26,10 +27,12 @@ export function settlePreparation(state: JobState): Decision {
  * Whether the preparation still fits these trainers. One for an earlier stage does if all have finished it, because it
  * has the features that all stages share.
  */
-function isFor({ preparation }: JobState, { stage }: TrainWork, joining: readonly Member[]): boolean {
+function isPreparationCurrent({ preparation }: JobState, { stage }: TrainWork, joining: readonly Member[]): boolean {
   if (preparation === null) return false;
-  const isToldAll = joining.every(({ incarnation }) => preparation.joining.includes(incarnation));
-  return isToldAll && (preparation.train.stage === stage || preparation.prepared.length === preparation.joining.length);
+  const includesAll = joining.every(({ incarnation }) => preparation.joining.includes(incarnation));
+  return (
+    includesAll && (preparation.train.stage === stage || preparation.prepared.length === preparation.joining.length)
+  );
 }
 
 function wholeEpoch(train: TrainWork): TrainWork {
@@ -39,10 +42,11 @@ function wholeEpoch(train: TrainWork): TrainWork {
 
 export function onPrepared(state: JobState, from: string): Decision {
   const { preparation } = state;
-  if (!preparation?.joining.includes(from) || preparation.prepared.includes(from)) return given(state, preparation);
-  return given(state, { ...preparation, prepared: [...preparation.prepared, from] });
+  if (!preparation?.joining.includes(from) || preparation.prepared.includes(from))
+    return withPreparation(state, preparation);
+  return withPreparation(state, { ...preparation, prepared: [...preparation.prepared, from] });
 }
 
-function given(state: JobState, preparation: JobState['preparation']): Decision {
+function withPreparation(state: JobState, preparation: JobState['preparation']): Decision {
   return { state: state.preparation === preparation ? state : { ...state, preparation }, effects: [] };
 }

@@ -4,8 +4,17 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aHello, aReady, aStage, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
-import { logged, lose, membersOf, stand, training } from '../../testing/moves.ts';
+import {
+  aCheckpointReport,
+  aHello,
+  aReady,
+  aStage,
+  incarnationOf,
+  JobDriver,
+  stateAfter,
+  sumsAfter,
+} from '../../testing/builders.ts';
+import { logged, lose, membersOf, setSteps, training } from '../../testing/moves.ts';
 import { planMessage } from '../checkpoints/snapshots.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directiveMessage } from '../membership/directive.ts';
@@ -15,12 +24,12 @@ import type { Effect } from '../state/events.ts';
 const gone = 'gone';
 
 /** The state transfer in the members' directive. */
-function stateTransferIn({ state }: Play): StateTransfer | null | undefined {
+function stateTransferIn({ state }: JobDriver): StateTransfer | null | undefined {
   return directiveMessage(state)?.train?.handOver;
 }
 
 /** Why each generation started. */
-function reasonsOf({ state }: Play): string[] {
+function reasonsOf({ state }: JobDriver): string[] {
   return state.outbox.flatMap(({ entry }) => (entry.kind === 'generationStarted' ? [entry.reason] : []));
 }
 
@@ -30,7 +39,7 @@ describe('a trainer that is lost while it trains', () => {
     assert.equal(play.kind(), 'halt');
     assert.deepEqual(membersOf(play), [0, 2]);
     assert.equal(play.state.generation?.number, 2);
-    stand(play, { 0: 2, 2: 2 }).answer();
+    setSteps(play, { 0: 2, 2: 2 }).reportAll();
     const { train } = play.work('train');
     assert.deepEqual(
       [train.firstStep, train.lastStep, train.epochFirstStep, train.restoreDigest, train.soFar],
@@ -53,7 +62,7 @@ describe('a trainer that is lost while it trains', () => {
   });
 
   it('transfers the state to a member that is one step behind', () => {
-    const play = stand(lose(training(3), 1), { 0: 2, 2: 3 }).answer();
+    const play = setSteps(lose(training(3), 1), { 0: 2, 2: 3 }).reportAll();
     const next = play.work('train').train;
     assert.deepEqual([next.firstStep, next.soFar, next.restoreDigest, next.restoring], [4, sumsAfter(3), '', []]);
     const { member, receiving, bytes } = stateTransferIn(play) ?? {};
@@ -63,14 +72,14 @@ describe('a trainer that is lost while it trains', () => {
   it('starts the same work again when nobody has applied a step of it', () => {
     const play = training(2);
     const { train } = play.work('train');
-    stand(lose(play, 0), { 1: 0 }).answer();
+    setSteps(lose(play, 0), { 1: 0 }).reportAll();
     assert.deepEqual(play.work('train').train, train);
   });
 
   it('leaves only the report to give when all steps were applied', () => {
-    const play = stand(lose(training(2), 0), { 1: 4 }).answer();
+    const play = setSteps(lose(training(2), 0), { 1: 4 }).reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 4]);
-    play.answer();
+    play.reportAll();
     assert.equal(play.kind(), 'evaluate');
   });
 
@@ -78,30 +87,30 @@ describe('a trainer that is lost while it trains', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
-      while (play.state.stages.length < 2) play.answer();
-      stand(lose(play, 1), { 0: applied, 2: Math.max(4, applied - 1) }).answer();
+      while (play.state.stages.length < 2) play.reportAll();
+      setSteps(lose(play, 1), { 0: applied, 2: Math.max(4, applied - 1) }).reportAll();
       const { train } = play.work('train');
       assert.deepEqual([train.firstStep, train.resetOptimizer], [applied + 1, applied === 4]);
     }
   });
 
   it('fails the job if members at the same step have different sums', () => {
-    const play = stand(lose(training(3), 1), { 0: 2, 2: 2 });
-    play.places.set(incarnationOf(2), { appliedStep: 2, sums: sumsAfter(3) });
-    play.answer();
+    const play = setSteps(lose(training(3), 1), { 0: 2, 2: 2 });
+    play.positions.set(incarnationOf(2), { appliedStep: 2, sums: sumsAfter(3) });
+    play.reportAll();
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
   it('halts once more when another one is lost before all have answered, and when the state is handed over', () => {
     const play = lose(training(4), 1);
-    stand(play, { 0: 2, 2: 3, 3: 3 });
+    setSteps(play, { 0: 2, 2: 3, 3: 3 });
     lose(play, 3);
     assert.deepEqual([play.kind(), play.state.generation?.number], ['halt', 3]);
-    play.answer();
+    play.reportAll();
     assert.deepEqual(stateTransferIn(play)?.receiving, [0]);
     lose(play, 2);
     assert.equal(play.kind(), 'halt');
-    play.answer();
+    play.reportAll();
     assert.deepEqual(
       play.effects.filter(({ kind }) => kind === 'takeUp'),
       [{ kind: 'takeUp' }],
@@ -111,28 +120,28 @@ describe('a trainer that is lost while it trains', () => {
 
   it('ends the checkpoints that are not complete, and asks for none of the former members', () => {
     const play = training(2);
-    play.tell({ kind: 'snapshotDue' });
-    const taken = aTaken(play.state, { step: 2, member: 0, plan: 1 });
-    play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
-    const effects = play.tell({ kind: 'lost', from: incarnationOf(1), reason: gone });
+    play.dispatch({ kind: 'snapshotDue' });
+    const taken = aCheckpointReport(play.state, { step: 2, member: 0, plan: 1 });
+    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    const effects = play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: gone });
     const isDropped = (effect: Effect): boolean => effect.kind === 'discard' && effect.digest === taken.digest;
     assert.ok(!effects.some(isDropped), 'who trains the step again may store the same bytes again');
     assert.equal(play.state.openPlan, null);
-    stand(play, { 0: 2 }).answer();
-    const [plan] = play.tell({ kind: 'snapshotDue' });
+    setSteps(play, { 0: 2 }).reportAll();
+    const [plan] = play.dispatch({ kind: 'snapshotDue' });
     assert.deepEqual(plan, { kind: 'plan', to: [incarnationOf(0)] });
-    const next = aTaken(play.state, { step: 3, member: 0, plan: 2 });
-    const [keep] = play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken: next });
+    const next = aCheckpointReport(play.state, { step: 3, member: 0, plan: 2 });
+    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: next });
     assert.ok(keep?.kind === 'keepSnapshot');
     const { snapshot } = keep;
-    assert.ok(play.tell({ kind: 'snapshotKept', digest: stateAfter(99) as Digest, snapshot }).some(isDropped));
+    assert.ok(play.dispatch({ kind: 'snapshotKept', digest: stateAfter(99) as Digest, snapshot }).some(isDropped));
   });
 
   it('pauses below the least number of trainers, and continues by itself', () => {
-    const play = stand(lose(training(2, { trainersMin: 2 }), 0), { 1: 3 }).answer();
+    const play = setSteps(lose(training(2, { trainersMin: 2 }), 0), { 1: 3 }).reportAll();
     assert.deepEqual([play.kind(), play.kinds().at(-1)], ['halt', 'trainingPaused']);
     assert.match(play.state.reason, /^paused: .*1 of .*2 trainers/);
-    play.join(1, 5).answer();
+    play.join(1, 5).reportAll();
     assert.deepEqual(stateTransferIn(play)?.receiving, [1]);
     assert.equal(play.work('train').train.firstStep, 4);
   });
@@ -140,41 +149,41 @@ describe('a trainer that is lost while it trains', () => {
 
 describe('a trainer that is lost at other times', () => {
   it('has its parts of an evaluation done by the others', () => {
-    const play = training(3).answer();
+    const play = training(3).reportAll();
     const [[from, report] = ['', undefined]] = play.reports();
     assert.ok(report);
-    play.tell({ kind: 'report', from, report });
+    play.dispatch({ kind: 'report', from, report });
     lose(play, 2);
     const { partOwners } = play.work('evaluate');
     assert.ok(partOwners.every((owner) => owner < 2));
-    play.answer();
+    play.reportAll();
     assert.equal(play.kind(), 'store');
   });
 
   it('leaves no checkpoint of an epoch that waits for its answer', () => {
     const play = training(2);
-    const taken = aTaken(play.state, { step: 4, member: 0 });
-    play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
-    lose(play.answer(), 1);
+    const taken = aCheckpointReport(play.state, { step: 4, member: 0 });
+    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    lose(play.reportAll(), 1);
     assert.equal(play.kind(), 'evaluate');
     assert.deepEqual(play.state.pending.snapshots, []);
-    play.tell({ kind: 'stop', reason: 'SIGINT' });
-    play.answer().answer();
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    play.reportAll().reportAll();
     assert.equal(play.kind(), 'halt');
-    stand(play, { 0: 4 }).answer();
+    setSteps(play, { 0: 4 }).reportAll();
     assert.equal(play.kind(), 'storeHalted', 'where it stands is stored once more');
   });
 
   it('has the state stored by another', () => {
-    const play = training(2).answer().answer();
+    const play = training(2).reportAll().reportAll();
     assert.equal(play.kind(), 'store');
-    lose(play, 0).answer();
+    lose(play, 0).reportAll();
     assert.ok(play.state.held);
     assert.equal(play.kind(), 'train');
   });
 
   it('takes the job back to its newest checkpoint when nobody is left to evaluate', () => {
-    const play = lose(training(2).answer(), 0, 1);
+    const play = lose(training(2).reportAll(), 0, 1);
     assert.deepEqual(
       [play.state.phase, play.kind(), play.effects.at(-1)],
       ['Gathering', undefined, { kind: 'takeUp' }],
@@ -182,15 +191,15 @@ describe('a trainer that is lost at other times', () => {
   });
 
   it('is no loss once the job is trained', () => {
-    const play = training(2).playOn();
+    const play = training(2).runToEnd();
     lose(play, 0, 1);
-    play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+    play.dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
     assert.equal(play.state.phase, 'Succeeded');
   });
 
   it('takes the job back to its newest checkpoint when nobody is left, and those who come then train on', () => {
     const play = training(2);
-    const effects = play.tell({ kind: 'lost', from: incarnationOf(0), reason: gone });
+    const effects = play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: gone });
     assert.ok(!effects.some(({ kind }) => kind === 'takeUp'));
     lose(play, 1);
     assert.equal(play.effects.at(-1)?.kind, 'takeUp');
@@ -199,21 +208,21 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.state.phase, 'Gathering', 'nothing begins before it is known where');
     const { plan, runToken } = play.state;
     const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
-    play.tell({ kind: 'resumed', plan, runToken, isSameReign: true, ...nothing });
+    play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...nothing });
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [5, 6]]);
     assert.ok((play.state.generation?.number ?? 0) > 1, 'frames of before belong to no generation of now');
-    play.playOn();
+    play.runToEnd();
     assert.equal(play.state.phase, 'Exporting');
   });
 
   it('ends a job that was asked to end when nobody is left who could store anything', () => {
     const play = training(1);
-    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     lose(play, 0);
     assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
     const { plan, runToken } = play.state;
     const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
-    play.tell({ kind: 'resumed', plan, runToken, isSameReign: true, ...nothing });
+    play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...nothing });
     assert.equal(play.state.phase, 'Cancelled', 'what was under way comes too late');
   });
 });
@@ -223,16 +232,16 @@ describe('a job that was ended where a stage starts', () => {
     it(`begins it as if it had not been, with optimizerState: ${optimizerState}`, () => {
       const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState })];
       const play = training(1, { stages });
-      while (play.kind() !== 'store') play.answer();
-      play.tell({ kind: 'stop', reason: 'SIGINT' });
-      play.answer();
-      stand(play, { 0: 4 }).answer().answer();
+      while (play.kind() !== 'store') play.reportAll();
+      play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+      play.reportAll();
+      setSteps(play, { 0: 4 }).reportAll().reportAll();
       const keep = play.effects.findLast((effect) => effect.kind === 'keepSnapshot');
       assert.ok(keep?.kind === 'keepSnapshot');
       assert.equal(keep.snapshot.schedule.cursor.stage, 1);
-      const again = new Play(play.state.plan);
+      const again = new JobDriver(play.state.plan);
       const digest = stateAfter(99) as Digest;
-      again.tell({
+      again.dispatch({
         ...{
           kind: 'resumed',
           plan: play.state.plan,
@@ -252,39 +261,39 @@ describe('a job that was ended where a stage starts', () => {
 describe('a trainer that joins', () => {
   it('takes the state over and trains from the next step on', () => {
     const play = lose(training(2), 1);
-    stand(play, { 0: 2 }).answer();
+    setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0, 5]]);
-    stand(play, { 0: 3 }).answer();
+    setSteps(play, { 0: 3 }).reportAll();
     const { member, receiving } = stateTransferIn(play) ?? {};
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
   it('is not trusted about the state that it holds', () => {
     const play = lose(training(2), 1);
-    stand(play, { 0: 2 }).answer();
+    setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
-    stand(play, { 0: 2, 5: 3 }).answer();
+    setSteps(play, { 0: 2, 5: 3 }).reportAll();
     assert.deepEqual([stateTransferIn(play)?.receiving, play.work('train').train.firstStep], [[1], 3]);
   });
 
   it('waits while the others evaluate', () => {
     const play = lose(training(2), 1);
-    stand(play, { 0: 4 }).answer().answer();
+    setSteps(play, { 0: 4 }).reportAll().reportAll();
     assert.equal(play.kind(), 'evaluate');
     play.join(1, 5);
     assert.deepEqual([play.kind(), membersOf(play)], ['evaluate', [0]]);
-    play.answer().answer().prepared();
+    play.reportAll().reportAll().prepared();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0, 5]]);
   });
 
   it('replaces a process of the same name that was not missed yet', () => {
     const play = training(2);
-    play.tell({ kind: 'hello', hello: aHello(5, { name: 'trainer-1' }) });
+    play.dispatch({ kind: 'hello', hello: aHello(5, { name: 'trainer-1' }) });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
     assert.deepEqual(play.effects.at(-1), { kind: 'direct', to: [incarnationOf(0)] });
-    play.tell({ kind: 'ready', from: incarnationOf(5), ready: aReady() });
-    stand(play, { 0: 0 }).answer().prepared();
+    play.dispatch({ kind: 'ready', from: incarnationOf(5), ready: aReady() });
+    setSteps(play, { 0: 0 }).reportAll().prepared();
     assert.deepEqual(membersOf(play), [0, 5]);
   });
 
@@ -292,42 +301,42 @@ describe('a trainer that joins', () => {
 
   it('does not end the job by an error of its own', () => {
     const play = training(2);
-    play.tell({ kind: 'hello', hello: aHello(5) });
-    play.tell({ kind: 'failure', from: incarnationOf(5), failure: failureOf('EngineUnavailable') });
+    play.dispatch({ kind: 'hello', hello: aHello(5) });
+    play.dispatch({ kind: 'failure', from: incarnationOf(5), failure: failureOf('EngineUnavailable') });
     assert.deepEqual([play.kind(), play.state.failure, play.kinds().at(-1)], ['train', null, 'trainerLost']);
   });
 
   it('does not end the job either when the others are gone and it wakes up with a stale directive', () => {
     const play = lose(training(2), 0, 1).join(1, 1);
     assert.equal(play.state.phase, 'Gathering');
-    play.tell({ kind: 'failure', from: incarnationOf(1), failure: failureOf('Internal') });
+    play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('Internal') });
     assert.deepEqual([play.state.phase, play.kinds().at(-1)], ['Gathering', 'trainerLost']);
   });
 
   it('that only lost its connection does not end the job, even while training', () => {
     const play = training(2);
-    play.tell({ kind: 'failure', from: incarnationOf(1), failure: failureOf('CoordinatorLost') });
+    play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('CoordinatorLost') });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 });
 
 describe('a change that can wait', () => {
   /** A job whose trainers have started to take steps. */
-  function stepping(trainers: number): Play {
+  function stepping(trainers: number): JobDriver {
     const play = training(trainers);
-    play.tell({ kind: 'reached', step: 1 });
+    play.dispatch({ kind: 'reached', step: 1 });
     return play;
   }
 
   /** Lets members halt after this step, as planned: those with these numbers, or all. */
-  function endStep(play: Play, step: number, names?: readonly number[]): Play {
+  function endStep(play: JobDriver, step: number, names?: readonly number[]): JobDriver {
     const { directive, generation, term } = play.state;
     const revision = directive?.revision ?? 0;
     const halted = { appliedStep: step, sums: sumsAfter(step), stateBytes: 100 * step };
     const all = generation?.members.map(({ incarnation }) => incarnation) ?? [];
     for (const from of names?.map(incarnationOf) ?? all) {
-      play.places.set(from, halted);
-      play.tell({ kind: 'report', from, report: { term, revision, result: 'halted', halted } as Report__Output });
+      play.positions.set(from, halted);
+      play.dispatch({ kind: 'report', from, report: { term, revision, result: 'halted', halted } as Report__Output });
     }
     return play;
   }
@@ -335,12 +344,12 @@ describe('a change that can wait', () => {
   it('waits for the end of a step, which all members agree on', () => {
     const play = stepping(3);
     const { directive } = play.state;
-    const effects = play.tell({ kind: 'scale', replicas: 2 });
+    const effects = play.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual(effects, [{ kind: 'plan', to: [0, 1, 2].map(incarnationOf) }]);
     const halt = { revision: directive?.revision, nextShards: [4, 4, 0], partBytes: 1000 };
     assert.deepEqual(planMessage(play.state), { term: 1, number: 1, halt });
     assert.deepEqual([play.state.directive, membersOf(play)], [directive, [0, 1, 2]], 'they train on, all of them');
-    assert.deepEqual(play.tell({ kind: 'snapshotDue' }), [], 'no other plan follows');
+    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), [], 'no other plan follows');
     endStep(play, 2);
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(2)));
     assert.deepEqual([membersOf(play), play.state.openPlan], [[0, 1], null]);
@@ -351,7 +360,7 @@ describe('a change that can wait', () => {
 
   it('continues without waiting for those who leave', () => {
     const play = stepping(3);
-    play.tell({ kind: 'scale', replicas: 2 });
+    play.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual(membersOf(endStep(play, 2, [0])), [0, 1, 2], 'one who stays is still at it');
     endStep(play, 2, [1]);
     assert.deepEqual([membersOf(play), play.work('train').train.firstStep], [[0, 1], 3]);
@@ -360,8 +369,8 @@ describe('a change that can wait', () => {
 
   it('continues with the same ones when it was taken back meanwhile', () => {
     const play = stepping(2);
-    play.tell({ kind: 'scale', replicas: 1 });
-    play.tell({ kind: 'scale', replicas: 2 });
+    play.dispatch({ kind: 'scale', replicas: 1 });
+    play.dispatch({ kind: 'scale', replicas: 2 });
     endStep(play, 2);
     assert.deepEqual([membersOf(play), play.work('train').train.firstStep], [[0, 1], 3]);
     assert.equal(reasonsOf(play).at(-1), 'with the same trainers');
@@ -369,7 +378,7 @@ describe('a change that can wait', () => {
 
   it('has those who join take the state over at once', () => {
     const play = stepping(1);
-    play.tell({ kind: 'scale', replicas: 3 });
+    play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(2, 1).prepared();
     assert.deepEqual([play.kind(), play.state.openPlan?.kind], ['train', 'halt']);
     endStep(play, 2);
@@ -380,27 +389,27 @@ describe('a change that can wait', () => {
 
   it('comes with the end of the epoch, where that is sooner', () => {
     const play = stepping(2);
-    play.tell({ kind: 'scale', replicas: 1 });
-    play.answer();
+    play.dispatch({ kind: 'scale', replicas: 1 });
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play), play.state.openPlan], ['evaluate', [0, 1], null]);
-    play.answer().answer();
+    play.reportAll().reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
   it('waits for nothing once somebody is lost, or asks to leave', () => {
     const lost = stepping(3);
-    lost.tell({ kind: 'scale', replicas: 2 });
+    lost.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual([lose(lost, 0).kind(), membersOf(lost)], ['halt', [1, 2]]);
     const left = stepping(3);
-    left.tell({ kind: 'scale', replicas: 2 });
-    left.tell({ kind: 'leaving', from: incarnationOf(1), reason: 'SIGTERM' });
+    left.dispatch({ kind: 'scale', replicas: 2 });
+    left.dispatch({ kind: 'leaving', from: incarnationOf(1), reason: 'SIGTERM' });
     assert.deepEqual([left.kind(), membersOf(left)], ['halt', [0, 2]]);
   });
 
   it('is agreed on though the coordinator is replaced', () => {
     const play = stepping(2);
-    play.tell({ kind: 'scale', replicas: 1 });
-    play.tell({ kind: 'tookOver' });
+    play.dispatch({ kind: 'scale', replicas: 1 });
+    play.dispatch({ kind: 'tookOver' });
     assert.equal(play.state.openPlan?.kind, 'halt');
     assert.deepEqual(membersOf(endStep(play, 2)), [0]);
   });
@@ -409,12 +418,12 @@ describe('a change that can wait', () => {
 describe('another number of trainers', () => {
   it('takes in those who wait, and lets the highest names go', () => {
     const play = training(1);
-    play.tell({ kind: 'scale', replicas: 3 });
+    play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(play.kind(), 'train', 'nobody is there yet');
     play.join(2, 1).prepared();
-    stand(play, { 0: 1 }).answer();
+    setSteps(play, { 0: 1 }).reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1, 2]]);
-    const effects = play.tell({ kind: 'scale', replicas: 2 });
+    const effects = play.dispatch({ kind: 'scale', replicas: 2 });
     const released = effects.flatMap((effect) => (effect.kind === 'release' ? [effect] : []));
     assertMatches(
       released.map(({ to, reason }) => [to, reason]),
@@ -434,10 +443,10 @@ describe('another number of trainers', () => {
   });
 
   it('waits for the end of an evaluation', () => {
-    const play = training(2).answer();
-    play.tell({ kind: 'scale', replicas: 1 });
+    const play = training(2).reportAll();
+    play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual([play.kind(), membersOf(play)], ['evaluate', [0, 1]]);
-    play.answer().answer();
+    play.reportAll().reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
@@ -445,19 +454,19 @@ describe('another number of trainers', () => {
     const play = training(1, { trainersMax: 3 });
     const greet = (index: number): void => {
       const guest = { name: `a-guest-${index}`, isGuest: true };
-      play.tell({ kind: 'hello', hello: aHello(index, guest) });
-      play.tell({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
+      play.dispatch({ kind: 'hello', hello: aHello(index, guest) });
+      play.dispatch({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
     };
     greet(7);
     play.prepared();
     assert.deepEqual([play.kind(), membersOf(play), play.state.wanted], ['halt', [0, 7], 1]);
-    play.tell({ kind: 'scale', replicas: 2 });
+    play.dispatch({ kind: 'scale', replicas: 2 });
     play.join(1, 1);
-    stand(play, { 0: 2 }).answer().prepared();
+    setSteps(play, { 0: 2 }).reportAll().prepared();
     assert.deepEqual(membersOf(play), [0, 7], 'the guest takes the state over first');
     play.handedOver(7);
     assert.deepEqual(membersOf(play), [0, 1, 7]);
-    play.tell({ kind: 'scale', replicas: 1 });
+    play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual(membersOf(play), [0, 7]);
     greet(8);
     greet(9);

@@ -1,8 +1,8 @@
 // Reconciles membership after every decision: compares the members that should train with the current generation. If
 // they differ, training halts and resumes with the right members. Other work is reassigned to the remaining members.
 
-import { dropUnanswered } from '../checkpoints/snapshots.ts';
-import { changeText, gone, stopText } from '../membership/change-text.ts';
+import { dropPendingCheckpoints } from '../checkpoints/snapshots.ts';
+import { changeText, departingNames, stopText } from '../membership/change-text.ts';
 import {
   areAllLeaving,
   chosenMembers,
@@ -11,37 +11,38 @@ import {
   surplusMembers,
   wantedNow,
 } from '../membership/choose-members.ts';
-import { trainersUsed } from '../membership/first-pass.ts';
+import { usableTrainers } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
-import { without } from '../membership/members.ts';
+import { withoutMember } from '../membership/members.ts';
 import { isTransferredTooSlowly } from '../membership/state-transfer.ts';
-import { beginTraining, directAgain } from '../stages/progression.ts';
+import { reissueWork, startTraining } from '../stages/progression.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';
 import { isDone, isWaiting, type JobState, type Member, type Work } from '../state/state.ts';
-import { ownReady, stillGathering } from './gathering.ts';
+import { readyReplicas, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
 import { canEndStep, planHalt } from './planned-halt.ts';
 import { settlePreparation } from './preparation.ts';
-import { goBack, withoutMember } from './suspending.ts';
+import { onMemberLostAtPause, rollBackToCheckpoint } from './suspending.ts';
 
 /** Extends a decision with the necessary membership changes. `before` is the state before the decision. */
-export function settleMembers(before: JobState, decision: Decision, now: number): Decision {
+export function reconcileMembers(before: JobState, decision: Decision, now: number): Decision {
   const { state } = decision;
   if (isDone(state)) return decision;
-  const released = followedBy(decision, (given) => releaseSurplus(stopForTheLast(given), now));
+  const released = followedBy(decision, (given) => releaseSurplus(checkpointIfAllLeave(given), now));
   return followedBy(regrouped(before, released, now), settlePreparation);
 }
 
 function regrouped(before: JobState, released: Decision, now: number): Decision {
   const { phase } = released.state;
   if (phase === 'Suspended') return released;
-  const begun = phase === 'Gathering' ? followedBy(released, (given) => gathered(given, now, before.reason)) : released;
+  const begun =
+    phase === 'Gathering' ? followedBy(released, (given) => startIfReady(given, now, before.reason)) : released;
   return followedBy(begun, (given) => regroup(given, before, now));
 }
 
 /** Requests a checkpoint if all training members are leaving and no trainer can take over their state. */
-function stopForTheLast(state: JobState): JobState {
+function checkpointIfAllLeave(state: JobState): JobState {
   if (state.stopping !== null || interruptedBy(state) === null) return state;
   const chosen = chosenMembers(state);
   if (!areAllLeaving(chosen)) return state;
@@ -64,7 +65,7 @@ function releaseSurplus(state: JobState, now: number): Decision {
     if (isTraining(state, member) && canEndStep(state)) continue;
     const reason = leaving ?? surplusText(state, member);
     const revision = next.directivesIssued + 1;
-    const released = { ...without(next, member), directivesIssued: revision };
+    const released = { ...withoutMember(next, member), directivesIssued: revision };
     next = record(released, now, { kind: 'trainerLeft', trainer, pid, reason });
     effects.push({ kind: 'release', to, revision, reason });
   }
@@ -74,7 +75,7 @@ function releaseSurplus(state: JobState, now: number): Decision {
 function surplusText(state: JobState, { isGuest }: Member): string {
   const { suspended, wanted, plan } = state;
   if (suspended !== null) return 'the job is suspended';
-  if (wanted > trainersUsed(state))
+  if (wanted > usableTrainers(state))
     return `feature extraction is done, and training uses at most one trainer per shard (${plan.shards})`;
   return isGuest
     ? `the job's trainer limit is ${plan.trainersMax}`
@@ -85,7 +86,7 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   const { directive, generation } = state;
   if (!directive || !generation) return { state, effects: [] };
   const interrupted = interruptedBy(state);
-  if (!interrupted) return replace(state, directive.work as Exclude<Work, { train: unknown }>, now);
+  if (!interrupted) return reassignWork(state, directive.work as Exclude<Work, { train: unknown }>, now);
   const chosen = chosenMembers(state);
   const isToStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
   if (isGeneration(state, chosen) && !isToStop && !isTransferredTooSlowly(state)) return { state, effects: [] };
@@ -98,18 +99,18 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
 }
 
 /** Reassigns work other than training when members are missing. New trainers wait until training resumes. */
-function replace(state: JobState, work: Exclude<Work, { train: unknown }>, now: number): Decision {
+function reassignWork(state: JobState, work: Exclude<Work, { train: unknown }>, now: number): Decision {
   const left = state.members.filter((member) => isTraining(state, member));
   if (left.length === state.generation?.members.length) return { state, effects: [] };
-  if (state.stopping?.isJudged) return withoutMember(state, now);
-  if (left.length === 0) return goBack(state, now);
-  const formed = dropUnanswered(formGeneration(state, left, state.cursor.step + 1));
-  return directAgain(recordGeneration(formed, now, `without ${gone(state)}`), work);
+  if (state.stopping?.isJudged) return onMemberLostAtPause(state, now);
+  if (left.length === 0) return rollBackToCheckpoint(state, now);
+  const formed = dropPendingCheckpoints(formGeneration(state, left, state.cursor.step + 1));
+  return reissueWork(recordGeneration(formed, now, `without ${departingNames(state)}`), work);
 }
 
 /** Starts training once the trainers are ready and the stage cache lookup is done. `reason` predates the decision. */
-function gathered(state: JobState, now: number, reason: string): Decision {
-  const isComplete = ownReady(state) === wantedNow(state);
+function startIfReady(state: JobState, now: number, reason: string): Decision {
+  const isComplete = readyReplicas(state) === wantedNow(state);
   const waiting = state.reason === reason ? stillGathering(state) : state;
-  return isComplete && state.reuseKnown ? beginTraining(state, now) : { state: waiting, effects: [] };
+  return isComplete && state.reuseKnown ? startTraining(state, now) : { state: waiting, effects: [] };
 }

@@ -7,12 +7,12 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import fc from 'fast-check';
 import {
+  aCheckpointReport,
   aPlan,
   aStage,
-  aTaken,
   aTrained,
   incarnationOf,
-  Play,
+  JobDriver,
   type Script,
   sumsAfter,
 } from '../../testing/builders.ts';
@@ -21,8 +21,8 @@ import { noFeatureGain } from '../stages/feature-gain.ts';
 import { jobProgress } from '../stages/progress.ts';
 import type { CoreEvent } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';
-import { decodeSnapshot, encodeSnapshot, scheduleOf } from '../state/snapshot.ts';
-import type { JobState, Snapshot } from '../state/state.ts';
+import { decodeCheckpoint, encodeCheckpoint, scheduleOf } from '../state/snapshot.ts';
+import type { Checkpoint, JobState } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
 
 const plan = aPlan({
@@ -39,8 +39,8 @@ class Disk {
   state: JobState | null = null;
   now = 0;
 
-  keep(snapshot: Snapshot): Digest {
-    const text = encodeSnapshot(snapshot, []);
+  keep(snapshot: Checkpoint): Digest {
+    const text = encodeCheckpoint(snapshot, []);
     const digest: Digest = `sha256:${String(this.files.size + 1).padStart(64, '0')}`;
     this.files.set(digest, text);
     return digest;
@@ -48,7 +48,7 @@ class Disk {
 }
 
 /** Plays for so many events, taking a checkpoint at a step of each epoch; false when the job is done before. */
-function playFor(play: Play, disk: Disk, { events, snapshotAt }: { events: number; snapshotAt: number }): boolean {
+function playFor(play: JobDriver, disk: Disk, { events, snapshotAt }: { events: number; snapshotAt: number }): boolean {
   let left = events;
   const store = (): boolean => {
     disk.state = decodeState(encodeState(play.state));
@@ -57,12 +57,12 @@ function playFor(play: Play, disk: Disk, { events, snapshotAt }: { events: numbe
   };
   const snapshot = (step: number): boolean => {
     for (const [member, { incarnation }] of (play.state.generation?.members ?? []).entries()) {
-      const taken = aTaken(play.state, { step, member });
-      const effects = play.tell({ kind: 'snapshotTaken', from: incarnation, taken });
+      const taken = aCheckpointReport(play.state, { step, member });
+      const effects = play.dispatch({ kind: 'snapshotTaken', from: incarnation, taken });
       if (!store()) return false;
       for (const effect of effects) {
         if (effect.kind !== 'keepSnapshot') continue;
-        play.tell({ kind: 'snapshotKept', digest: disk.keep(effect.snapshot), snapshot: effect.snapshot });
+        play.dispatch({ kind: 'snapshotKept', digest: disk.keep(effect.snapshot), snapshot: effect.snapshot });
         if (!store()) return false;
       }
     }
@@ -76,7 +76,7 @@ function playFor(play: Play, disk: Disk, { events, snapshotAt }: { events: numbe
       if (firstStep <= lastStep && !snapshot(lastStep)) return false;
     }
     for (const [from, report] of play.reports(script)) {
-      play.tell({ kind: 'report', from, report });
+      play.dispatch({ kind: 'report', from, report });
       if (!store()) return false;
     }
   }
@@ -86,20 +86,20 @@ function playFor(play: Play, disk: Disk, { events, snapshotAt }: { events: numbe
 /** An hour, in milliseconds. */
 const stoodStill = 3_600_000;
 
-function resume(disk: Disk, resumedPlan: JobPlan, replicas: number): Play {
+function resume(disk: Disk, resumedPlan: JobPlan, replicas: number): JobDriver {
   const stored = disk.state;
   assert.ok(stored);
   const [point] = stored.restorePoints;
   const text = point && disk.files.get(point.digest);
-  const play = new Play(resumedPlan);
+  const play = new JobDriver(resumedPlan);
   play.state = { ...stored, term: stored.term + 1 };
   play.now = disk.now + stoodStill;
-  play.tell({
+  play.dispatch({
     kind: 'resumed',
     plan: resumedPlan,
     isSameReign: false,
     runToken: String(play.state.term).padStart(16, '0'),
-    snapshot: text ? decodeSnapshot(text, 'test').snapshot : null,
+    snapshot: text ? decodeCheckpoint(text, 'test').snapshot : null,
     restorePoints: stored.restorePoints,
     badSamples: [],
     damaged: [],
@@ -108,7 +108,7 @@ function resume(disk: Disk, resumedPlan: JobPlan, replicas: number): Play {
 }
 
 /** All that the result is made of; no times, no names. */
-function outcomeOf({ state }: Play) {
+function outcomeOf({ state }: JobDriver) {
   const stages = state.stages.map(({ stage, key, ended, firstStep, steps, epochsDone, epochs, best }) => {
     const figures = epochs.map(({ epoch, steps: taken, loss, accuracy, validation }) => [
       epoch,
@@ -125,7 +125,7 @@ function outcomeOf({ state }: Play) {
 
 describe('a job that was stopped', () => {
   it('anywhere, once or twice, comes to the same result', () => {
-    const whole = new Play(plan).gather(2);
+    const whole = new JobDriver(plan).gather(2);
     playFor(whole, new Disk(), { events: Number.POSITIVE_INFINITY, snapshotAt: 2 });
     const expected = outcomeOf(whole);
     const stops = fc.array(
@@ -138,7 +138,7 @@ describe('a job that was stopped', () => {
     fc.assert(
       fc.property(stops, fc.integer({ min: 0, max: 4 }), (all, snapshotAt) => {
         const disk = new Disk();
-        let play = new Play(plan).gather(2);
+        let play = new JobDriver(plan).gather(2);
         disk.state = decodeState(encodeState(play.state));
         for (const { events, replicas } of all) {
           if (playFor(play, disk, { events, snapshotAt })) break;
@@ -158,12 +158,12 @@ describe('a job that was stopped', () => {
 
   it('continues in the middle of its epoch, with the sums up to there, and reports what is done again', () => {
     const disk = new Disk();
-    const play = new Play(plan).gather(2);
+    const play = new JobDriver(plan).gather(2);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
     disk.state = { ...(disk.state as JobState), reachedStep: 4 };
     const resumed = resume(disk, plan, 2);
     const { firstStep, lastStep, epochFirstStep, soFar, restoreDigest, resetOptimizer } = resumed.work('train').train;
-    const taken = aTaken(resumed.state, { step: 3, member: 0 });
+    const taken = aCheckpointReport(resumed.state, { step: 3, member: 0 });
     assert.deepEqual(
       { firstStep, lastStep, epochFirstStep, soFar, restoreDigest, resetOptimizer },
       {
@@ -186,7 +186,7 @@ describe('a job that was stopped', () => {
       { events: 4, searches: false },
     ]) {
       const disk = new Disk();
-      playFor(new Play(plan).gather(2), disk, { events, snapshotAt: 2 });
+      playFor(new JobDriver(plan).gather(2), disk, { events, snapshotAt: 2 });
       const resumed = resume(disk, plan, 2);
       assert.equal(
         resumed.effects.some(({ kind }) => kind === 'findStages'),
@@ -198,10 +198,10 @@ describe('a job that was stopped', () => {
   it('waits for another when a trainer is lost before training continues, even if nothing was stored', () => {
     for (const events of [1, 4]) {
       const disk = new Disk();
-      playFor(new Play(plan).gather(2), disk, { events, snapshotAt: 2 });
+      playFor(new JobDriver(plan).gather(2), disk, { events, snapshotAt: 2 });
       const resumed = resume(disk, { ...plan, replicas: 3 }, 2);
       const { incarnation = '' } = resumed.state.members[0] ?? {};
-      resumed.tell({ kind: 'lost', from: incarnation, reason: 'gone' });
+      resumed.dispatch({ kind: 'lost', from: incarnation, reason: 'gone' });
       assert.deepEqual([resumed.state.phase, resumed.state.reason], ['Gathering', '1 of 3 trainers ready']);
       resumed.join(2, 50);
       assert.equal(resumed.kind(), 'train');
@@ -210,11 +210,11 @@ describe('a job that was stopped', () => {
 
   it('excludes the downtime from its durations', () => {
     const disk = new Disk();
-    const play = new Play(plan).gather(2);
+    const play = new JobDriver(plan).gather(2);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
     const resumed = resume(disk, plan, 2);
     resumed.now += 50_000;
-    resumed.answer(script);
+    resumed.reportAll(script);
     const { startedAt, epochs } = resumed.state.stages[0] ?? { startedAt: 0, epochs: [] };
     const seconds = epochs[0]?.trainSeconds ?? 0;
     assert.ok(seconds > 50 && seconds < 100, `${seconds} s: what passes while it trains counts, and nothing else`);
@@ -223,7 +223,7 @@ describe('a job that was stopped', () => {
 
   it('leaves that time out of the time that is left, also while it waits for trainers', () => {
     const disk = new Disk();
-    playFor(new Play(plan).gather(2), disk, { events: 16, snapshotAt: 2 });
+    playFor(new JobDriver(plan).gather(2), disk, { events: 16, snapshotAt: 2 });
     const waiting = resume(disk, plan, 0);
     const { remainingSeconds } = jobProgress(waiting.state, [], waiting.now);
     assert.equal(waiting.state.phase, 'Gathering');
@@ -232,39 +232,43 @@ describe('a job that was stopped', () => {
 
   it('ignores members and reports from before the stop', () => {
     const disk = new Disk();
-    const play = new Play(plan).gather(2);
+    const play = new JobDriver(plan).gather(2);
     const [[from, report] = ['', undefined]] = play.reports(script);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
     const resumed = resume(disk, plan, 1);
     assert.ok(report);
     const { state } = resumed;
-    resumed.tell({ kind: 'report', from, report: { ...report, trained: aTrained(5) } });
-    resumed.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken: aTaken(state, { step: 5, member: 0 }) });
+    resumed.dispatch({ kind: 'report', from, report: { ...report, trained: aTrained(5) } });
+    resumed.dispatch({
+      kind: 'snapshotTaken',
+      from: incarnationOf(0),
+      taken: aCheckpointReport(state, { step: 5, member: 0 }),
+    });
     assert.deepEqual({ ...resumed.state, pending: null }, { ...state, pending: null });
     assert.deepEqual(resumed.state.pending.snapshots, []);
   });
 });
 
 describe('a job that is resumed', () => {
-  function takeUp(play: Play, read: Partial<Extract<CoreEvent, { kind: 'resumed' }>> = {}): Play {
+  function takeUp(play: JobDriver, read: Partial<Extract<CoreEvent, { kind: 'resumed' }>> = {}): JobDriver {
     const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
     const { plan: same, runToken } = play.state;
-    play.tell({ kind: 'resumed', plan: same, runToken, isSameReign: false, ...nothing, ...read });
+    play.dispatch({ kind: 'resumed', plan: same, runToken, isSameReign: false, ...nothing, ...read });
     return play;
   }
 
   it('adds up the steps that are done again, each time from the furthest that a trainer had reached', () => {
     const play = training(1);
-    for (const step of [3, 1]) play.tell({ kind: 'reached', step });
-    takeUp(play).tell({ kind: 'reached', step: 2 });
+    for (const step of [3, 1]) play.dispatch({ kind: 'reached', step });
+    takeUp(play).dispatch({ kind: 'reached', step: 2 });
     assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
   });
 
   it('after it ended keeps its identity and counters, deletes nothing, and resets the rest', () => {
-    const play = training(1).answer().answer().answer();
-    play.tell({ kind: 'snapshotDue' });
-    play.tell({ kind: 'scale', replicas: 3 });
-    play.tell({ kind: 'cancel', reason: 'enough' });
+    const play = training(1).reportAll().reportAll().reportAll();
+    play.dispatch({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'scale', replicas: 3 });
+    play.dispatch({ kind: 'cancel', reason: 'enough' });
     const kept = { write: 7, featureGain: { ...noFeatureGain, computed: 5 } };
     const { uid, reign, engine, generation, eventSequence } = play.state;
     play.state = { ...play.state, ...kept, term: 2 };
@@ -280,12 +284,12 @@ describe('a job that is resumed', () => {
 
   it('by the same coordinator wants as many trainers as its user has asked for since', () => {
     const play = training(1);
-    play.tell({ kind: 'scale', replicas: 3 });
+    play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(takeUp(play, { isSameReign: true }).state.reason, '1 of 3 trainers ready');
   });
 
   it('before any trainer was ready looks for no stages, and logs no damage', () => {
-    const play = takeUp(new Play(plan).gather(0));
+    const play = takeUp(new JobDriver(plan).gather(0));
     assert.deepEqual([play.effects, logged(play, 'jobResumed').map((entry) => 'damaged' in entry)], [[], [false]]);
   });
 
@@ -297,11 +301,11 @@ describe('a job that is resumed', () => {
     const restorePoints = [{ digest: state.digest, stage: 0, epoch: 0, step: 2, states: [] }];
     play.now += stoodStill;
     assert.equal(takeUp(play, { snapshot, restorePoints }).state.reachedStep, 2);
-    assert.equal(play.join(1, 5).answer().state.stages[0]?.epochs[0]?.trainSeconds, 30 + 1);
+    assert.equal(play.join(1, 5).reportAll().state.stages[0]?.epochs[0]?.trainSeconds, 30 + 1);
   });
 
   it('makes no first pass a second time', () => {
-    const play = training(1, { artifacts: { ...plan.artifacts, sharedFolder: '/features' } }).answer();
+    const play = training(1, { artifacts: { ...plan.artifacts, sharedFolder: '/features' } }).reportAll();
     assert.equal(takeUp(play).join(1, 5).kind(), 'train');
   });
 
@@ -318,8 +322,8 @@ describe('a job that is resumed', () => {
   });
 
   it("logs its position, its stages' results and the corrupt checkpoints", () => {
-    const play = new Play(plan).gather(2);
-    while (play.state.cursor.stage === 0) play.answer(script);
+    const play = new JobDriver(plan).gather(2);
+    while (play.state.cursor.stage === 0) play.reportAll(script);
     const state = { digest: 'sha256:state', bytes: 10 } as const;
     const schedule = scheduleOf(play.state);
     const snapshot = {

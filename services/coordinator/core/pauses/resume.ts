@@ -10,7 +10,7 @@ import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';
 import { nothingPending } from '../state/pending.ts';
-import type { SeenSamples, Snapshot } from '../state/state.ts';
+import type { Checkpoint, SeenBadSamples } from '../state/state.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
 import { stillGathering } from './gathering.ts';
 
@@ -26,7 +26,7 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
   const { term, write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox, featureGain } = state;
   // A new run token means that the user has resumed the run.
   const isStillSuspended = state.suspended !== null && runToken === state.runToken;
-  const taken: JobState = {
+  const restored: JobState = {
     ...fresh,
     ...{ write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
@@ -46,33 +46,33 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
     },
     ...(snapshot && positionOf(snapshot)),
   };
-  const search: Effect[] = engine !== null && !taken.reuseKnown ? [{ kind: 'findStages' }] : [];
+  const search: Effect[] = engine !== null && !restored.reuseKnown ? [{ kind: 'findStages' }] : [];
   // A suspended job logs its resumption only when the user resumes it.
-  if (taken.suspended !== null) return { state: { ...taken, reason: state.reason }, effects: search };
-  const told = record(taken, now, {
+  if (restored.suspended !== null) return { state: { ...restored, reason: state.reason }, effects: search };
+  const logged = record(restored, now, {
     kind: 'jobResumed',
     term,
-    trainers: wantedNow(taken),
+    trainers: wantedNow(restored),
     stepsRedone,
-    stages: stagesOf(taken),
+    stages: stagesOf(restored),
     stagesTotal: plan.stages.length,
-    stage: taken.cursor.stage,
-    epoch: taken.cursor.epoch,
-    epochInStage: taken.cursor.epochInStage,
-    step: taken.cursor.step,
+    stage: restored.cursor.stage,
+    epoch: restored.cursor.epoch,
+    epochInStage: restored.cursor.epochInStage,
+    step: restored.cursor.step,
     ...(damaged.length > 0 && { damaged }),
   });
-  return { state: stillGathering(told), effects: search };
+  return { state: stillGathering(logged), effects: search };
 }
 
 /** The checkpoint's schedule, advanced to the checkpoint's step. */
-function positionOf({ schedule, step }: Snapshot): Partial<JobState> {
+function positionOf({ schedule, step }: Checkpoint): Partial<JobState> {
   const { cursor, ...rest } = schedule;
   return { ...rest, cursor: { ...cursor, step }, reuseKnown: true };
 }
 
 /** The number of unreadable samples per split, and the first few of them. */
-function badSamplesOf(samples: SeenSamples): JobState['badSamples'] {
+function badSamplesOf(samples: SeenBadSamples): JobState['badSamples'] {
   const counts: Partial<Record<SetName, number>> = {};
   const listed: JobState['badSamples']['listed'][number][] = [];
   for (const { split, id, reason } of samples) {

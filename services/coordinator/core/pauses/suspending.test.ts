@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aPlan, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
+import { aCheckpointReport, aPlan, incarnationOf, JobDriver, stateAfter, sumsAfter } from '../../testing/builders.ts';
 import { assertIgnored, training } from '../../testing/moves.ts';
 import type { JobState } from '../state/state.ts';
 import { resumeProblem, suspendProblem } from './suspending.ts';
@@ -10,37 +10,37 @@ import { resumeProblem, suspendProblem } from './suspending.ts';
 const file = `sha256:${'9'.repeat(64)}` as Digest;
 
 /** Every member reports halting after `step`, and one stores the state. */
-function storeAt(play: Play, step: number): void {
+function storeAt(play: JobDriver, step: number): void {
   for (const { incarnation } of play.state.generation?.members ?? []) {
-    play.places.set(incarnation, { appliedStep: step, sums: sumsAfter(step) });
+    play.positions.set(incarnation, { appliedStep: step, sums: sumsAfter(step) });
   }
   assert.equal(play.kind(), 'halt');
-  play.answer();
+  play.reportAll();
   assert.equal(play.kind(), 'storeHalted');
-  play.answer();
+  play.reportAll();
   const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
   assert.ok(keep?.kind === 'keepSnapshot');
-  play.tell({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
+  play.dispatch({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
 }
 
 /** Notifies the core that the newest checkpoint has been read. */
-function takeUp(play: Play): void {
+function takeUp(play: JobDriver): void {
   assert.equal(play.effects.filter(({ kind }) => kind === 'takeUp').length, 1);
   const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
   const snapshot = keep?.kind === 'keepSnapshot' ? keep.snapshot : null;
   const { plan, runToken, restorePoints } = play.state;
   const read = { snapshot, restorePoints, badSamples: [], damaged: [] };
-  play.tell({ kind: 'resumed', plan, runToken, isSameReign: true, ...read });
+  play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...read });
 }
 
-function released(play: Play): string[] {
+function released(play: JobDriver): string[] {
   return play.effects.flatMap((effect) => (effect.kind === 'release' ? [effect.to] : []));
 }
 
 describe('a job that is suspended', () => {
   it('saves a checkpoint, releases its trainers and resumes with others', () => {
     const play = training(2);
-    play.tell({ kind: 'suspend', reason: 'for the night' });
+    play.dispatch({ kind: 'suspend', reason: 'for the night' });
     storeAt(play, 2);
     assert.deepEqual([play.state.phase, play.state.reason, play.kind()], ['Suspended', 'for the night', undefined]);
     assert.deepEqual(released(play), [incarnationOf(0), incarnationOf(1)]);
@@ -48,11 +48,11 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.reason], ['Suspended', 'for the night']);
     play.join(1, 7);
     assert.deepEqual(play.state.members, [], 'nobody is kept meanwhile');
-    play.tell({ kind: 'resume' });
+    play.dispatch({ kind: 'resume' });
     play.join(2, 3);
     const { train } = play.work('train');
     assert.deepEqual([train.firstStep, train.restoreDigest, train.soFar], [3, stateAfter(2), sumsAfter(2)]);
-    play.playOn();
+    play.runToEnd();
     assert.equal(play.state.phase, 'Exporting');
   });
 
@@ -62,20 +62,20 @@ describe('a job that is suspended', () => {
   ] as const) {
     it(what, () => {
       const play = training(1);
-      play.tell({ kind: 'suspend', reason: 'for the night' });
+      play.dispatch({ kind: 'suspend', reason: 'for the night' });
       storeAt(play, 2);
       const { plan, runToken } = play.state;
       const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
-      play.tell({ kind: 'resumed', plan, runToken: token ?? runToken, isSameReign: false, ...nothing });
+      play.dispatch({ kind: 'resumed', plan, runToken: token ?? runToken, isSameReign: false, ...nothing });
       assert.equal(play.state.phase, phase);
     });
   }
 
   it('starts nothing before it is known where to continue, when it is resumed at once', () => {
     const play = training(1);
-    play.tell({ kind: 'suspend', reason: '' });
+    play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 3);
-    play.tell({ kind: 'resume' });
+    play.dispatch({ kind: 'resume' });
     play.join(1, 5);
     assert.deepEqual([play.state.phase, play.kind()], ['Gathering', undefined]);
     takeUp(play);
@@ -83,54 +83,54 @@ describe('a job that is suspended', () => {
   });
 
   it('suspends immediately before training, and while the newest checkpoint is being evaluated', () => {
-    const play = new Play(aPlan({ replicas: 1 }));
-    play.tell({ kind: 'started' });
-    play.tell({ kind: 'suspend', reason: 'later' });
+    const play = new JobDriver(aPlan({ replicas: 1 }));
+    play.dispatch({ kind: 'started' });
+    play.dispatch({ kind: 'suspend', reason: 'later' });
     play.join(1);
     assert.deepEqual([play.state.phase, play.state.members], ['Suspended', []]);
-    play.tell({ kind: 'resume' });
+    play.dispatch({ kind: 'resume' });
     play.join(1, 1);
     assert.equal(play.kind(), 'train');
   });
 
   it('loses no step when an older checkpoint is stored while training halts', () => {
     const play = training(2);
-    const answers = [0, 1].map((member) => aTaken(play.state, { step: 2, member }));
-    for (const [i, taken] of answers.entries()) play.tell({ kind: 'snapshotTaken', from: incarnationOf(i), taken });
+    const answers = [0, 1].map((member) => aCheckpointReport(play.state, { step: 2, member }));
+    for (const [i, taken] of answers.entries()) play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken });
     const [older] = play.state.pending.writing;
     assert.ok(older);
-    play.tell({ kind: 'suspend', reason: '' });
-    play.tell({ kind: 'snapshotKept', digest: file, snapshot: older });
+    play.dispatch({ kind: 'suspend', reason: '' });
+    play.dispatch({ kind: 'snapshotKept', digest: file, snapshot: older });
     assert.equal(play.state.phase, 'Training');
     storeAt(play, 3);
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
   it('reads no checkpoint before training, and keeps the reason that was given first', () => {
-    const play = new Play(aPlan()).gather(0);
-    assert.deepEqual(play.tell({ kind: 'suspend', reason: 'for the night' }), []);
+    const play = new JobDriver(aPlan()).gather(0);
+    assert.deepEqual(play.dispatch({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
   });
 
   it('is neither resumed before, nor suspended when it is about to end', () => {
     const play = training(1);
     assertIgnored(play, { kind: 'resume' });
-    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     assertIgnored(play, { kind: 'suspend', reason: 'too late' });
   });
 
   it('can be cancelled without further training', () => {
     const play = training(1);
-    play.tell({ kind: 'suspend', reason: '' });
+    play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 2);
-    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 2]);
   });
 
   it('ends where the end is asked for while its state is stored', () => {
     const play = training(1);
-    play.tell({ kind: 'suspend', reason: '' });
-    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'suspend', reason: '' });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     assert.equal(play.state.phase, 'Training');
     storeAt(play, 2);
     assert.equal(play.state.phase, 'Cancelled');
@@ -147,15 +147,15 @@ describe('a job that is suspended', () => {
   };
   for (const [what, [changes, suspend, resume]] of Object.entries(cases)) {
     it(`cannot be asked for what makes no sense: ${what}`, () => {
-      const state = { ...new Play(aPlan()).state, ...changes };
+      const state = { ...new JobDriver(aPlan()).state, ...changes };
       assertMatches([suspendProblem(state), resumeProblem(state)], [suspend, resume]);
     });
   }
 });
 
 describe('a trainer that asks to leave', () => {
-  const leave = (play: Play, index: number): void => {
-    play.tell({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
+  const leave = (play: JobDriver, index: number): void => {
+    play.dispatch({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
   };
 
   it('is released, and the others halt to continue without it', () => {
@@ -170,11 +170,11 @@ describe('a trainer that asks to leave', () => {
   });
 
   it('ends an evaluation first', () => {
-    const play = training(2).answer();
+    const play = training(2).reportAll();
     assert.equal(play.kind(), 'evaluate');
     leave(play, 0);
     assert.deepEqual(released(play), []);
-    while (play.kind() !== 'halt') play.answer();
+    while (play.kind() !== 'halt') play.reportAll();
     assert.deepEqual(released(play), [incarnationOf(0)]);
   });
 
@@ -194,32 +194,32 @@ describe('a trainer that asks to leave', () => {
       [1, 'trainer-0 is leaving'],
       [2, 'trainer-0, trainer-1 are leaving'],
     ] as const) {
-      const play = training(trainers).answer();
+      const play = training(trainers).reportAll();
       for (let index = 0; index < trainers; index++) leave(play, index);
-      assert.match(play.answer().answer().state.reason, new RegExp(`because ${who},`));
+      assert.match(play.reportAll().reportAll().state.reason, new RegExp(`because ${who},`));
     }
   });
 
   it('hands its state over first where it is the only one that holds it', () => {
-    const play = new Play(aPlan({ replicas: 2 })).gather(2);
-    play.tell({ kind: 'lost', from: incarnationOf(1), reason: 'gone' });
-    play.places.set(incarnationOf(0), { appliedStep: 2, sums: sumsAfter(2) });
+    const play = new JobDriver(aPlan({ replicas: 2 })).gather(2);
+    play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'gone' });
+    play.positions.set(incarnationOf(0), { appliedStep: 2, sums: sumsAfter(2) });
     play.join(1, 5);
     assert.equal(play.kind(), 'halt');
     leave(play, 0);
-    play.answer();
+    play.reportAll();
     assert.deepEqual([play.kind(), released(play)], ['train', []]);
     play.handedOver(5);
     assert.deepEqual([play.kind(), released(play)], ['halt', [incarnationOf(0)]]);
-    play.places.set(incarnationOf(5), { appliedStep: 2, sums: sumsAfter(2) });
-    play.answer();
+    play.positions.set(incarnationOf(5), { appliedStep: 2, sums: sumsAfter(2) });
+    play.reportAll();
     const { train } = play.work('train');
     assert.deepEqual([train.firstStep, train.soFar, train.restoring], [3, sumsAfter(2), []]);
   });
 
   it('before training is released at once', () => {
-    const play = new Play(aPlan({ replicas: 2 }));
-    play.tell({ kind: 'started' });
+    const play = new JobDriver(aPlan({ replicas: 2 }));
+    play.dispatch({ kind: 'started' });
     play.join(1);
     leave(play, 0);
     assert.deepEqual([released(play), play.state.members], [[incarnationOf(0)], []]);

@@ -2,7 +2,7 @@
 // with the trainers available then. A job that has lost all trainers waits the same way until new ones join.
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
-import { dropUnanswered } from '../checkpoints/snapshots.ts';
+import { dropPendingCheckpoints } from '../checkpoints/snapshots.ts';
 import { isNothingToStore } from '../checkpoints/stopping.ts';
 import { cancel } from '../membership/failing.ts';
 import { record } from '../state/event-log.ts';
@@ -32,7 +32,7 @@ export function onSuspend(
   if (suspendProblem(state) !== null || state.suspended !== null) return { state, effects: [] };
   // Either training has not started, or the checkpoint to resume from is being read and is already up to date.
   if (state.directive === null) return { state: suspended(state, now, reason), effects: [] };
-  if (isNothingToStore(state)) return letGo(suspended(state, now, reason));
+  if (isNothingToStore(state)) return reloadCheckpoint(suspended(state, now, reason));
   return { state: { ...state, stopping: { reason, next: 'suspend' }, reason: 'saving a checkpoint' }, effects: [] };
 }
 
@@ -44,14 +44,14 @@ export function onUnsuspend(state: JobState, now: number): Decision {
 }
 
 /** Performs the action that training was halted for, once the state is stored or no member holds it. */
-export function onStoodStill(state: JobState, now: number): Decision {
+export function onTrainingStopped(state: JobState, now: number): Decision {
   const { stopping } = state;
   invariant(stopping !== null, 'stopped training must have a pending action');
   switch (stopping.next) {
     case 'end':
       return cancel(state, now, stopping.reason);
     case 'suspend':
-      return letGo(suspended(state, now, stopping.reason));
+      return reloadCheckpoint(suspended(state, now, stopping.reason));
     case 'wait':
       return waitForTrainers(state, now, stopping.reason);
     default:
@@ -60,8 +60,8 @@ export function onStoodStill(state: JobState, now: number): Decision {
 }
 
 /** Rolls back to the newest checkpoint because no member holds the state. */
-export function goBack(state: JobState, now: number): Decision {
-  if (state.stopping !== null) return onStoodStill(state, now);
+export function rollBackToCheckpoint(state: JobState, now: number): Decision {
+  if (state.stopping !== null) return onTrainingStopped(state, now);
   return waitForTrainers(state, now, 'all trainers with the current weights are gone; restoring the latest checkpoint');
 }
 
@@ -73,17 +73,20 @@ function suspended(state: JobState, now: number, reason: string): JobState {
 
 function waitForTrainers(state: JobState, now: number, reason: string): Decision {
   const paused = record(state, now, { kind: 'trainingPaused', reason, step: state.cursor.step });
-  return letGo({ ...paused, phase: 'Gathering', reason, stopping: null });
+  return reloadCheckpoint({ ...paused, phase: 'Gathering', reason, stopping: null });
 }
 
 /** Abandons the trainers' state and requests the newest checkpoint. No work starts until it has been read. */
-function letGo(state: JobState): Decision {
-  return { state: { ...dropUnanswered(state), directive: null, reuseKnown: false }, effects: [{ kind: 'takeUp' }] };
+function reloadCheckpoint(state: JobState): Decision {
+  return {
+    state: { ...dropPendingCheckpoints(state), directive: null, reuseKnown: false },
+    effects: [{ kind: 'takeUp' }],
+  };
 }
 
 /** Handles a lost member after an evaluated epoch: waits if the checkpoint is being stored, and otherwise skips it. */
-export function withoutMember(state: JobState, now: number): Decision {
-  return isBeingStored(state) ? { state, effects: [] } : goBack(state, now);
+export function onMemberLostAtPause(state: JobState, now: number): Decision {
+  return isBeingStored(state) ? { state, effects: [] } : rollBackToCheckpoint(state, now);
 }
 
 function isBeingStored({ pending, cursor }: JobState): boolean {
@@ -101,6 +104,6 @@ export function pauseHere(state: JobState, now: number): Decision {
   // The epoch's schedule is lost after a membership change or failover. The run then resumes from an earlier
   // checkpoint.
   const isComing = pending.schedules.length > 0 || isBeingStored(state);
-  if (isStored || !isComing) return onStoodStill(stopped, now);
+  if (isStored || !isComing) return onTrainingStopped(stopped, now);
   return { state: { ...stopped, reason: 'saving a checkpoint' }, effects: [] };
 }

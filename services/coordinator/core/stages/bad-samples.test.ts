@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPlan, incarnationOf, Play } from '../../testing/builders.ts';
+import { aPlan, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { assertIgnored, logged, training } from '../../testing/moves.ts';
 import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
@@ -8,10 +8,10 @@ const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });
 
 it('counts all bad samples, and lists as many as fit into the stored state, however long their ids are', () => {
   const plan = aPlan({ maxBadSamples: 1, samples: { train: 1000, validation: 20, test: 20 } });
-  const play = new Play(plan).gather(2);
+  const play = new JobDriver(plan).gather(2);
   const samples = Array.from({ length: 500 }, (_, i) => bad(`${'folder/'.repeat(500)}${i}.png`));
   for (let i = 0; i < 10; i++) {
-    play.tell({ kind: 'badSamples', from: incarnationOf(0), samples: samples.slice(i * 50, (i + 1) * 50) });
+    play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: samples.slice(i * 50, (i + 1) * 50) });
   }
   const { counts, listed } = play.state.badSamples;
   assert.equal(counts.train, 500);
@@ -23,9 +23,9 @@ it('counts all bad samples, and lists as many as fit into the stored state, howe
 });
 
 it('ends a job over its limit with a message of bounded length', () => {
-  const play = new Play(aPlan()).gather(2);
+  const play = new JobDriver(aPlan()).gather(2);
   const samples = Array.from({ length: 30 }, (_, i) => bad(`${'x'.repeat(4000)}${i}`));
-  play.tell({ kind: 'badSamples', from: incarnationOf(0), samples });
+  play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples });
   assert.equal(play.state.failure?.code, 'TooManyBadSamples');
   assert.ok((play.state.failure?.message.length ?? 0) < 70_000);
   assert.ok(encodeState(play.state).length < stateBytesMax);
@@ -34,7 +34,7 @@ it('ends a job over its limit with a message of bounded length', () => {
 it('names the first 20 of the split that exceeds its limit, and counts the others', () => {
   const play = training(2, { maxBadSamples: 0.2 });
   const ids = Array.from({ length: 23 }, (_, i) => `${i}.png`);
-  play.tell({
+  play.dispatch({
     kind: 'badSamples',
     from: incarnationOf(0),
     samples: [{ ...bad('t.png'), split: 'test' }, ...ids.map(bad)],
@@ -48,21 +48,25 @@ it('names the first 20 of the split that exceeds its limit, and counts the other
 
 it('keeps the beginning of a long reason', () => {
   const play = training(2);
-  play.tell({ kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad('a.png'), reason: 'x'.repeat(201) }] });
+  play.dispatch({
+    kind: 'badSamples',
+    from: incarnationOf(0),
+    samples: [{ ...bad('a.png'), reason: 'x'.repeat(201) }],
+  });
   assert.deepEqual(play.state.badSamples.listed, [{ ...bad('a.png'), reason: 'x'.repeat(200) }]);
 });
 
 it('ignores samples of an unknown split, and all samples after the job ends', () => {
   const play = training(2);
   assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad('a.png'), split: 'other' }] });
-  play.tell({ kind: 'cancel', reason: 'enough' });
+  play.dispatch({ kind: 'cancel', reason: 'enough' });
   assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [bad('a.png')] });
 });
 
 it('prints the limit without floating-point error', () => {
   const play = training(2, { maxBadSamples: 0.07 });
   const samples = ['a', 'b'].map((id) => ({ ...bad(id), split: 'test' }));
-  play.tell({ kind: 'badSamples', from: incarnationOf(0), samples });
+  play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples });
   const message = '2 of 20 test samples are unreadable; data.maxBadSamples allows 7 %:\n  a: cut short\n  b: cut short';
   assert.equal(play.state.failure?.message, message);
 });
@@ -72,7 +76,7 @@ it('names samples in an event up to 12 KiB of ids and reasons, and counts only t
   const play = training(2, { maxBadSamples: 1 });
   const samples = [sample, sample, sample];
   for (const some of [samples, [...samples, bad('')]])
-    play.tell({ kind: 'badSamples', from: incarnationOf(0), samples: some });
+    play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: some });
   assert.deepEqual(logged(play, 'badSamples'), [
     { kind: 'badSamples', samples },
     { kind: 'badSamples', samples, more: 1 },

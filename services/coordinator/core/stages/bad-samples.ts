@@ -19,7 +19,7 @@ const reasonCharactersMax = 200;
 /** Counts unreadable samples, which the caller passes once each. */
 export function countBadSamples(state: JobState, now: number, samples: BadSamples__Output['samples']): Decision {
   const known = samples.flatMap(({ split, id, reason }) =>
-    isSet(split) ? [{ split, id, reason: reason.slice(0, reasonCharactersMax) }] : [],
+    isSplit(split) ? [{ split, id, reason: reason.slice(0, reasonCharactersMax) }] : [],
   );
   if (known.length === 0 || isTerminal(state)) return { state, effects: [] };
   const counts = { ...state.badSamples.counts };
@@ -62,6 +62,6 @@ function overLimit({ plan, badSamples }: JobState, split: SetName): string {
   ].join('\n');
 }
 
-function isSet(text: string): text is SetName {
+function isSplit(text: string): text is SetName {
   return (setNames as readonly string[]).includes(text);
 }

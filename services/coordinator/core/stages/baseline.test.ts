@@ -3,26 +3,26 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { directiveMessage } from '../membership/directive.ts';
 
 const prompts = [[1, 2], [3], [4, 5, 6]];
 const plan = aPlan({ replicas: 2, stages: [aStage({ steps: 4 })], prompts });
 
 /** Trainers write their number, the prompt's and whether anything is trained. */
-function writing(play: Play): Play {
+function writing(play: JobDriver): JobDriver {
   const isTrained = play.state.stages.length > 0 ? 1 : 0;
   for (const [self, [from, report]] of [...play.reports([9])].entries()) {
     const own = prompts.flatMap((_, prompt) =>
       prompt % 2 === self ? [{ prompt, tokens: [self, prompt, isTrained] }] : [],
     );
-    play.tell({ kind: 'report', from, report: { ...report, completions: own } as Report__Output });
+    play.dispatch({ kind: 'report', from, report: { ...report, completions: own } as Report__Output });
   }
   return play;
 }
 
 it('is tested before the first stage, on the weights of the source', () => {
-  const play = new Play(plan).gather(2);
+  const play = new JobDriver(plan).gather(2);
   const { split, restoreDigest } = play.work('evaluate');
   assert.deepEqual([split, restoreDigest, play.state.stages.length], ['test', 'source', 0]);
   assert.deepEqual(directiveMessage(play.state)?.evaluate?.prompts, prompts.map((tokens) => ({ tokens }))); // biome-ignore format: one line
@@ -34,8 +34,8 @@ it('is tested before the first stage, on the weights of the source', () => {
 });
 
 it('completes each prompt once before and once after training, on any member', () => {
-  const play = writing(new Play(plan).gather(2));
-  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.answer();
+  const play = writing(new JobDriver(plan).gather(2));
+  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
   writing(play);
   assert.deepEqual(play.state.baseline?.completions, [[0, 0, 0], [1, 1, 0], [0, 2, 0]]); // biome-ignore format: one line
   assert.deepEqual(play.state.test?.completions, [[0, 0, 1], [1, 1, 1], [0, 2, 1]]); // biome-ignore format: one line
@@ -43,10 +43,10 @@ it('completes each prompt once before and once after training, on any member', (
 });
 
 it('is tested before the stages that others have trained are taken over', () => {
-  const first = writing(new Play(plan).gather(2)).playOn();
-  const again = new Play(plan, first.kept()).gather(2);
+  const first = writing(new JobDriver(plan).gather(2)).runToEnd();
+  const again = new JobDriver(plan, first.cachedStages()).gather(2);
   assert.equal(again.work('evaluate').restoreDigest, 'source');
   assert.equal(writing(again).work('evaluate').split, 'test');
   assert.notEqual(again.work('evaluate').restoreDigest, 'source');
-  assert.equal(again.answer().kind(), 'finish');
+  assert.equal(again.reportAll().kind(), 'finish');
 });

@@ -1,11 +1,11 @@
 // Feature cache statistics, summed over members and directives. Only the report uses them. No decision may depend on
 // them, because timings and cache contents differ between runs.
 
-import type { FeatureGain, LevelChoice } from '@thaw/common/results/report.ts';
+import type { FeatureCacheReport, LevelChoice } from '@thaw/common/results/report.ts';
 import type { FeatureChoice__Output } from '@thaw/proto/gen/thaw/v1/FeatureChoice.ts';
 import type { FeatureWork__Output } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
 
-export const noFeatureGain: FeatureGain = {
+export const noFeatureGain: FeatureCacheReport = {
   computed: 0,
   read: 0,
   fromMemory: 0,
@@ -20,7 +20,7 @@ export const noFeatureGain: FeatureGain = {
 };
 
 /** Adds the work of one directive. `works`: one entry for each member. */
-export function addFeatureWork(gain: FeatureGain, works: readonly FeatureWork__Output[]): FeatureGain {
+export function addFeatureWork(gain: FeatureCacheReport, works: readonly FeatureWork__Output[]): FeatureCacheReport {
   const sum = (field: Exclude<keyof FeatureWork__Output, 'choices'>): number =>
     works.reduce((total, work) => total + Number(work[field]), 0);
   return {

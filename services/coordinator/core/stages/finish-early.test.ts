@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { scheduleOf } from '../state/snapshot.ts';
-import type { Snapshot } from '../state/state.ts';
+import type { Checkpoint } from '../state/state.ts';
 
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
 const stages = [aStage(), aStage({ name: 'last-block', facts: facts('b'), steps: 40 })];
 
 /** A run that was stopped before the epoch with this number, and is resumed to be finished. */
-function finishedAfter(epochs: number): Play {
-  const play = new Play(aPlan({ replicas: 1, stages })).gather(1);
-  while (play.state.cursor.epoch < epochs) play.answer([5, 7, 8, 6]);
-  const state = { digest: facts('d'), bytes: 10 } as Snapshot['state'];
+function finishedAfter(epochs: number): JobDriver {
+  const play = new JobDriver(aPlan({ replicas: 1, stages })).gather(1);
+  while (play.state.cursor.epoch < epochs) play.reportAll([5, 7, 8, 6]);
+  const state = { digest: facts('d'), bytes: 10 } as Checkpoint['state'];
   const { step } = play.state.cursor;
   const sums = { count: 0, stepsSkipped: 0, learningRate: 0, totals: {} };
   const snapshot = { jobDigest: '', state, step, sums, schedule: scheduleOf(play.state), pauseSeconds: 0, at: 0 };
   const point = { digest: state.digest, stage: 0, epoch: 0, step, states: [] };
   const plan = { ...play.state.plan, isToFinish: true as const };
   const read = { snapshot, restorePoints: [point], badSamples: [], damaged: [] };
-  play.tell({ kind: 'resumed', plan, runToken: 'c'.repeat(16), isSameReign: false, ...read });
+  play.dispatch({ kind: 'resumed', plan, runToken: 'c'.repeat(16), isSameReign: false, ...read });
   return play.join(1, 5);
 }
 
@@ -29,10 +29,10 @@ describe('a stopped run that is finished early', () => {
     const best = play.state.stages[1]?.best;
     assert.deepEqual([test.split, test.stage, test.restoreDigest], ['test', 1, best?.stored?.digest]);
     assert.equal(best?.epoch, 2);
-    play.answer();
+    play.reportAll();
     assert.deepEqual([play.state.phase, play.state.test?.epoch], ['Exporting', 2]);
     assert.deepEqual(
-      play.kept().map(({ stageName }) => stageName),
+      play.cachedStages().map(({ stageName }) => stageName),
       ['head'],
       'a partial stage is not cached',
     );

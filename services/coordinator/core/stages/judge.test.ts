@@ -6,11 +6,11 @@ import { describe, it } from 'node:test';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
 import type { Metrics } from '@thaw/common/results/figures.ts';
-import { isLess, metricNames } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, metricNames } from '@thaw/common/results/metric-text.ts';
 import fc from 'fast-check';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { StageRecord } from '../state/state.ts';
-import { type Judgement, judgeEpoch } from './judge.ts';
+import { type Judgment, judgeEpoch } from './judge.ts';
 
 interface Verdict {
   /** The epoch whose weights are the stage's best. */
@@ -58,8 +58,8 @@ const stagePlans: fc.Arbitrary<StagePlan> = fc
   .map(aStage);
 
 /** Judgments of a stage's epochs up to the one that ends it, each with the record that the ones before have left. */
-function judged(plan: StagePlan, epochs: readonly Validation[], watched: boolean): Judgement[] {
-  const judgements: Judgement[] = [];
+function judged(plan: StagePlan, epochs: readonly Validation[], watched: boolean): Judgment[] {
+  const judgements: Judgment[] = [];
   let record = { best: null, plateau: null } as unknown as StageRecord;
   for (const [epoch, { metrics, drop = 0 }] of epochs.entries()) {
     const retention = watched ? { retention: { drop, maxDrop } } : {};
@@ -90,7 +90,7 @@ function verdictOn(plan: StagePlan, epochs: readonly Validation[], watched: bool
 /** The first epoch that no other one beats. */
 function bestOf(metric: string, epochs: readonly Validation[]): number {
   const values = epochs.map(inTermsOf(metric));
-  return values.indexOf(isLess(metric) ? Math.min(...values) : Math.max(...values));
+  return values.indexOf(isLowerBetter(metric) ? Math.min(...values) : Math.max(...values));
 }
 
 /** The first value, and each one that is better by more than minDelta than the last improvement before it. */
@@ -118,7 +118,7 @@ const words = ({ advanceOn }: StagePlan) =>
     ['all steps', /^all \d+ steps are done$/],
   ] as const;
 
-function verdictOf({ best, plateau, ended }: Judgement, plan: StagePlan): Verdict {
+function verdictOf({ best, plateau, ended }: Judgment, plan: StagePlan): Verdict {
   const why = words(plan).find(([, text]) => ended !== null && text.test(ended))?.[0] ?? null;
   assert.equal(why === null, ended === null, `${ended}`);
   return { best: best.epoch, stale: plateau?.stale ?? null, ended: why };
@@ -144,7 +144,7 @@ describe('a judgment', () => {
 describe('the best epoch', () => {
   for (const metric of metricNames) {
     it(`is the earlier one of two with equal ${metric}, and whose it was is kept`, () => {
-      const better = isLess(metric) ? 0.25 : 0.75;
+      const better = isLowerBetter(metric) ? 0.25 : 0.75;
       const epochs = [0.5, better, better].map((value) => withMetric(metric, value));
       const judgements = judged(aStage({ metric, steps: 40 }), epochs, false);
       assert.deepEqual(
@@ -182,7 +182,7 @@ describe('what a stage starts with', () => {
   const script = [5, 9, 9, 8, 3, 4, 4, 4];
 
   it('is patience of its own and a best epoch of its own, however good the stage before was', () => {
-    const play = new Play(aPlan({ stages })).gather(2).playOn(script);
+    const play = new JobDriver(aPlan({ stages })).gather(2).runToEnd(script);
     const [good, worse] = play.state.stages;
     assert.deepEqual([good?.epochsDone, good?.best?.epoch, good?.best?.value], [4, 1, 0.9]);
     assert.deepEqual([worse?.epochsDone, worse?.best?.epoch, worse?.best?.value], [4, 5, 0.4]);
@@ -190,8 +190,8 @@ describe('what a stage starts with', () => {
   });
 
   it('is the state of the best epoch, the earlier one of two, where it asks for it', () => {
-    const play = new Play(aPlan({ stages })).gather(2);
-    while (play.state.cursor.stage === 0) play.answer(script);
+    const play = new JobDriver(aPlan({ stages })).gather(2);
+    while (play.state.cursor.stage === 0) play.reportAll(script);
     assert.equal(play.work('train').train.restoreDigest, `sha256:${(1).toString(16).padStart(64, 'e')}`);
   });
 });

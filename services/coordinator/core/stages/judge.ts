@@ -5,7 +5,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
 import type { Metrics } from '@thaw/common/results/figures.ts';
-import { isLess } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 
 export interface EvaluatedEpoch {
@@ -16,7 +16,7 @@ export interface EvaluatedEpoch {
   readonly retention?: { readonly drop: number; readonly maxDrop: number | null };
 }
 
-export interface Judgement {
+export interface Judgment {
   readonly isBest: boolean;
   readonly best: NonNullable<StageRecord['best']>;
   readonly plateau: StageRecord['plateau'];
@@ -24,11 +24,12 @@ export interface Judgement {
   readonly ended: string | null;
 }
 
-export function judgeEpoch(plan: StagePlan, stage: StageRecord, evaluated: EvaluatedEpoch): Judgement {
+export function judgeEpoch(plan: StagePlan, stage: StageRecord, evaluated: EvaluatedEpoch): Judgment {
   const { epoch, epochInStage, validation } = evaluated;
   const value = measured(validation, plan.metric);
   const forgotten = forgottenTooMuch(evaluated);
-  const improves = stage.best === null || better(isLess(plan.metric) ? 'min' : 'max', value, stage.best.value, 0);
+  const improves =
+    stage.best === null || better(isLowerBetter(plan.metric) ? 'min' : 'max', value, stage.best.value, 0);
   const isBest = improves && (stage.best === null || forgotten === null);
   const best = isBest ? { epoch, value, stored: null } : (stage.best as NonNullable<StageRecord['best']>);
   const plateau = plan.advanceOn

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Metrics } from '@thaw/common/results/figures.ts';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { logged } from '../../testing/moves.ts';
 
 import type { StageRecord } from '../state/state.ts';
@@ -16,18 +16,18 @@ function planOf(epochs: number, more: Partial<JobPlan['stages'][number]> = {}): 
   return aPlan({ replicas: 1, stages: [stage] });
 }
 
-const shorter = new Play(planOf(2)).gather(1).playOn([5, 7]);
+const shorter = new JobDriver(planOf(2)).gather(1).runToEnd([5, 7]);
 
 describe('a stage that was trained for fewer epochs before', () => {
   it('is extended from the state after those epochs', () => {
-    const play = new Play(planOf(4), shorter.kept()).gather(1);
+    const play = new JobDriver(planOf(4), shorter.cachedStages()).gather(1);
     const { train } = play.work('train');
     assert.deepEqual([train.epoch, train.firstStep, train.stageFirstStep, train.resetOptimizer], [2, 9, 1, false]);
-    assert.equal(train.restoreDigest, shorter.kept()[0]?.held.digest);
+    assert.equal(train.restoreDigest, shorter.cachedStages()[0]?.held.digest);
     assert.deepEqual(play.kinds().slice(-3), ['stageStarted', 'stageContinued', 'generationStarted']);
-    const whole = new Play(planOf(4)).gather(1).playOn([5, 7, 6, 6]);
-    play.playOn([5, 7, 6, 6]);
-    const result = ({ state }: Play) =>
+    const whole = new JobDriver(planOf(4)).gather(1).runToEnd([5, 7, 6, 6]);
+    play.runToEnd([5, 7, 6, 6]);
+    const result = ({ state }: JobDriver) =>
       state.stages.map(({ best, epochsDone, steps, key }) => ({ best, epochsDone, steps, key }));
     assert.deepEqual(result(play), result(whole));
     assert.equal(play.state.phase, 'Exporting');
@@ -35,7 +35,7 @@ describe('a stage that was trained for fewer epochs before', () => {
 
   it('is logged with the job that trained those epochs, and their metrics', () => {
     const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
-    assert.deepEqual(logged(new Play(planOf(4), shorter.kept()).gather(1), 'stageContinued'), [
+    assert.deepEqual(logged(new JobDriver(planOf(4), shorter.cachedStages()).gather(1), 'stageContinued'), [
       {
         ...{ kind: 'stageContinued', stage: 0, job: 'digits', uid: '01TEST', epochs: 2, lastEpoch: 1, steps: 8 },
         ...{ bestEpoch: 1, validation: epochs[1]?.validation },
@@ -46,9 +46,9 @@ describe('a stage that was trained for fewer epochs before', () => {
 
   it('after another stage gets the key that it has when it is trained whole', () => {
     const second = (epochs: number) => aPlan({ replicas: 1, stages: [aStage(), ...planOf(epochs).stages] });
-    const play = new Play(second(3), new Play(second(2)).gather(1).playOn().kept()).gather(1);
+    const play = new JobDriver(second(3), new JobDriver(second(2)).gather(1).runToEnd().cachedStages()).gather(1);
     assert.equal(play.work('train').train.firstStep, 17);
-    assert.equal(play.state.stages[1]?.key, new Play(second(3)).gather(1).playOn().state.stages[1]?.key);
+    assert.equal(play.state.stages[1]?.key, new JobDriver(second(3)).gather(1).runToEnd().state.stages[1]?.key);
   });
 
   const unfit: Readonly<Record<string, (record: StageRecord) => Partial<StageRecord>>> = {
@@ -60,8 +60,8 @@ describe('a stage that was trained for fewer epochs before', () => {
   };
   for (const [why, changes] of Object.entries(unfit)) {
     it(`is trained again where ${why}`, () => {
-      const kept = shorter.kept().map((one) => ({ ...one, record: { ...one.record, ...changes(one.record) } }));
-      assert.equal(new Play(planOf(4), kept).gather(1).work('train').train.firstStep, 1);
+      const kept = shorter.cachedStages().map((one) => ({ ...one, record: { ...one.record, ...changes(one.record) } }));
+      assert.equal(new JobDriver(planOf(4), kept).gather(1).work('train').train.firstStep, 1);
     });
   }
 
@@ -75,14 +75,14 @@ describe('a stage that was trained for fewer epochs before', () => {
   };
   for (const [why, [plan, firstStep]] of Object.entries(again)) {
     it(`is trained again where ${why}`, () => {
-      const play = new Play(plan, shorter.kept()).gather(1);
+      const play = new JobDriver(plan, shorter.cachedStages()).gather(1);
       assert.equal(play.work('train').train.firstStep, firstStep);
       assert.ok(!play.kinds().includes('stageContinued'));
     });
   }
 
   it('is trained again where it advances on a metric that an earlier Thaw did not measure', () => {
-    const kept = shorter.kept().map(({ record, ...result }) => {
+    const kept = shorter.cachedStages().map(({ record, ...result }) => {
       const epochs = record.epochs.map(({ validation, ...epoch }) => {
         const { auc: _, ...measured } = validation as Metrics;
         return { ...epoch, validation: measured as Metrics };
@@ -90,14 +90,14 @@ describe('a stage that was trained for fewer epochs before', () => {
       return { ...result, record: { ...record, epochs } };
     });
     const advanceOn = { metric: 'auc', mode: 'max', patience: 3, minDelta: 0 } as const;
-    const play = new Play(planOf(4, { advanceOn }), kept).gather(1);
+    const play = new JobDriver(planOf(4, { advanceOn }), kept).gather(1);
     assert.equal(play.work('train').train.firstStep, 1);
   });
 });
 
 it('an extended stage has its own length, the remaining patience and the time already spent', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 3, minDelta: 0.5 } as const;
-  const play = new Play(planOf(4, { name: 'longer', advanceOn }), shorter.kept()).gather(1);
+  const play = new JobDriver(planOf(4, { name: 'longer', advanceOn }), shorter.cachedStages()).gather(1);
   assert.deepEqual(logged(play, 'stageStarted'), [
     { kind: 'stageStarted', stage: 0, name: 'longer', metric: 'accuracy', epochsMax: 4, stepsMax: 16 },
   ]);

@@ -7,7 +7,7 @@ import { record } from '../state/event-log.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, inputOf, stageKey } from '../state/stage-key.ts';
 import type { JobState, StageRecord, StageResult } from '../state/state.ts';
-import { type Judgement, judgeEpoch } from './judge.ts';
+import { type Judgment, judgeEpoch } from './judge.ts';
 
 /** The cache key for the first epochs of the next stage, or null if they cannot be reused. */
 export function nextEpochsKey(
@@ -22,10 +22,10 @@ export function nextEpochsKey(
 }
 
 /** Enters the next stage after the cached epochs of a shorter one. Returns null if those epochs cannot be reused. */
-export function goOnWith(state: JobState, now: number, shorter: StageResult): JobState | null {
+export function extendCachedStage(state: JobState, now: number, shorter: StageResult): JobState | null {
   const stage = state.stages.length;
   const plan = state.plan.stages[stage];
-  const judged = plan ? judgedAgain(plan, shorter.record) : null;
+  const judged = plan ? replayEpochs(plan, shorter.record) : null;
   const { record: trained, held, job } = shorter;
   if (!plan || !judged || trained.endedAt === null) return null;
   const { firstStep, steps, epochsDone, epochs } = trained;
@@ -59,13 +59,13 @@ export function goOnWith(state: JobState, now: number, shorter: StageResult): Jo
   });
 }
 
-type Judged = Pick<Judgement, 'best' | 'plateau'>;
+type Judged = Pick<Judgment, 'best' | 'plateau'>;
 
 /**
  * Replays this stage's rules on the epochs of a shorter stage. Returns null if the stage would have stopped at one of
  * them, or if an epoch record or its early stopping metric is missing, as it can be in entries from older versions.
  */
-function judgedAgain(plan: StagePlan, trained: StageRecord): Judged | null {
+function replayEpochs(plan: StagePlan, trained: StageRecord): Judged | null {
   const { epochs, epochsDone, steps, best } = trained;
   if (epochs.length < epochsDone || steps !== epochsDone * plan.stepsPerEpoch || trained.rolledBack) return null;
   let judged: Pick<StageRecord, 'best' | 'plateau'> = { best: null, plateau: null };

@@ -4,10 +4,10 @@ import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import { thawProto } from '@thaw/proto/load.ts';
-import { aHello, aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { training } from '../../testing/moves.ts';
 import type { JobState, TestResult } from '../state/state.ts';
-import { jobProgress, jobStatus, learnedFigures } from './progress.ts';
+import { jobProgress, jobStatus, metricsBySplit } from './progress.ts';
 
 /** The progress as whoever asks the coordinator gets it. */
 function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []): JobProgress__Output {
@@ -18,14 +18,14 @@ function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []
 
 describe('the metrics of a status', () => {
   it('are absent until they are known', () => {
-    const play = new Play(aPlan()).gather(2);
+    const play = new JobDriver(aPlan()).gather(2);
     assert.deepEqual(received(play.state).metrics, {});
-    play.answer();
+    play.reportAll();
     assert.deepEqual(received(play.state).metrics, { loss: 0.5, accuracy: 0.6 });
   });
 
   it('are those of the last step while an epoch trains, and of the last evaluated epoch', () => {
-    const play = new Play(aPlan()).gather(2).answer().answer([7]).answer();
+    const play = new JobDriver(aPlan()).gather(2).reportAll().reportAll([7]).reportAll();
     const heartbeat = { step: 6, metrics: { loss: 0.25, accuracy: 0.875 } } as unknown as Heartbeat__Output;
     const { metrics, validationLoss, validationAccuracy } = received(play.state, [heartbeat]);
     const { validationBalancedAccuracy = 0, validationMacroF1 = 0, validationAuc = 0, ...others } = metrics;
@@ -40,7 +40,7 @@ describe('the metrics of a status', () => {
   });
 
   it('hold the test once the job is tested, and the top five only if there are enough classes for it', () => {
-    const { state } = new Play(aPlan()).gather(2).playOn();
+    const { state } = new JobDriver(aPlan()).gather(2).runToEnd();
     const { testLoss, testAccuracy, ...others } = received(state).metrics;
     assert.deepEqual([testLoss, testAccuracy], [0.5, 0.5]);
     assert.ok(!('testTop5' in others));
@@ -50,7 +50,7 @@ describe('the metrics of a status', () => {
 });
 
 describe('while nobody has done a step', () => {
-  const { state } = new Play(aPlan()).gather(2);
+  const { state } = new JobDriver(aPlan()).gather(2);
   const beat = (changes: object): Heartbeat__Output =>
     ({ step: -1, metrics: {}, phase: 'features', done: 0, total: 400, phaseSeconds: 20, stepSeconds: 0, ...changes }) as unknown as Heartbeat__Output; // biome-ignore format: one line
 
@@ -71,7 +71,7 @@ describe('while nobody has done a step', () => {
 
 it('counts the steps of the fastest trainer, and reports the throughput of the slowest', () => {
   const stages = [aStage(), aStage({ name: 'all', steps: 6 })];
-  const play = new Play(aPlan({ stages, pace: { unit: 'tokens', ofSample: 64 } })).gather(2);
+  const play = new JobDriver(aPlan({ stages, pace: { unit: 'tokens', ofSample: 64 } })).gather(2);
   const beat = (step: number, samplesPerSecond: number, more: object = {}) =>
     ({
       ...{ step, samplesPerSecond, phase: 'compute', done: 1, total: 4, phaseSeconds: 2, metrics: {} },
@@ -97,7 +97,7 @@ function aBeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
 
 it('a status reports how many trainers are ready, and how the job has ended', () => {
   const play = training(2);
-  play.tell({ kind: 'hello', hello: aHello(5, { isGuest: true }) });
+  play.dispatch({ kind: 'hello', hello: aHello(5, { isGuest: true }) });
   const { progress: _, ...status } = jobStatus(play.state, [], play.now);
   const reason = 'stage "head", epoch 1 of at most 2';
   assert.deepEqual(status, {
@@ -105,10 +105,10 @@ it('a status reports how many trainers are ready, and how the job has ended', ()
     ...{ generation: 1, trainersReady: 2, trainersWanted: 2, trainersAsked: 2, trainersMax: 8, guests: 0 },
     ...{ weightsDigest: '', trainerNeeds: null, standing: null, serving: null },
   });
-  play.playOn().tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  play.runToEnd().dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
   assert.equal(jobStatus(play.state, [], play.now).weightsDigest, 'sha256:w');
   const broken = training(1);
-  broken.tell({ kind: 'broken', code: 'BrokerLost', message: 'gone' });
+  broken.dispatch({ kind: 'broken', code: 'BrokerLost', message: 'gone' });
   const failed = jobStatus(broken.state, [], broken.now);
   assert.deepEqual([failed.state, failed.reason, failed.message], ['Failed', 'BrokerLost', 'gone']);
 });
@@ -125,8 +125,8 @@ it('the slowest trainer determines the phase and the step time', () => {
 });
 
 it('a heartbeat reports the metrics only of steps that are being trained, and else the last epoch does', () => {
-  const validating = training(1).answer().state;
-  const { state } = training(1).answer().answer().answer();
+  const validating = training(1).reportAll().state;
+  const { state } = training(1).reportAll().reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
   for (const [of, changes, expected] of [
     [state, {}, [0.25, 0.75, 0.125, 9]],
@@ -142,14 +142,14 @@ it('a heartbeat reports the metrics only of steps that are being trained, and el
 it('a stage that has ended early counts in full, and steps count from the beginning of their epoch', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0 } as const;
   const stages = [aStage({ steps: 40, advanceOn }), aStage({ name: 'all', stepsPerEpoch: 6, steps: 10 })];
-  const play = new Play(aPlan({ stages })).gather(0);
+  const play = new JobDriver(aPlan({ stages })).gather(0);
   assert.equal(jobProgress(play.state, [], 0).ratio, 0);
   play.join(2);
-  while (play.state.cursor.epoch < 3) play.answer();
+  while (play.state.cursor.epoch < 3) play.reportAll();
   // The first stage has taken eight steps, and the first epoch of the second one six.
   const { stageName, stepInEpoch, stepsInEpoch, ratio } = jobProgress(play.state, [aBeat({ step: 15 })], 0);
   assert.deepEqual([stageName, stepInEpoch, stepsInEpoch, ratio], ['all', 1, 4, (40 + 7) / 50]);
-  assert.equal(jobProgress(training(1, { stages: stages.slice(0, 1) }).playOn().state, [], 0).ratio, 1);
+  assert.equal(jobProgress(training(1, { stages: stages.slice(0, 1) }).runToEnd().state, [], 0).ratio, 1);
 });
 
 it('the time left has the first pass in it until trainers are past it', () => {
@@ -176,6 +176,6 @@ it('retention metrics come from the last epoch that measured them', () => {
     retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
     stages: [aStage({ steps: 12 })],
   });
-  while (play.state.cursor.step < 12) play.answer([10, 5]);
-  assert.deepEqual(learnedFigures(play.state, []).retention, { accuracy: 0.5, loss: 0.5, drop: 0.5 });
+  while (play.state.cursor.step < 12) play.reportAll([10, 5]);
+  assert.deepEqual(metricsBySplit(play.state, []).retention, { accuracy: 0.5, loss: 0.5, drop: 0.5 });
 });

@@ -2,16 +2,16 @@
 // fast-changing values and affect no decision.
 
 import { epochsOf, stepsInEpoch, totalSteps } from '@thaw/common/job/job-plan.ts';
-import { figuresIn } from '@thaw/common/results/metric-text.ts';
+import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { wantedNow } from '../membership/choose-members.ts';
-import { trainersUsed } from '../membership/first-pass.ts';
-import { standingAtPause } from '../pauses/pause-point.ts';
+import { usableTrainers } from '../membership/first-pass.ts';
+import { scoreAtPause } from '../pauses/pause-point.ts';
 import { servingOf } from '../state/standing.ts';
 import type { JobState } from '../state/state.ts';
-import { remainingSeconds, wholePassSeconds } from './remaining-time.ts';
+import { remainingSeconds, totalPassSeconds } from './remaining-time.ts';
 
 export function jobStatus(
   state: JobState,
@@ -31,12 +31,12 @@ export function jobStatus(
     trainersReady: members.filter(({ ready }) => ready).length,
     trainersWanted: wantedNow(state),
     trainersAsked: state.wanted,
-    trainersMax: trainersUsed(state),
+    trainersMax: usableTrainers(state),
     guests: members.filter(({ ready, isGuest }) => ready && isGuest).length,
     progress: jobProgress(state, heartbeats, now),
     weightsDigest: state.result?.weightsDigest ?? '',
     trainerNeeds: null,
-    standing: standingAtPause(state),
+    standing: scoreAtPause(state),
     serving: serving && { isServed: serving.isServed, reason: serving.reason, before: serving.before?.run ?? '' },
   };
 }
@@ -55,10 +55,10 @@ export function jobProgress(
   const awaited = heartbeats.find((beat) => beat.step === lead?.step && isInPass(beat)) ?? lead;
   const validation = lastValidation(state);
   const ratio = doneRatio(state, step);
-  const figures = learnedFigures(state, heartbeats);
+  const latest = metricsBySplit(state, heartbeats);
   const samplesPerSecond = state.phase === 'Training' ? (lead?.samplesPerSecond ?? 0) : 0;
   const { unit, ofSample } = plan.pace ?? { unit: 'samples', ofSample: 1 };
-  const passes = heartbeats.filter(isInPass).map((beat) => ({ beat, seconds: wholePassSeconds(state, beat) }));
+  const passes = heartbeats.filter(isInPass).map((beat) => ({ beat, seconds: totalPassSeconds(state, beat) }));
   const passSeconds = Math.max(0, ...passes.map(({ seconds }) => seconds));
   const passLeft = Math.max(0, ...passes.map(({ beat, seconds }) => seconds - beat.phaseSeconds));
   const phaseLeft = Math.max(passLeft, ...heartbeats.map((beat) => (isInPass(beat) ? 0 : phaseRemaining(beat))));
@@ -82,8 +82,8 @@ export function jobProgress(
     phaseDone: heartbeats.reduce((sum, { done }) => sum + done, 0),
     phaseTotal: heartbeats.reduce((sum, { total }) => sum + total, 0),
     phaseRemainingSeconds: phaseLeft,
-    loss: figures.train.loss ?? 0,
-    accuracy: figures.train.accuracy ?? 0,
+    loss: latest.train.loss ?? 0,
+    accuracy: latest.train.accuracy ?? 0,
     hasValidation: validation !== null,
     validationLoss: validation?.loss ?? 0,
     validationAccuracy: validation?.accuracy ?? 0,
@@ -94,7 +94,7 @@ export function jobProgress(
     // Training steps start only after the feature pass.
     remainingSeconds: stepsLeft + passLeft,
     ratio,
-    metrics: { ...figures.train, ...named('validation', figures), ...named('test', figures) },
+    metrics: { ...latest.train, ...withSplitPrefix('validation', latest), ...withSplitPrefix('test', latest) },
   };
 }
 
@@ -113,7 +113,7 @@ function phaseRemaining({ done, total, phaseSeconds }: Heartbeat__Output): numbe
   return done > 0 && done < total ? (phaseSeconds / done) * (total - done) : 0;
 }
 
-export type LearnedFigures = Readonly<
+export type MetricsBySplit = Readonly<
   Record<'train' | 'validation' | 'test' | 'retention', Readonly<Record<string, number>>>
 >;
 
@@ -121,7 +121,7 @@ export type LearnedFigures = Readonly<
  * Metrics by split and name. Training metrics are from the last step or epoch, the others from the last evaluation. A
  * split that has not been evaluated is empty.
  */
-export function learnedFigures(state: JobState, heartbeats: readonly Heartbeat__Output[]): LearnedFigures {
+export function metricsBySplit(state: JobState, heartbeats: readonly Heartbeat__Output[]): MetricsBySplit {
   const epochs = state.stages.flatMap((stage) => stage.epochs);
   return {
     train: liveLead(state, heartbeats)?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1)),
@@ -131,14 +131,14 @@ export function learnedFigures(state: JobState, heartbeats: readonly Heartbeat__
   };
 }
 
-function byName(figures: object | null | undefined): Readonly<Record<string, number>> {
-  return Object.fromEntries(figuresIn(figures ?? {}).map(({ name, value }) => [name, value]));
+function byName(latest: object | null | undefined): Readonly<Record<string, number>> {
+  return Object.fromEntries(namedMetricsIn(latest ?? {}).map(({ name, value }) => [name, value]));
 }
 
 /** Prefixes metric names with their split, as in `validationMacroF1`. */
-function named(set: 'validation' | 'test', figures: LearnedFigures): Readonly<Record<string, number>> {
+function withSplitPrefix(set: 'validation' | 'test', latest: MetricsBySplit): Readonly<Record<string, number>> {
   const nameOf = (metric: string): string => `${set}${metric.charAt(0).toUpperCase()}${metric.slice(1)}`;
-  return Object.fromEntries(Object.entries(figures[set]).map(([metric, value]) => [nameOf(metric), value]));
+  return Object.fromEntries(Object.entries(latest[set]).map(([metric, value]) => [nameOf(metric), value]));
 }
 
 /** The slowest trainer's heartbeat, once it refers to the steps that are being trained. */

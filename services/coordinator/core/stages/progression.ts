@@ -9,7 +9,7 @@ import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/common/job/job-plan.ts';
 import { temperatureGrid } from '@thaw/common/objectives/classification/temperature.ts';
 import type { Ranking, RolledBack } from '@thaw/common/results/figures.ts';
-import { isLess } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { withSchedule } from '../checkpoints/snapshots.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
@@ -21,13 +21,13 @@ import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
-import { keepStage } from '../state/kept-stage.ts';
+import { cacheStage } from '../state/kept-stage.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, stageKey } from '../state/stage-key.ts';
-import { chosenWeights, entryOf, lastStanding } from '../state/standing.ts';
+import { chosenWeights, entryOf, lastAcceptedStage } from '../state/standing.ts';
 import {
   currentStage,
-  type EvaluatedSet,
+  type EvaluatedSplit,
   type JobState,
   type StageRecord,
   type StoredState,
@@ -36,23 +36,26 @@ import {
   type Work,
 } from '../state/state.ts';
 import { epochStart } from './progress.ts';
-import { withoutPause } from './standstill.ts';
+import { withoutDowntime } from './standstill.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
-export function beginTraining(state: JobState, now: number): Decision {
+export function startTraining(state: JobState, now: number): Decision {
   // Blocks are measured on whole shards; further trainers join as soon as the first pass starts.
   const membersMax = needsRanking(state, state.stages.length) ? state.plan.shards : undefined;
   const members = chosenMembers(state).slice(0, membersMax);
   const generation = formGeneration(state, members, state.cursor.step + 1);
   const formed = recordGeneration(generation, now, 'every trainer is ready');
-  if (state.plan.isToFinish) return afterLastStage(withoutRest(formed, now), now);
+  if (state.plan.isToFinish) return afterLastStage(truncateToBestEpoch(formed, now), now);
   if (state.resumed.at)
-    return trainEpoch(withoutPause(formed, now), now, { ...takenUp(state), restoreDigest: state.resumed.at.state });
+    return trainEpoch(withoutDowntime(formed, now), now, {
+      ...resumeEntry(state),
+      restoreDigest: state.resumed.at.state,
+    });
   return measureSource(formed, now);
 }
 
 /** Truncates the job so that it ends with the best stored epoch. */
-function withoutRest(state: JobState, now: number): JobState {
+function truncateToBestEpoch(state: JobState, now: number): JobState {
   const stages = state.stages.filter(({ best }) => best?.stored);
   const { resumed } = state;
   const cut: JobState = { ...state, stages, resumed: { ...resumed, at: null } };
@@ -64,8 +67,8 @@ function withoutRest(state: JobState, now: number): JobState {
 /** Runs the baseline evaluations of the pretrained model one at a time, then starts the stages. */
 export function measureSource(state: JobState, now: number): Decision {
   if (state.plan.prompts && !state.baseline) return testSource(state);
-  if (state.plan.retention && !state.oldTask) return evaluateOldTask(state, { isBefore: true });
-  return beginStages(state, now);
+  if (state.plan.retention && !state.oldTask) return evaluatePreviousTask(state, { isBefore: true });
+  return startStages(state, now);
 }
 
 /** Evaluates the pretrained model on the test set. */
@@ -75,19 +78,19 @@ function testSource(state: JobState): Decision {
 }
 
 /** Whether an evaluation tests the pretrained model; every later test is of trained weights. */
-export function isOfSource({ split, restoreDigest }: Extract<Work, { kind: 'evaluate' }>): boolean {
+export function isBaselineTest({ split, restoreDigest }: Extract<Work, { kind: 'evaluate' }>): boolean {
   return split === 'test' && restoreDigest === sourceState;
 }
 
 /** Entry options for a resumed epoch. A checkpoint at the very start of a stage predates the optimizer reset. */
-function takenUp(state: JobState): Pick<Entry, 'resetOptimizer'> {
+function resumeEntry(state: JobState): Pick<Entry, 'resetOptimizer'> {
   const { stage, step, stageFirstStep } = state.cursor;
   const isBeginning = stage > 0 && step + 1 === stageFirstStep;
   return { resetOptimizer: isBeginning && stagePlan(state, stage).optimizerState === 'reset' };
 }
 
 /** Continues with the first unfinished stage, or with the final evaluation if all are finished. */
-function beginStages(state: JobState, now: number): Decision {
+function startStages(state: JobState, now: number): Decision {
   const current = state.stages.at(-1);
   if (current && current.ended === null && state.held)
     return nextEpoch(state, now, { restoreDigest: state.held.digest });
@@ -137,7 +140,7 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
     stepsMax: plan.steps,
     metric: plan.metric,
   });
-  const restoreDigest = beginningWith(state, entry);
+  const restoreDigest = initialDigest(state, entry);
   const epoch = previous ? state.cursor.epoch + 1 : 0;
   const cursor = { ...state.cursor, stage, epochInStage: 0, epoch, stageFirstStep: firstStep };
   const resetOptimizer = previous !== undefined && plan.optimizerState === 'reset';
@@ -148,7 +151,7 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
  * Digest of a stage's initial state. The first stage always restores the pretrained weights, because members may still
  * hold weights from an abandoned attempt at the stage.
  */
-function beginningWith(state: JobState, entry: StoredState | null): string {
+function initialDigest(state: JobState, entry: StoredState | null): string {
   return state.stages.length > 0 && entry ? restoreOf(state, entry) : sourceState;
 }
 
@@ -165,12 +168,12 @@ function restoreOf(state: JobState, { digest, epoch }: StoredState): string {
 function measureBlocks(state: JobState): Decision {
   const entry = entryOf(state, { onEnter: 'restoreBest' });
   const measuring: JobState = { ...state, phase: 'Evaluating', reason: 'ranking blocks for unfreezing' };
-  const restoreDigest = beginningWith(state, entry);
+  const restoreDigest = initialDigest(state, entry);
   return issueDirective(measuring, { kind: 'rank', restoreDigest });
 }
 
 /** Continues after all members have measured the same ranking. */
-export function goOnRanked(state: JobState, now: number, ranking: Ranking): Decision {
+export function continueAfterRanking(state: JobState, now: number, ranking: Ranking): Decision {
   const stages = [...state.stages.slice(0, -1), { ...currentStage(state), ranking }];
   const ranked = record({ ...state, stages }, now, {
     kind: 'blocksRanked',
@@ -178,7 +181,7 @@ export function goOnRanked(state: JobState, now: number, ranking: Ranking): Deci
     ...ranking,
   });
   const next = enterNextStage(ranked, now);
-  return { state: next.state, effects: [...next.effects, keepStage(ranked)] };
+  return { state: next.state, effects: [...next.effects, cacheStage(ranked)] };
 }
 
 interface Entry {
@@ -186,10 +189,10 @@ interface Entry {
   readonly resetOptimizer: boolean;
 }
 
-const goOn: Entry = { restoreDigest: '', resetOptimizer: false };
+const continueEntry: Entry = { restoreDigest: '', resetOptimizer: false };
 
 /** Trains the whole epoch, or what is left of one that is resumed. */
-function trainEpoch(state: JobState, now: number, entry: Entry = goOn): Decision {
+function trainEpoch(state: JobState, now: number, entry: Entry = continueEntry): Decision {
   const { stage, epochInStage, epoch, step, stageFirstStep } = state.cursor;
   const plan = stagePlan(state, stage);
   const { at } = state.resumed;
@@ -226,14 +229,14 @@ export function evaluateEpoch(state: JobState): Decision {
 }
 
 /** Measures the previous task: before training with the pretrained model, afterwards with the weights that members hold. */
-export function evaluateOldTask(state: JobState, { isBefore }: { readonly isBefore: boolean }): Decision {
+export function evaluatePreviousTask(state: JobState, { isBefore }: { readonly isBefore: boolean }): Decision {
   const reason = isBefore ? 'evaluating the previous task before training' : 'evaluating the previous task';
   const restoreDigest = isBefore ? sourceState : '';
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'retention', restoreDigest });
 }
 
 interface Evaluation {
-  readonly split: EvaluatedSet;
+  readonly split: EvaluatedSplit;
   readonly restoreDigest: string;
   readonly temperatures?: readonly number[];
   readonly isForThresholds?: true;
@@ -253,12 +256,12 @@ function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ..
   });
 }
 
-function ownersOf({ plan, generation }: JobState, split: EvaluatedSet): readonly number[] {
+function ownersOf({ plan, generation }: JobState, split: EvaluatedSplit): readonly number[] {
   return assignParts(plan.parts[split] ?? 0, generation?.members.length ?? 0);
 }
 
 /** Reissues the same work to a new generation and drops the partial results. */
-export function directAgain(state: JobState, work: Exclude<Work, { train: unknown }>): Decision {
+export function reissueWork(state: JobState, work: Exclude<Work, { train: unknown }>): Decision {
   switch (work.kind) {
     case 'evaluate':
       return issueDirective(state, { ...work, partOwners: ownersOf(state, work.split) });
@@ -287,12 +290,12 @@ function store(state: JobState, { isBest, reason }: { readonly isBest: boolean; 
 }
 
 /** Continues after an epoch was evaluated and stored: with the next epoch, the next stage, or the test. */
-export function goOnAfterEpoch(state: JobState, now: number): Decision {
+export function continueAfterEpoch(state: JobState, now: number): Decision {
   const stage = currentStage(state);
   if (stage.ended === null) {
     const { cursor } = state;
     const betweenSeconds = (now - cursor.epochStartedAt) / 1000 - (stage.epochs.at(-1)?.trainSeconds ?? 0);
-    return nextEpoch({ ...state, cursor: { ...cursor, betweenSeconds } }, now, goOn);
+    return nextEpoch({ ...state, cursor: { ...cursor, betweenSeconds } }, now, continueEntry);
   }
   return isWorse(state) ? rollBackStage(state, now, {}) : leaveStage(state, now);
 }
@@ -301,24 +304,24 @@ export function goOnAfterEpoch(state: JobState, now: number): Decision {
 function isWorse(state: JobState): boolean {
   const { stage, best } = currentStage(state);
   const { onWorse, metric } = stagePlan(state, stage);
-  const before = lastStanding(state.stages.slice(0, -1));
+  const before = lastAcceptedStage(state.stages.slice(0, -1));
   const value = before?.epochs.find(({ epoch }) => epoch === before.best?.epoch)?.validation?.[metric];
   if (!onWorse || !best || value === undefined) return false;
-  return isLess(metric) ? best.value > value : best.value < value;
+  return isLowerBetter(metric) ? best.value > value : best.value < value;
 }
 
 function nextEpoch(state: JobState, now: number, entry: Pick<Entry, 'restoreDigest'>): Decision {
   if (isPauseDue(state)) return pauseHere(state, now);
   const { cursor } = state;
   const next = { ...cursor, epochInStage: cursor.epochInStage + 1, epoch: cursor.epoch + 1 };
-  return trainEpoch({ ...state, cursor: next }, now, { ...goOn, ...entry });
+  return trainEpoch({ ...state, cursor: next }, now, { ...continueEntry, ...entry });
 }
 
 function leaveStage(state: JobState, now: number): Decision {
   const closed = closeStage(state, now);
   const next = enterNextStage(closed, now);
   // The stage is cached first, because a job that pauses here deletes every state that it does not need itself.
-  return { state: next.state, effects: [keepStage(closed), ...next.effects] };
+  return { state: next.state, effects: [cacheStage(closed), ...next.effects] };
 }
 
 /** Rolls the current stage back to its initial state. Step and epoch counters are not reset. */
@@ -347,7 +350,7 @@ function closeStage(state: JobState, now: number): JobState {
 }
 
 export function afterLastStage(state: JobState, now: number): Decision {
-  if (!lastStanding(state.stages)) return fail(state, now, { code: 'NothingLeft', message: nothingLeft(state) });
+  if (!lastAcceptedStage(state.stages)) return fail(state, now, { code: 'NothingLeft', message: nothingLeft(state) });
   const { served } = state.plan.artifacts;
   if (served !== undefined && !state.servedTest) return testServed(state, served);
   if (state.plan.calibrate === 'thresholds') return chooseThresholds(state);

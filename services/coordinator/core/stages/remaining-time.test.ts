@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { totalSteps } from '@thaw/common/job/job-plan.ts';
 import { aPlan, aStage } from '../../testing/builders.ts';
 import type { Generation, StageRecord } from '../state/state.ts';
-import { remainingSeconds, wholePassSeconds, wholeSeconds } from './remaining-time.ts';
+import { maxJobSeconds, remainingSeconds, totalPassSeconds } from './remaining-time.ts';
 
 const plan = aPlan({ stages: [aStage(), aStage({ name: 'blocks' })] });
 /** An epoch of ten steps. */
@@ -52,7 +52,7 @@ it('epochs before the newest three, and cached ones, do not affect the step time
 it('without plan estimates, the ETA covers steps and validation, and the total is unknown', () => {
   const reached = { step: 4, stepSeconds: 2, ratio: 0.25, passSeconds: 0, isPassAhead: false, waitedSeconds: 0 };
   assert.equal(remainingSeconds({ plan, stages: [stage({})] }, { ...reached, betweenSeconds: 5 }), 12 * 2 + 3 * 5);
-  assert.equal(wholeSeconds(plan), null);
+  assert.equal(maxJobSeconds(plan), null);
 });
 
 describe("with the plan's estimates for each stage", () => {
@@ -78,7 +78,7 @@ describe("with the plan's estimates for each stage", () => {
   it('the whole time is known before anything has run', () => {
     // Each step has 20 ms beside computing, and each epoch 100 ms beside steps.
     near(left([], { isPassAhead: true }), 30 + 100 * 0.02 + 50 * 1.02 + 2 * 0.1 + 5);
-    near(wholeSeconds(long) ?? 0, left([], { isPassAhead: true }));
+    near(maxJobSeconds(long) ?? 0, left([], { isPassAhead: true }));
   });
 
   it('the ETA decreases during the determinism check and before the pass is reported', () => {
@@ -100,13 +100,13 @@ describe("with the plan's estimates for each stage", () => {
 
   it('the slow start of a first pass is not extrapolated', () => {
     const whole = (done: number, phaseSeconds: number): number =>
-      wholePassSeconds({ plan: long, stages: [stage({})] }, { done, total: 100, phaseSeconds });
+      totalPassSeconds({ plan: long, stages: [stage({})] }, { done, total: 100, phaseSeconds });
     // Two trainers share the usual 60 s.
     near(whole(5, 10), (10 + 0.25 * 30) / 0.3);
     near(whole(100, 90), (90 + 0.25 * 30) / 1.25);
     near(whole(0, 10), 30);
     near(whole(0, 40), 80);
-    near(wholePassSeconds({ plan, stages: [stage({})] }, { done: 5, total: 100, phaseSeconds: 10 }), 200);
+    near(totalPassSeconds({ plan, stages: [stage({})] }, { done: 5, total: 100, phaseSeconds: 10 }), 200);
   });
 
   it('the steps of a stage count from its second one on', () => {

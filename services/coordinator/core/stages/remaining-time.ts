@@ -2,18 +2,18 @@
 // measured stage using the plan's cost estimates, because a later stage can be much more expensive. A stage's first
 // epoch is not representative, because it also fills the feature cache.
 
-import { epochsOf, type JobPlan, type StagePlan, totalSteps, type UsualTimes } from '@thaw/common/job/job-plan.ts';
+import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/common/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobState, StageRecord } from '../state/state.ts';
 import { likelySteps, type StepsOf } from './likely-end.ts';
 
 type TimedPlan = Pick<JobPlan, 'stages' | 'shards' | 'replicas' | 'usualTimes'>;
 
-interface Known extends Pick<JobState, 'stages'>, Partial<Pick<JobState, 'generation'>> {
+interface TimedState extends Pick<JobState, 'stages'>, Partial<Pick<JobState, 'generation'>> {
   readonly plan: TimedPlan;
 }
 
-interface Reached {
+interface ProgressSoFar {
   /** The last step that any trainer has applied. */
   readonly step: number;
   /** How long the last step took; 0 if that is not known. */
@@ -37,7 +37,7 @@ interface Measured {
 }
 
 /** Remaining seconds of the job, excluding the feature pass in progress. 0 if unknown. */
-export function remainingSeconds(state: Known, reached: Reached, stepsOf: StepsOf = likelySteps): number {
+export function remainingSeconds(state: TimedState, reached: ProgressSoFar, stepsOf: StepsOf = likelySteps): number {
   const { plan, stages } = state;
   const current = Math.max(0, stages.length - 1);
   const steps = stepsLeft(plan, current, reached.ratio).map((left, stage) =>
@@ -50,11 +50,11 @@ export function remainingSeconds(state: Known, reached: Reached, stepsOf: StepsO
   const allSteps = sumOf(steps);
   if (!plan.usualTimes || allSteps <= 0)
     return (measured?.seconds ?? 0) * allSteps + (reached.betweenSeconds ?? 0) * epochs;
-  const { pass, stepOf } = paces(state, plan.usualTimes, { measured, passSeconds: reached.passSeconds });
+  const { pass, stepOf } = scaledTimes(state, plan.usualTimes, { measured, passSeconds: reached.passSeconds });
   const next = reached.isPassAhead ? current : current + 1;
   const passes = sumOf(plan.usualTimes.stages.slice(next).map(({ passSeconds }) => passSeconds));
   const ownPass = pass(plan.usualTimes.stages[current]?.passSeconds ?? 0);
-  const waiting = stages.length === 0 ? startSeconds(plan.usualTimes, reached) : -begunPass(ownPass, reached);
+  const waiting = stages.length === 0 ? startSeconds(plan.usualTimes, reached) : -elapsedPassSeconds(ownPass, reached);
   const training =
     sumOf(steps.map((count, stage) => count * stepOf(stage))) + epochs * (reached.betweenSeconds ?? usualEpochSeconds);
   return waiting + training + pass(passes + plan.usualTimes.testSeconds);
@@ -68,23 +68,23 @@ function stepsLeft(plan: TimedPlan, current: number, ratio: number): number[] {
 }
 
 /** Remaining seconds of the determinism check that each trainer runs before the first stage. */
-function startSeconds({ probeSeconds = 0 }: UsualTimes, { waitedSeconds }: Reached): number {
+function startSeconds({ probeSeconds = 0 }: EstimatedTimes, { waitedSeconds }: ProgressSoFar): number {
   return Math.max(0, probeSeconds - waitedSeconds);
 }
 
 /** Estimated elapsed seconds of a pass that no trainer has reported on yet, capped at half of the pass. */
-function begunPass(passSeconds: number, { isPassAhead, waitedSeconds }: Reached): number {
+function elapsedPassSeconds(passSeconds: number, { isPassAhead, waitedSeconds }: ProgressSoFar): number {
   return isPassAhead ? Math.min(waitedSeconds, passSeconds / 2) : 0;
 }
 
 /** Maximum duration of a job on typical CPUs in seconds, or null without time estimates. */
-export function wholeSeconds(plan: TimedPlan): number | null {
+export function maxJobSeconds(plan: TimedPlan): number | null {
   if (!plan.usualTimes) return null;
   const nothing = { step: 0, stepSeconds: 0, ratio: 0, passSeconds: 0, isPassAhead: true, waitedSeconds: 0 };
   return remainingSeconds({ plan, stages: [] }, nothing, ({ left }) => left);
 }
 
-function measuredStep(stages: readonly StageRecord[], { step, stepSeconds }: Reached): Measured | null {
+function measuredStep(stages: readonly StageRecord[], { step, stepSeconds }: ProgressSoFar): Measured | null {
   const newest = stages.at(-1);
   // A stage's first step takes longer than those after it.
   const isUnderWay = newest && newest.endedAt === null && newest.epochs.length < 2 && step > newest.firstStep;
@@ -100,17 +100,17 @@ function measuredStep(stages: readonly StageRecord[], { step, stepSeconds }: Rea
  * builds a graph, so the measured throughput is blended with the plan's estimate; both have equal weight at 25%. Before
  * any progress, the estimate is at least twice the elapsed time.
  */
-export function wholePassSeconds(state: Known, { done, total, phaseSeconds }: PassBeat): number {
+export function totalPassSeconds(state: TimedState, { done, total, phaseSeconds }: PassBeat): number {
   const { plan, stages, generation } = state;
   const usual = plan.usualTimes?.stages[stages.length - 1]?.passSeconds ?? 0;
-  const [share, weight] = [done / total, usual > 0 ? usualWeight : 0];
+  const [share, weight] = [done / total, usual > 0 ? priorWeight : 0];
   const usualOfOne = usual / (generation?.members.length || plan.replicas);
   if (done === 0) return Math.max(usualOfOne, 2 * phaseSeconds);
   return (phaseSeconds + weight * usualOfOne) / (share + weight);
 }
 
 /** Fraction of a pass at which the measured throughput has the same weight as the plan's estimate. */
-const usualWeight = 0.25;
+const priorWeight = 0.25;
 
 type PassBeat = Pick<Heartbeat__Output, 'done' | 'total' | 'phaseSeconds'>;
 
@@ -124,14 +124,14 @@ const usualEpochSeconds = 0.1;
 const usualStepSeconds = 0.02;
 
 /** Scales the plan's single-trainer time estimates to the actual trainers. */
-function paces(
-  { plan, stages, generation }: Known,
-  usual: UsualTimes,
+function scaledTimes(
+  { plan, stages, generation }: TimedState,
+  usual: EstimatedTimes,
   { measured, passSeconds }: { readonly measured: Measured | null; readonly passSeconds: number },
 ) {
   const trainers = generation?.members.length || plan.replicas;
   const computing = usual.stages.map(({ shardSeconds }) => Math.ceil(plan.shards / trainers) * shardSeconds);
-  const ofPass = passPace(stages, usual, passSeconds) * trainers;
+  const ofPass = passTimeRatio(stages, usual, passSeconds) * trainers;
   const usualPace = ofPass > computedMin ? ofPass : 1;
   const { stage: known, seconds } = measured ?? {
     stage: 0,
@@ -147,7 +147,7 @@ function paces(
 }
 
 /** Duration of the newest feature pass relative to the single-trainer estimate, or 0 if none was measured. */
-function passPace(stages: readonly StageRecord[], usual: UsualTimes, passSeconds: number): number {
+function passTimeRatio(stages: readonly StageRecord[], usual: EstimatedTimes, passSeconds: number): number {
   const usualOf = (stage: number): number => usual.stages[stage]?.passSeconds ?? 0;
   const current = usualOf(stages.length - 1);
   if (passSeconds > 0 && current > 0) return passSeconds / current;

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { stageKey } from '../state/stage-key.ts';
 
 const sets = {
@@ -21,29 +21,29 @@ function aWatchedPlan(maxDrop: number | null, replicas = 2) {
 }
 
 /** `epochs`: right predictions of ten on the validation set and on the previous task. The previous task starts with nine. */
-function played(maxDrop: number | null, epochs: readonly (readonly [number, number])[], replicas = 2): Play {
-  const play = new Play(aWatchedPlan(maxDrop, replicas)).gather(replicas).answer([9]);
+function played(maxDrop: number | null, epochs: readonly (readonly [number, number])[], replicas = 2): JobDriver {
+  const play = new JobDriver(aWatchedPlan(maxDrop, replicas)).gather(replicas).reportAll([9]);
   for (const [validation, old] of epochs) {
-    if (play.kind() === 'store') play.answer();
+    if (play.kind() === 'store') play.reportAll();
     assert.equal(play.kind(), 'train', 'the stage goes on until the last of these epochs');
-    play.answer().answer([validation]).answer([old]);
+    play.reportAll().reportAll([validation]).reportAll([old]);
   }
-  if (play.kind() === 'store') play.answer();
+  if (play.kind() === 'store') play.reportAll();
   return play;
 }
 
 describe('the previous task', () => {
   it('is measured before the first stage, and after each validation', () => {
-    const play = new Play(aWatchedPlan(null)).gather(2);
+    const play = new JobDriver(aWatchedPlan(null)).gather(2);
     assert.deepEqual([play.work('evaluate').split, play.state.stages.length], ['retention', 0]);
-    play.answer([9]);
+    play.reportAll([9]);
     assert.equal(play.state.oldTask?.accuracy, 0.9);
     assert.equal(play.kind(), 'train');
-    play.answer();
+    play.reportAll();
     assert.equal(play.work('evaluate').split, 'validation');
-    play.answer([5]);
+    play.reportAll([5]);
     assert.equal(play.work('evaluate').split, 'retention');
-    play.answer([6]);
+    play.reportAll([6]);
     const [epoch] = play.state.stages[0]?.epochs ?? [];
     assert.equal(epoch?.validation?.accuracy, 0.5);
     assert.deepEqual([epoch?.retention?.accuracy, epoch?.retention?.drop.toFixed(6)], [0.6, '0.300000']);
@@ -54,30 +54,30 @@ describe('the previous task', () => {
   });
 
   it('is measured with the source before training, and afterwards with what members hold', () => {
-    const play = new Play(aWatchedPlan(null)).gather(2);
+    const play = new JobDriver(aWatchedPlan(null)).gather(2);
     const told = () => [play.work('evaluate').restoreDigest, play.state.reason];
     assertMatches(told(), ['source', /previous task before training$/]);
-    play.answer().answer().answer();
+    play.reportAll().reportAll().reportAll();
     assertMatches(told(), ['', /previous task$/]);
   });
 
   it('is not asked for in a job without retention', () => {
-    const play = new Play(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2).playOn();
+    const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2).runToEnd();
     assert.ok(!play.kinds().includes('oldTaskMeasured'));
     assert.ok(!play.state.outbox.some(({ entry }) => 'retention' in entry));
   });
 
   it('is measured again where all stages were trained before, whose metrics stay', () => {
-    const first = new Play(aWatchedPlan(null)).gather(2).answer([9]).playOn([8]);
-    const again = new Play(aWatchedPlan(null), first.kept()).gather(2);
+    const first = new JobDriver(aWatchedPlan(null)).gather(2).reportAll([9]).runToEnd([8]);
+    const again = new JobDriver(aWatchedPlan(null), first.cachedStages()).gather(2);
     assert.equal(again.work('evaluate').split, 'retention');
-    again.answer([9]);
+    again.reportAll([9]);
     assert.equal(again.work('evaluate').split, 'test');
     assert.deepEqual(again.state.stages[0]?.epochs, first.state.stages[0]?.epochs);
   });
 
   it('affects the stage cache key through its classifier', () => {
-    const { state } = new Play(aWatchedPlan(null)).gather(2);
+    const { state } = new JobDriver(aWatchedPlan(null)).gather(2);
     const { plan } = state;
     const other = { ...plan, artifacts: { ...plan.artifacts, oldGraph: `sha256:${'8'.repeat(64)}` } };
     assert.notEqual(stageKey({ ...state, plan: other }, 0, null), stageKey(state, 0, null));

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { statesAfter } from '../state/kept-stage.ts';
 import type { StageResult } from '../state/state.ts';
 
@@ -29,13 +29,13 @@ function aRuledPlan(stages: readonly StagePlan[], weights: 'best' | 'last' = 'be
 type Epochs = readonly (readonly [validation: number, old: number])[];
 
 function play(stages: readonly StagePlan[], epochs: Epochs, options: { kept?: StageResult[]; weights?: 'last' } = {}) {
-  const one = new Play(aRuledPlan(stages, options.weights), options.kept ?? []).gather(2).answer([9]);
+  const one = new JobDriver(aRuledPlan(stages, options.weights), options.kept ?? []).gather(2).reportAll([9]);
   for (let turns = 0; turns < 100; turns++) {
     const work = one.state.directive?.work;
-    if (work?.kind === 'evaluate' && work.split === 'retention') one.answer(epochs.map(([, old]) => old));
+    if (work?.kind === 'evaluate' && work.split === 'retention') one.reportAll(epochs.map(([, old]) => old));
     else if (work?.kind === 'evaluate' && work.split === 'test') return one;
     else if (work?.kind === 'finish') return one;
-    else one.answer(epochs.map(([validation]) => validation));
+    else one.reportAll(epochs.map(([validation]) => validation));
   }
   throw new Error('the job does not end');
 }
@@ -57,7 +57,7 @@ describe('a stage that costs the previous task more than the job allows', () => 
       const ended = play(stages, epochs);
       const { stage, restoreDigest } = ended.work('evaluate');
       assert.deepEqual([stage, restoreDigest], tests);
-      ended.answer([7]);
+      ended.reportAll([7]);
       assert.deepEqual([ended.state.phase, ended.state.test?.epoch, ended.state.test?.stage], ['Exporting', 0, 0]);
     });
   }
@@ -65,7 +65,7 @@ describe('a stage that costs the previous task more than the job allows', () => 
   it('leaves the last weights of the stage before, where the job exports the last ones', () => {
     const ended = play([head, all], [...good, ...bad], { weights: 'last' });
     assert.equal(ended.work('evaluate').restoreDigest, stateOf(1));
-    ended.answer([7]);
+    ended.reportAll([7]);
     assert.equal(ended.state.test?.epoch, 1);
   });
 
@@ -77,11 +77,11 @@ describe('a stage that costs the previous task more than the job allows', () => 
     ]) {
       const trained = play([head, block, next], [...good, ...bad, ...good]).effects.length;
       assert.ok(trained > 0);
-      const halfway = new Play(aRuledPlan([head, block, next])).gather(2).answer([9]);
+      const halfway = new JobDriver(aRuledPlan([head, block, next])).gather(2).reportAll([9]);
       const old = [9, 9, 8, 3];
       while (halfway.state.stages.length < 3) {
         const { work } = halfway.state.directive ?? {};
-        halfway.answer(work?.kind === 'evaluate' && work.split === 'retention' ? old : [6, 5, 8, 9]);
+        halfway.reportAll(work?.kind === 'evaluate' && work.split === 'retention' ? old : [6, 5, 8, 9]);
       }
       assert.deepEqual(halfway.work('train').train, {
         stage: 2,
@@ -102,7 +102,7 @@ describe('a stage that costs the previous task more than the job allows', () => 
 
   it('is reported with its metrics, and loses its states', () => {
     // The job is played to its end, because until then a checkpoint may still come that names the states.
-    const ended = play([head, all], [...good, ...bad]).answer([7]);
+    const ended = play([head, all], [...good, ...bad]).reportAll([7]);
     const [, undone] = ended.state.stages;
     assert.deepEqual(undone?.rolledBack, { drop: 0.9 - 0.3, maxDrop: 0.2, toEpoch: 1 });
     assert.match(undone?.ended ?? '', /fell by 60 points; retention.maxDrop allows 20$/);
@@ -115,10 +115,10 @@ describe('a stage that costs the previous task more than the job allows', () => 
   });
 
   it('goes back to the source where it is the first, whose state is stored before it', () => {
-    const halfway = new Play(aRuledPlan([all, head])).gather(2).answer([9]);
+    const halfway = new JobDriver(aRuledPlan([all, head])).gather(2).reportAll([9]);
     assert.equal(halfway.work('store').isBest, false);
     assert.equal(halfway.state.stages.length, 0);
-    while (halfway.state.stages.length < 2) halfway.answer([3]);
+    while (halfway.state.stages.length < 2) halfway.reportAll([3]);
     assert.equal(halfway.state.stages[0]?.rolledBack?.toEpoch, null);
     assert.equal(halfway.work('train').train.restoreDigest, sourceState);
   });
@@ -133,8 +133,8 @@ describe('a stage that costs the previous task more than the job allows', () => 
     const kept = play([head, block], [...good, ...good]);
     assert.ok(kept.state.stages.every(({ rolledBack }) => rolledBack === undefined));
     const plan = aRuledPlan([head, block]);
-    const stops = new Play({ ...plan, retention: { classes: 2, maxDrop: 0.2, onExceed: 'stop' } }).gather(2);
-    assert.equal(stops.answer([9]).kind(), 'train', 'nothing is stored before the first stage');
+    const stops = new JobDriver({ ...plan, retention: { classes: 2, maxDrop: 0.2, onExceed: 'stop' } }).gather(2);
+    assert.equal(stops.reportAll([9]).kind(), 'train', 'nothing is stored before the first stage');
   });
 });
 
@@ -143,7 +143,9 @@ describe('a stage that was rolled back before', () => {
 
   for (const reused of [1, 2, 3]) {
     it(`is reused like any other: ${reused} of three`, () => {
-      const again = play([head, block, all], [...good, ...bad, ...good], { kept: first.kept().slice(0, reused) });
+      const again = play([head, block, all], [...good, ...bad, ...good], {
+        kept: first.cachedStages().slice(0, reused),
+      });
       assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, reused);
       const [one, other] = [first, again].map(({ state }) =>
         state.stages.map(({ key, rolledBack, epochsDone, steps }) => ({ key, rolledBack, epochsDone, steps })),
@@ -156,14 +158,14 @@ describe('a stage that was rolled back before', () => {
   }
 
   it('needs the best state of the last accepted stage as well as the current state', () => {
-    const { held, record } = play([head, all], [...good, ...bad]).kept()[1] as StageResult;
+    const { held, record } = play([head, all], [...good, ...bad]).cachedStages()[1] as StageResult;
     assert.deepEqual([held.digest, record.best?.stored], [stateOf(1), null]);
-    assert.deepEqual(statesAfter(play([head, all], [...good, ...bad]).kept()), [stateOf(1), stateOf(0)]);
-    assert.deepEqual(statesAfter(play([head], good).kept()), [stateOf(1), stateOf(0)]);
+    assert.deepEqual(statesAfter(play([head, all], [...good, ...bad]).cachedStages()), [stateOf(1), stateOf(0)]);
+    assert.deepEqual(statesAfter(play([head], good).cachedStages()), [stateOf(1), stateOf(0)]);
   });
 
   it('is logged as rolled back in the second run', () => {
-    const again = play([head, block, all], [...good, ...bad, ...good], { kept: first.kept() });
+    const again = play([head, block, all], [...good, ...bad, ...good], { kept: first.cachedStages() });
     const told = again.state.outbox.flatMap(({ entry }) => (entry.kind === 'stageReused' ? [entry.rolledBack] : []));
     assert.deepEqual(told.map((one) => one?.toEpoch), [undefined, 0, undefined]); // biome-ignore format: short
   });
@@ -173,7 +175,7 @@ describe('a stage that is rolled back where it is worse than the one before', ()
   const careful = aStage({ name: 'block', facts: facts('d'), onEnter: 'restoreBest', onWorse: 'rollback' });
   /** Plays two stages of two epochs up to the test. */
   const tested = (epochs: readonly number[], after: readonly StagePlan[] = []) => {
-    const one = new Play(aPlan({ stages: [head, careful, ...after] })).gather(2).playOn(epochs);
+    const one = new JobDriver(aPlan({ stages: [head, careful, ...after] })).gather(2).runToEnd(epochs);
     return { test: one.state.test, undone: one.state.stages.map(({ rolledBack }) => rolledBack?.toEpoch) };
   };
 
@@ -194,6 +196,6 @@ describe('a stage that is rolled back where it is worse than the one before', ()
 });
 
 it('no source is stored where a reused stage is what training starts with', () => {
-  const again = new Play(aRuledPlan([head, block]), play([head], good).kept()).gather(2).answer([9]);
+  const again = new JobDriver(aRuledPlan([head, block]), play([head], good).cachedStages()).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

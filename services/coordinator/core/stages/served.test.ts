@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ScoreTally } from '@thaw/common/objectives/multi-label/scores.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aPlan, aStage, Play, someParts } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver, someParts } from '../../testing/builders.ts';
 import { logged } from '../../testing/moves.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { servingOf } from '../state/standing.ts';
@@ -14,14 +14,14 @@ const alone = aPlan({ replicas: 2, stages: [aStage({ steps: 4 })] });
 const repeat = { serve: 'ifBetter', metric: 'loss', served: { run: 'last-night' } } as const;
 const plan = { ...alone, repeat, artifacts: { ...alone.artifacts, served: 'sha256:served' } };
 
-function atTest(): Play {
-  const play = new Play(plan).gather(2);
-  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.answer();
+function atTest(): JobDriver {
+  const play = new JobDriver(plan).gather(2);
+  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
   return play;
 }
 
-function tested(play: Play, right: number): Play {
-  for (const [from, report] of play.reports([right])) play.tell({ kind: 'report', from, report });
+function tested(play: JobDriver, right: number): JobDriver {
+  for (const [from, report] of play.reports([right])) play.dispatch({ kind: 'report', from, report });
   return play;
 }
 
@@ -51,15 +51,15 @@ it('decides once it is tested, and reports it in its status once it has succeede
   const play = tested(atTest(), 7);
   assert.equal(servingOf(play.state), null);
   assert.equal(jobStatus(tested(play, 6).state, [], 0).serving, null);
-  play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  play.dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
   const reason = /^no better .*last-night.*60\.0 %.*70\.0 %$/;
   assertMatches(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
 });
 
 it('tests the served model in the last accepted stage, and logs its run', () => {
   const stages = [...plan.stages, aStage({ name: 'block', steps: 4, onWorse: 'rollback' })];
-  const play = new Play({ ...plan, stages }).gather(2);
-  while (play.kind() !== 'evaluate' || !play.work('evaluate').isOfServed) play.answer([8, 5]);
+  const play = new JobDriver({ ...plan, stages }).gather(2);
+  while (play.kind() !== 'evaluate' || !play.work('evaluate').isOfServed) play.reportAll([8, 5]);
   assert.equal(play.work('evaluate').stage, 0);
   assert.deepEqual(
     logged(tested(play, 7), 'servedTested').map(({ run, test }) => [run, test.accuracy]),
@@ -83,7 +83,7 @@ it('judges the served model by the thresholds that are served with it', () => {
     play.state = { ...play.state, plan: { ...plan, ...tagging } };
     for (const [member, [from, report]] of [...play.reports()].entries()) {
       const evaluated = { parts: someParts([0, 0, 1], member, 5), counts: countsOf(10 * (2 - member)) };
-      play.tell({ kind: 'report', from, report: { ...report, evaluated } });
+      play.dispatch({ kind: 'report', from, report: { ...report, evaluated } });
     }
     return play.state.servedTest?.microF1;
   });

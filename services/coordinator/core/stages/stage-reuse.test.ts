@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { aHello, aPlan, aReady, aStage, incarnationOf, Play, type Script } from '../../testing/builders.ts';
+import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver, type Script } from '../../testing/builders.ts';
 import { assertIgnored } from '../../testing/moves.ts';
 import type { JobState, StageResult } from '../state/state.ts';
 import { nextKey } from './stage-reuse.ts';
@@ -18,8 +18,8 @@ const plan = aPlan({ stages });
 /** The best epochs are 0, 3 and 4; each stage has two. */
 const script: Script = [6, 5, 7, 8, 9, 7];
 
-const fresh = new Play(plan).gather(2).playOn(script);
-const kept = fresh.kept();
+const fresh = new JobDriver(plan).gather(2).runToEnd(script);
+const kept = fresh.cachedStages();
 
 const stateOf = (epoch: number): string => `sha256:${epoch.toString(16).padStart(64, 'e')}`;
 
@@ -31,7 +31,7 @@ describe('a job whose first stages were trained before', () => {
     { reused: 2, epoch: 4, restored: stateOf(3) },
   ]) {
     it(`begins after ${reused} of them, from the state that a fresh run would have`, () => {
-      const play = new Play(plan, kept.slice(0, reused)).gather(2);
+      const play = new JobDriver(plan, kept.slice(0, reused)).gather(2);
       assert.deepEqual(play.work('train').train, {
         stage: reused,
         epoch,
@@ -48,10 +48,10 @@ describe('a job whose first stages were trained before', () => {
       });
       assert.equal(play.kinds().filter((kind) => kind === 'stageReused').length, reused);
       assert.equal(play.kinds().filter((kind) => kind === 'stageStarted').length, 1);
-      play.playOn(script);
+      play.runToEnd(script);
       assert.deepEqual(outcome(play.state), outcome(fresh.state));
       assert.deepEqual(
-        play.kept().map(({ key }) => key),
+        play.cachedStages().map(({ key }) => key),
         kept.slice(reused).map(({ key }) => key),
       );
     });
@@ -62,17 +62,17 @@ describe('a job whose first stages were trained before', () => {
     { weights: 'last', restored: stateOf(5) },
   ] as const) {
     it(`tests the ${weights} weights at once when all of them were`, () => {
-      const play = new Play(aPlan({ stages, weights }), kept).gather(2);
+      const play = new JobDriver(aPlan({ stages, weights }), kept).gather(2);
       const work = play.work('evaluate');
       assert.deepEqual([work.split, work.stage, work.epoch, work.restoreDigest], ['test', 2, 5, restored]);
-      play.answer(script);
+      play.reportAll(script);
       assert.equal(play.state.phase, 'Exporting');
-      assert.deepEqual(play.kept(), []);
+      assert.deepEqual(play.cachedStages(), []);
     });
   }
 
   it("logs each stage's metrics, job and training time", () => {
-    const play = new Play(aPlan({ name: 'fork', stages }), kept.slice(0, 1)).gather(2);
+    const play = new JobDriver(aPlan({ name: 'fork', stages }), kept.slice(0, 1)).gather(2);
     const event = play.state.outbox.find(({ entry }) => entry.kind === 'stageReused');
     assert.deepEqual(event?.entry, {
       kind: 'stageReused',
@@ -123,7 +123,7 @@ describe("a stage's key", () => {
   for (const [what, changed] of inside) {
     it(`changes with ${what}`, () => {
       assert.notEqual(keyOf(changed), before);
-      assert.equal(new Play(changed, kept).gather(2).work('train').train.stage, 0);
+      assert.equal(new JobDriver(changed, kept).gather(2).work('train').train.stage, 0);
     });
   }
 
@@ -137,7 +137,7 @@ describe("a stage's key", () => {
   for (const [what, changed] of outside) {
     it(`does not change with ${what}`, () => {
       assert.equal(keyOf(changed), before);
-      assert.equal(new Play(changed, kept).gather(changed.replicas).work('evaluate').split, 'test');
+      assert.equal(new JobDriver(changed, kept).gather(changed.replicas).work('evaluate').split, 'test');
     });
   }
 
@@ -159,53 +159,53 @@ describe('training', () => {
   const bad = (id: string) => ({ split: 'train', id, reason: 'truncated' });
 
   it('waits for the search, and starts with what it found', () => {
-    const play = new Play(plan, null).gather(2);
+    const play = new JobDriver(plan, null).gather(2);
     assert.deepEqual([play.state.phase, play.kind()], ['Gathering', undefined]);
     assert.match(play.state.reason, /cached stages/);
-    play.tell({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: [] });
+    play.dispatch({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: [] });
     assert.equal(play.work('train').train.stage, 1);
-    play.tell({ kind: 'stagesFound', results: kept, badSamples: [bad('a')] });
+    play.dispatch({ kind: 'stagesFound', results: kept, badSamples: [bad('a')] });
     assert.equal(play.work('train').train.stage, 1);
     assert.equal(play.state.badSamples.counts.train, 0);
   });
 
   it('waits for the trainers, and keeps what it found when one of them is lost', () => {
-    const play = new Play(plan, kept);
-    play.tell({ kind: 'hello', hello: aHello(0) });
-    play.tell({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
+    const play = new JobDriver(plan, kept);
+    play.dispatch({ kind: 'hello', hello: aHello(0) });
+    play.dispatch({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
     assert.equal(play.state.stages.length, 3);
     assert.equal(play.state.reason, '1 of 2 trainers ready');
-    play.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
+    play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.equal(play.state.reason, '0 of 2 trainers ready');
     assert.equal(play.join(2, 1).state.stages.length, 3);
   });
 
   it('searches again under a coordinator that took over before the answer came', () => {
-    const play = new Play(plan, null).gather(2);
-    assert.deepEqual(play.tell({ kind: 'started' }), [{ kind: 'findStages' }]);
-    play.tell({ kind: 'stagesFound', results: [], badSamples: [] });
-    assert.deepEqual(play.tell({ kind: 'started' }), []);
+    const play = new JobDriver(plan, null).gather(2);
+    assert.deepEqual(play.dispatch({ kind: 'started' }), [{ kind: 'findStages' }]);
+    play.dispatch({ kind: 'stagesFound', results: [], badSamples: [] });
+    assert.deepEqual(play.dispatch({ kind: 'started' }), []);
   });
 
   it('takes nothing over once the job has ended', () => {
-    const play = new Play(plan, null).gather(2);
-    play.tell({ kind: 'cancel', reason: 'enough' });
+    const play = new JobDriver(plan, null).gather(2);
+    play.dispatch({ kind: 'cancel', reason: 'enough' });
     assertIgnored(play, { kind: 'stagesFound', results: kept, badSamples: [] });
   });
 
   it('counts the bad samples of reused stages as its own', () => {
-    const play = new Play(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
-    play.tell({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: [bad('a'), bad('b')] });
+    const play = new JobDriver(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
+    play.dispatch({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: [bad('a'), bad('b')] });
     assert.equal(play.state.badSamples.counts.train, 2);
     assert.equal(play.work('train').train.stage, 1);
-    play.tell({ kind: 'badSamples', from: incarnationOf(0), samples: [bad('c')] });
+    play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: [bad('c')] });
     assert.equal(play.state.failure?.code, 'TooManyBadSamples');
   });
 
   it('does not start when the reused stages had more bad samples than this job allows', () => {
-    const play = new Play(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
+    const play = new JobDriver(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
     const samples = Array.from({ length: 300 }, (_, i) => bad(`${i}`));
-    play.tell({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: samples });
+    play.dispatch({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: samples });
     assert.equal(play.state.failure?.code, 'TooManyBadSamples');
     const event = play.state.outbox.find(({ entry }) => entry.kind === 'badSamples')?.entry;
     assert.ok(event?.kind === 'badSamples');
@@ -213,7 +213,7 @@ describe('training', () => {
   });
 
   it('caches a stage before any of its states is deleted', () => {
-    const play = new Play(aPlan({ stages: stages.slice(0, 1) })).gather(2).playOn([5, 6]);
+    const play = new JobDriver(aPlan({ stages: stages.slice(0, 1) })).gather(2).runToEnd([5, 6]);
     const kinds = play.effects.map(({ kind }) => kind).filter((kind) => kind === 'keepStage' || kind === 'discard');
     assert.deepEqual(kinds, ['keepStage', 'discard']);
   });
@@ -236,19 +236,19 @@ function keyAfter(result: StageResult): string | null {
 
 /** The key of the first stage. */
 function keyOf(changed: JobPlan, ready = aReady()): string | undefined {
-  const play = new Play(changed);
-  for (let i = 0; i < changed.replicas; i++) play.tell({ kind: 'hello', hello: aHello(i) });
-  for (let i = 0; i < changed.replicas; i++) play.tell({ kind: 'ready', from: incarnationOf(i), ready });
+  const play = new JobDriver(changed);
+  for (let i = 0; i < changed.replicas; i++) play.dispatch({ kind: 'hello', hello: aHello(i) });
+  for (let i = 0; i < changed.replicas; i++) play.dispatch({ kind: 'ready', from: incarnationOf(i), ready });
   return play.state.stages[0]?.key;
 }
 
 it("a job's cursor is at the end of the last reused stage", () => {
-  const { cursor } = new Play(plan, kept).gather(2).state;
+  const { cursor } = new JobDriver(plan, kept).gather(2).state;
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });
 
 it('a result that does not follow from the one before is not taken over', () => {
   const results = kept.filter((_, stage) => stage !== 1);
-  const play = new Play(plan, null).gather(2);
-  assert.throws(() => play.tell({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);
+  const play = new JobDriver(plan, null).gather(2);
+  assert.throws(() => play.dispatch({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);
 });

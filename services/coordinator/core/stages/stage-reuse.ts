@@ -10,8 +10,8 @@ import { inputOf, stageKey } from '../state/stage-key.ts';
 import { lastEpochOf } from '../state/standing.ts';
 import { isTerminal, type JobState, type StageRecord, type StageResult } from '../state/state.ts';
 import { countBadSamples } from './bad-samples.ts';
-import { keptEpochs } from './kept-epochs.ts';
-import { goOnWith } from './longer-stage.ts';
+import { retainedEpochs } from './kept-epochs.ts';
+import { extendCachedStage } from './longer-stage.ts';
 
 /** Key of the stage after these results; null when no stage is left, or when blocks have to be ranked first. */
 export function nextKey(
@@ -37,14 +37,14 @@ export function onStagesFound(
     invariant(fits, `the result of stage ${index} does not follow from the one before`);
     next = adopt(next, now, result);
   }
-  return countBadSamples((shorter && goOnWith(next, now, shorter)) ?? next, now, badSamples);
+  return countBadSamples((shorter && extendCachedStage(next, now, shorter)) ?? next, now, badSamples);
 }
 
 function adopt(state: JobState, now: number, { job, record: trained, held, key }: StageResult): JobState {
   const stage = state.stages.length;
   const { firstStep, steps, epochsDone, ended, best, startedAt, endedAt } = trained;
   invariant(endedAt !== null && best !== null, 'a cached stage must have ended');
-  const epochs = keptEpochs(trained.epochs, best.epoch, state.plan);
+  const epochs = retainedEpochs(trained.epochs, best.epoch, state.plan);
   const adopted: StageRecord = { ...trained, epochs, stage, key, reused: { job: job.name, uid: job.uid } };
   const cursor = {
     ...state.cursor,

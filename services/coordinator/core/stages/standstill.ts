@@ -3,7 +3,7 @@
 import type { JobState } from '../state/state.ts';
 
 /** Shifts the start times of the job and the current stage and epoch forward by the downtime. */
-export function withoutPause(state: JobState, now: number): JobState {
+export function withoutDowntime(state: JobState, now: number): JobState {
   const { at } = state.resumed;
   if (!at) return state;
   const pause = Math.max(0, now - at.stoppedAt);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
-import { decodeSnapshot, encodeSnapshot } from './snapshot.ts';
+import { decodeCheckpoint, encodeCheckpoint } from './snapshot.ts';
 import { decodeState, encodeState } from './stored-form.ts';
 
 const stored = path.join(import.meta.dirname, '..', '..', 'testing', 'stored');
@@ -30,10 +30,10 @@ describe('what was stored when sums had a field for each metric', () => {
   });
 
   it('opens as a checkpoint of version 1, and is stored in the form of today', () => {
-    const { snapshot, badSamples } = decodeSnapshot(readFileSync(path.join(stored, 'snapshot-1.json'), 'utf8'), 'it');
+    const { snapshot, badSamples } = decodeCheckpoint(readFileSync(path.join(stored, 'snapshot-1.json'), 'utf8'), 'it');
     assert.deepEqual([snapshot.step, snapshot.sums], [7, sums]);
     assert.deepEqual(badSamples, [{ split: 'train', id: 'a.png', reason: 'cut off' }]);
-    assert.deepEqual(decodeSnapshot(encodeSnapshot(snapshot, badSamples), 'it').snapshot, snapshot);
+    assert.deepEqual(decodeCheckpoint(encodeCheckpoint(snapshot, badSamples), 'it').snapshot, snapshot);
   });
 
   it('is refused where it is newer than this Thaw', () => {

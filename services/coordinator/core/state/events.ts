@@ -10,7 +10,7 @@ import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
-import type { JobState, RestorePoint, SeenSamples, Snapshot, StageResult } from './state.ts';
+import type { Checkpoint, JobState, RestorePoint, SeenBadSamples, StageResult } from './state.ts';
 
 export type CoreEvent =
   /** The coordinator has taken the job under its own term. */
@@ -26,10 +26,10 @@ export type CoreEvent =
        */
       readonly isSameReign: boolean;
       /** The newest intact checkpoint; null when the job starts from the beginning. */
-      readonly snapshot: Snapshot | null;
+      readonly snapshot: Checkpoint | null;
       /** The checkpoint's own restore point, followed by older ones. */
       readonly restorePoints: readonly RestorePoint[];
-      readonly badSamples: SeenSamples;
+      readonly badSamples: SeenBadSamples;
       /** Why newer restore points cannot be used, one sentence each. */
       readonly damaged: readonly string[];
     }
@@ -54,7 +54,7 @@ export type CoreEvent =
   | { readonly kind: 'snapshotDue' }
   | { readonly kind: 'snapshotTaken'; readonly from: string; readonly taken: SnapshotTaken__Output }
   /** The file of `keepSnapshot` is stored under this digest. */
-  | { readonly kind: 'snapshotKept'; readonly digest: Digest; readonly snapshot: Snapshot }
+  | { readonly kind: 'snapshotKept'; readonly digest: Digest; readonly snapshot: Checkpoint }
   /** Some trainer has applied this step. */
   | { readonly kind: 'reached'; readonly step: number }
   | { readonly kind: 'failure'; readonly from: string; readonly failure: Failure__Output }
@@ -93,7 +93,7 @@ export type Effect =
   /** Send the open plan. The runtime resends it until it is answered. */
   | { readonly kind: 'plan'; readonly to: readonly string[] }
   /** Store the checkpoint's file. Results in `snapshotKept`. */
-  | { readonly kind: 'keepSnapshot'; readonly snapshot: Snapshot }
+  | { readonly kind: 'keepSnapshot'; readonly snapshot: Checkpoint }
   /** Look up this job's stages in the cache. Results in `stagesFound`. */
   | { readonly kind: 'findStages' }
   | { readonly kind: 'keepStage'; readonly result: StageResult }

@@ -4,7 +4,7 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Effect } from './events.ts';
-import { lastStanding } from './standing.ts';
+import { lastAcceptedStage } from './standing.ts';
 import type { StageResult } from './state.ts';
 import { currentStage, type JobState } from './state.ts';
 
@@ -17,12 +17,12 @@ export function statesOf({ held, record }: StageResult): Digest[] {
 /** Digests of the states that a job needs to continue after these cached stages (at least one). */
 export function statesAfter(results: readonly StageResult[]): Digest[] {
   const last = results.at(-1);
-  const best = lastStanding(results.map(({ record }) => record))?.best?.stored;
+  const best = lastAcceptedStage(results.map(({ record }) => record))?.best?.stored;
   return [...new Set([last?.held, best].flatMap((stored) => stored?.digest ?? []))];
 }
 
 /** Caches the stage that has just ended, or after which blocks were just ranked. */
-export function keepStage(state: JobState): Effect {
+export function cacheStage(state: JobState): Effect {
   const { plan, uid, held } = state;
   const record = currentStage(state);
   invariant(record.endedAt !== null && held !== null, 'a stage has ended and its last state is stored');

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
 import fc from 'fast-check';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
-import { aPlan, aStage, incarnationOf, Play, someNorms } from '../../testing/builders.ts';
+import { aPlan, aStage, incarnationOf, JobDriver, someNorms } from '../../testing/builders.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { normsProblem, rankBlocks } from './ranking.ts';
 import { stageKey } from './stage-key.ts';
@@ -95,9 +95,9 @@ it('as many blocks as are ranked may be measured, with norms of zero and none th
 });
 
 /** Plays a job up to the measurement. The best epoch of its first stage is the first one. */
-function measured(kept?: Play['kept']): Play {
-  const play = new Play(plan, kept?.() ?? []).gather(2);
-  while (play.kind() !== 'rank') play.answer([6, 5]);
+function measured(kept?: JobDriver['cachedStages']): JobDriver {
+  const play = new JobDriver(plan, kept?.() ?? []).gather(2);
+  while (play.kind() !== 'rank') play.reportAll([6, 5]);
   return play;
 }
 
@@ -106,7 +106,7 @@ describe('a job that trains ranked blocks', () => {
     const play = measured();
     assert.deepEqual(play.work('rank'), { kind: 'rank', restoreDigest: stateOf(0) });
     assert.deepEqual(directiveMessage(play.state)?.rankedBlocks, []);
-    play.playOn([6, 5]);
+    play.runToEnd([6, 5]);
     assert.equal(play.kinds().filter((kind) => kind === 'blocksRanked').length, 1);
     const told = play.state.outbox.find(({ entry }) => entry.kind === 'blocksRanked')?.entry;
     assert.deepEqual(told, {
@@ -122,9 +122,9 @@ describe('a job that trains ranked blocks', () => {
   });
 
   it('sends the order with every later directive', () => {
-    const play = measured().answer();
+    const play = measured().reportAll();
     assert.equal(play.kind(), 'train');
-    for (; play.kind() !== 'finish'; play.answer([6, 5])) {
+    for (; play.kind() !== 'finish'; play.reportAll([6, 5])) {
       assert.deepEqual(directiveMessage(play.state)?.rankedBlocks, ['middle', 'first', 'last']);
     }
   });
@@ -139,18 +139,18 @@ describe('a job that trains ranked blocks', () => {
         [6, 5],
         [5, 6],
       ]) {
-        const play = new Play(aPlan({ stages: [head, { ...one, onEnter }] })).gather(2);
-        while (play.kind() !== 'rank') play.answer(script);
+        const play = new JobDriver(aPlan({ stages: [head, { ...one, onEnter }] })).gather(2);
+        while (play.kind() !== 'rank') play.reportAll(script);
         const best = script[0] === 6 ? 0 : 1;
         assert.equal(play.work('rank').restoreDigest, best === 1 ? '' : stateOf(0));
-        play.answer();
+        play.reportAll();
         assert.equal(play.work('train').train.restoreDigest, stateOf(onEnter === 'restoreBest' ? best : epoch));
       }
     });
   }
 
   it('caches stages under keys that include their blocks', () => {
-    const play = measured().playOn([6, 5]);
+    const play = measured().runToEnd([6, 5]);
     const { state } = play;
     const [first] = state.stages;
     const ranking = first?.ranking;
@@ -167,7 +167,7 @@ describe('a job that trains ranked blocks', () => {
     const [block, ...others] = someNorms().blocks;
     for (const [from, report] of play.reports()) {
       const blocks = [{ ...block, gradient: from === incarnationOf(1) ? 0.21 : 0.2 }, ...others];
-      play.tell({ kind: 'report', from, report: { ...report, ranked: { count: 64, blocks } } as typeof report });
+      play.dispatch({ kind: 'report', from, report: { ...report, ranked: { count: 64, blocks } } as typeof report });
     }
     assert.equal(play.state.failure?.code, 'StateDiverged');
     assert.match(play.state.failure?.message ?? '', /^trainer-1 and trainer-0 .*norms/);
@@ -187,7 +187,7 @@ describe('a job that trains ranked blocks', () => {
     it(`stops where a member's answer ${String(said)}`, () => {
       const play = measured();
       for (const [from, report] of play.reports()) {
-        play.tell({ kind: 'report', from, report: { ...report, ranked } as typeof report });
+        play.dispatch({ kind: 'report', from, report: { ...report, ranked } as typeof report });
       }
       assert.equal(play.state.failure?.code, 'ProtocolViolation');
       assert.match(play.state.failure?.message ?? '', said);
@@ -196,12 +196,12 @@ describe('a job that trains ranked blocks', () => {
 });
 
 describe('a job whose blocks were ranked before', () => {
-  const fresh = measured().playOn([6, 5]);
-  const kept = fresh.kept();
-  const keysOf = ({ state }: Play): string[] => state.stages.map(({ key }) => key);
+  const fresh = measured().runToEnd([6, 5]);
+  const kept = fresh.cachedStages();
+  const keysOf = ({ state }: JobDriver): string[] => state.stages.map(({ key }) => key);
 
   it('reuses the first stage with its order, and the stages after it', () => {
-    const again = new Play(plan, kept).gather(2);
+    const again = new JobDriver(plan, kept).gather(2);
     assert.equal(again.work('evaluate').split, 'test');
     assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, 3);
     assert.deepEqual(keysOf(again), keysOf(fresh));
@@ -209,19 +209,19 @@ describe('a job whose blocks were ranked before', () => {
   });
 
   it('continues after the first stage without measuring again', () => {
-    const again = new Play(plan, kept.slice(0, 2)).gather(2);
+    const again = new JobDriver(plan, kept.slice(0, 2)).gather(2);
     assert.equal(again.work('train').train.stage, 1);
     assert.deepEqual(directiveMessage(again.state)?.rankedBlocks, ['middle', 'first', 'last']);
-    assert.deepEqual(keysOf(again.playOn([6, 5])), keysOf(fresh));
+    assert.deepEqual(keysOf(again.runToEnd([6, 5])), keysOf(fresh));
   });
 
   it('measures again if the stage was cached without its order, and caches the order', () => {
-    const again = new Play(plan, kept.slice(0, 1)).gather(2);
+    const again = new JobDriver(plan, kept.slice(0, 1)).gather(2);
     assert.equal(again.work('rank').restoreDigest, stateOf(0));
-    again.answer();
-    const [first] = again.kept();
+    again.reportAll();
+    const [first] = again.cachedStages();
     assert.deepEqual(first?.record.ranking, fresh.state.stages[0]?.ranking);
     assert.deepEqual([first?.record.reused, first?.job], [null, kept[0]?.job]);
-    assert.deepEqual(keysOf(again.playOn([6, 5])), keysOf(fresh));
+    assert.deepEqual(keysOf(again.runToEnd([6, 5])), keysOf(fresh));
   });
 });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import fc from 'fast-check';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { discards } from './references.ts';
 import { chosenWeights } from './standing.ts';
 import type { JobState, Work } from './state.ts';
@@ -28,13 +28,15 @@ it('no state is removed that is restored or exported later', () => {
   let removed = 0;
   fc.assert(
     fc.property(epochs, epochs, fc.constantFrom('best', 'last'), (validation, old, weights) => {
-      const play = new Play(aPlan({ samples: counts, parts, retention, stages, weights })).gather(2).answer([9]);
+      const play = new JobDriver(aPlan({ samples: counts, parts, retention, stages, weights }))
+        .gather(2)
+        .reportAll([9]);
       const gone = new Set<string>();
       while (play.state.directive && play.kind() !== 'finish') {
         const { work } = play.state.directive;
         assert.ok(!gone.has(restoredBy(work)), `${restoredBy(work)} was removed`);
         const seen = play.effects.length;
-        play.answer(work.kind === 'evaluate' && work.split === 'retention' ? old : validation);
+        play.reportAll(work.kind === 'evaluate' && work.split === 'retention' ? old : validation);
         for (const effect of play.effects.slice(seen)) if (effect.kind === 'discard') gone.add(effect.digest);
         if (work.kind === 'store') gone.delete(play.state.held?.digest ?? '');
       }
@@ -45,7 +47,7 @@ it('no state is removed that is restored or exported later', () => {
   assert.ok(removed > 0, 'something is removed');
 });
 
-const { state: bare } = new Play(aPlan());
+const { state: bare } = new JobDriver(aPlan());
 const stored = (digest: string) => ({ digest });
 const stage = (best: string, more = {}) => ({ best: { stored: stored(best) }, ...more });
 const schedule = { stages: [stage('best')], held: stored('held') };

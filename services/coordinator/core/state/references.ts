@@ -4,7 +4,7 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { Effect } from './events.ts';
-import { lastStanding } from './standing.ts';
+import { lastAcceptedStage } from './standing.ts';
 import type { JobState, Work } from './state.ts';
 
 /**
@@ -12,9 +12,9 @@ import type { JobState, Work } from './state.ts';
  * the best state of the last earlier stage that was not rolled back (in case the current one is). Older states are
  * never needed, and a reused stage has no others.
  */
-export function statesNamed({ stages, held }: Pick<JobState, 'stages' | 'held'>): readonly Digest[] {
+export function referencedStates({ stages, held }: Pick<JobState, 'stages' | 'held'>): readonly Digest[] {
   const current = stages.at(-1);
-  const before = lastStanding(stages.slice(0, -1));
+  const before = lastAcceptedStage(stages.slice(0, -1));
   return [held, current?.best?.stored, before?.best?.stored, current?.entry].flatMap((stored) => stored?.digest ?? []);
 }
 
@@ -22,10 +22,13 @@ export function statesNamed({ stages, held }: Pick<JobState, 'stages' | 'held'>)
 export function referenced(state: JobState): ReadonlySet<string> {
   const { restorePoints, pending, directive } = state;
   const points = restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
-  const awaited = pending.schedules.flatMap(({ schedule }) => statesNamed(schedule));
-  const written = pending.writing.flatMap((snapshot) => [snapshot.state.digest, ...statesNamed(snapshot.schedule)]);
+  const awaited = pending.schedules.flatMap(({ schedule }) => referencedStates(schedule));
+  const written = pending.writing.flatMap((snapshot) => [
+    snapshot.state.digest,
+    ...referencedStates(snapshot.schedule),
+  ]);
   const restored = restoredBy(directive?.work);
-  return new Set([...points, ...restored, ...awaited, ...written, ...statesNamed(state)]);
+  return new Set([...points, ...restored, ...awaited, ...written, ...referencedStates(state)]);
 }
 
 /** The state that training starts from, even if all members have already restored it. */

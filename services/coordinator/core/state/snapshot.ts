@@ -6,38 +6,38 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { numericsVersion } from '@thaw/common/job/result-facts.ts';
 import { reviveSums } from './epoch-sums.ts';
-import { statesNamed } from './references.ts';
-import type { JobState, Schedule, SeenSamples, Snapshot } from './state.ts';
+import { referencedStates } from './references.ts';
+import type { Checkpoint, JobState, Schedule, SeenBadSamples } from './state.ts';
 
 /** Format version of a checkpoint file. Version 2 stores metrics by name. */
-const snapshotVersion = 2;
-const snapshotVersionsRead: readonly unknown[] = [1, snapshotVersion];
-const snapshotKind = 'thaw-snapshot';
+const checkpointVersion = 2;
+const checkpointVersionsRead: readonly unknown[] = [1, checkpointVersion];
+const checkpointKind = 'thaw-snapshot';
 
 export function scheduleOf({ cursor, stages, held, startedAt, oldTask, baseline }: JobState): Schedule {
   return { cursor, stages, held, startedAt, ...(oldTask && { oldTask }), ...(baseline && { baseline }) };
 }
 
-export function statesIn({ state, schedule }: Snapshot): readonly Digest[] {
-  return [...new Set([state.digest, ...statesNamed(schedule)])];
+export function statesIn({ state, schedule }: Checkpoint): readonly Digest[] {
+  return [...new Set([state.digest, ...referencedStates(schedule)])];
 }
 
 /** Serializes a checkpoint file. `badSamples` lists all unreadable samples so far. */
-export function encodeSnapshot(snapshot: Snapshot, badSamples: SeenSamples): string {
-  return JSON.stringify({ kind: snapshotKind, version: snapshotVersion, numericsVersion, snapshot, badSamples });
+export function encodeCheckpoint(snapshot: Checkpoint, badSamples: SeenBadSamples): string {
+  return JSON.stringify({ kind: checkpointKind, version: checkpointVersion, numericsVersion, snapshot, badSamples });
 }
 
 /** Parses a verified checkpoint file. Throws VersionUnknown for another format or numerics version. */
-export function decodeSnapshot(
+export function decodeCheckpoint(
   text: string,
   what: string,
-): { readonly snapshot: Snapshot; readonly badSamples: SeenSamples } {
+): { readonly snapshot: Checkpoint; readonly badSamples: SeenBadSamples } {
   const file = JSON.parse(text, reviveSums) as Record<string, unknown>;
-  if (file.kind !== snapshotKind || !snapshotVersionsRead.includes(file.version)) {
+  if (file.kind !== checkpointKind || !checkpointVersionsRead.includes(file.version)) {
     const found = `${file.kind ?? 'no kind'} version ${file.version ?? 'none'}`;
     throw new ThawError(
       'VersionUnknown',
-      `${what}: found ${found}; expected ${snapshotKind} version ${snapshotVersionsRead.join(' or ')}`,
+      `${what}: found ${found}; expected ${checkpointKind} version ${checkpointVersionsRead.join(' or ')}`,
     );
   }
   if (file.numericsVersion !== numericsVersion) {
@@ -47,5 +47,5 @@ export function decodeSnapshot(
         'finish the run with the Thaw version that started it',
     );
   }
-  return file as unknown as { snapshot: Snapshot; badSamples: SeenSamples };
+  return file as unknown as { snapshot: Checkpoint; badSamples: SeenBadSamples };
 }

@@ -5,7 +5,7 @@ import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { numericsVersion } from '@thaw/common/job/result-facts.ts';
 import { rankedSet } from './ranking.ts';
-import { lastEpochOf, lastStanding } from './standing.ts';
+import { lastAcceptedStage, lastEpochOf } from './standing.ts';
 import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';
 
 /** The states and counters that a stage starts with. */
@@ -58,7 +58,7 @@ function keyOf(state: Keyed, stage: number, of: { kind: string; stage: string; i
 /** The input of the stage after these finished ones (at least one). `held` is the state after them. */
 export function inputAfter(stages: readonly StageRecord[], held: StoredState): StageInput {
   const last = stages.at(-1);
-  const best = lastStanding(stages) ? lastStanding(stages)?.best?.stored : held;
+  const best = lastAcceptedStage(stages) ? lastAcceptedStage(stages)?.best?.stored : held;
   invariant(last !== undefined && best != null, 'a finished stage has a stored best state');
   const { firstStep, steps } = last;
   return { state: held.digest, best: best.digest, epoch: lastEpochOf(last, held), step: firstStep + steps - 1 };

@@ -3,18 +3,18 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { judgeRun } from '@thaw/common/repeat/serving.ts';
+import { decideServing } from '@thaw/common/repeat/serving.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Serving } from '@thaw/common/results/report.ts';
 import type { JobState, StageRecord, StoredState } from './state.ts';
 
-export function lastStanding(stages: readonly StageRecord[]): StageRecord | undefined {
+export function lastAcceptedStage(stages: readonly StageRecord[]): StageRecord | undefined {
   return stages.findLast(({ rolledBack }) => rolledBack === undefined);
 }
 
 /** The initial state of a stage that is entered now. Null means the pretrained model, which is not stored. */
 export function entryOf({ stages, held }: JobState, { onEnter }: Pick<StagePlan, 'onEnter'>): StoredState | null {
-  const best = onEnter === 'restoreBest' ? lastStanding(stages)?.best?.stored : null;
+  const best = onEnter === 'restoreBest' ? lastAcceptedStage(stages)?.best?.stored : null;
   return best ?? held;
 }
 
@@ -35,7 +35,7 @@ export interface ChosenWeights {
 
 /** The weights to test and export. Requires at least one accepted stage and none left to train. */
 export function chosenWeights({ stages, plan, held }: JobState): ChosenWeights {
-  const last = lastStanding(stages);
+  const last = lastAcceptedStage(stages);
   const stored = plan.weights === 'best' ? last?.best?.stored : held;
   invariant(last !== undefined && stored != null, 'an accepted stage must exist, with its best and last states stored');
   return { stage: last.stage, epoch: stored.epoch, stored };
@@ -43,5 +43,5 @@ export function chosenWeights({ stages, plan, held }: JobState): ChosenWeights {
 
 /** Whether the selected weights replace the served model; null until they are tested, and in jobs that do not repeat. */
 export function servingOf({ plan, test, servedTest }: JobState): Serving | null {
-  return plan.repeat && test ? judgeRun(plan.repeat, metricsIn(test), servedTest) : null;
+  return plan.repeat && test ? decideServing(plan.repeat, metricsIn(test), servedTest) : null;
 }

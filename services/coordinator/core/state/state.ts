@@ -16,7 +16,7 @@ import type {
 } from '@thaw/common/results/figures.ts';
 import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/common/results/phase.ts';
-import type { FeatureGain } from '@thaw/common/results/report.ts';
+import type { FeatureCacheReport } from '@thaw/common/results/report.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
@@ -101,7 +101,7 @@ export interface JobState {
   readonly test: TestResult | null;
   readonly result: { readonly weightsDigest: string } | null;
   /** Feature cache statistics from the trainers. Absent before the first report. */
-  readonly featureGain?: FeatureGain;
+  readonly featureGain?: FeatureCacheReport;
   readonly eventSequence: number;
   readonly outbox: readonly OutboxEvent[];
   readonly pending: Pending;
@@ -189,7 +189,7 @@ export type Work =
       readonly stage: number;
       readonly epoch: number;
       /** `retention` is the previous task's data, evaluated with the pretrained classifier on the current backbone. */
-      readonly split: EvaluatedSet;
+      readonly split: EvaluatedSplit;
       readonly partOwners: readonly number[];
       readonly restoreDigest: string;
       /** Temperatures to evaluate at; empty except while the temperature is fitted, and in the test after that. */
@@ -203,7 +203,7 @@ export type Work =
   | { readonly kind: 'rank'; readonly restoreDigest: string }
   | { readonly kind: 'finish'; readonly outcome: string; readonly reason: string };
 
-export type EvaluatedSet = 'validation' | 'test' | 'retention';
+export type EvaluatedSplit = 'validation' | 'test' | 'retention';
 
 /** Training that is halted for a membership change. */
 export interface Interrupted {
@@ -283,7 +283,7 @@ export interface StageRecord {
   readonly firstStep: number;
   readonly steps: number;
   readonly epochsDone: number;
-  /** The newest epochs and the best one; older ones are only in the event log (epochsKeptMax). */
+  /** The newest epochs and the best one; older ones are only in the event log (epochRecordsPerStageMax). */
   readonly epochs: readonly EpochRecord[];
   readonly plateau: PlateauState | null;
   /** The stage's initial state, in jobs that can roll back. */
@@ -350,7 +350,7 @@ export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'held' | 
 }
 
 /** A training checkpoint. Stored keys, events and protobuf messages call it `snapshot`. */
-export interface Snapshot {
+export interface Checkpoint {
   readonly jobDigest: string;
   readonly state: { readonly digest: Digest; readonly bytes: number };
   /** Last step that the state includes; `sums` covers its epoch up to this step. */
@@ -374,7 +374,7 @@ export interface RestorePoint {
   readonly states: readonly Digest[];
 }
 
-export type SeenSamples = BadSamples__Output['samples'];
+export type SeenBadSamples = BadSamples__Output['samples'];
 
 export interface PlateauState {
   readonly best: number;
@@ -407,7 +407,7 @@ export interface Pending {
    */
   readonly dropped: readonly { readonly digest: string; readonly step: number }[];
   /** Checkpoints that all members have reported and whose files are being written. */
-  readonly writing: readonly Snapshot[];
+  readonly writing: readonly Checkpoint[];
   /** Sums over the test set, once they are known. They are not stored, because only the report needs them. */
   readonly testSums: EvaluationSums | null;
 }

@@ -9,19 +9,19 @@ import {
   type EpochCharts,
   epochCharts,
   figure,
-  oldTaskFigure,
+  previousTaskChart,
   seriesOf,
 } from '@thaw/pages/epoch-charts.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, type Section } from '@thaw/pages/parts.ts';
-import type { EpochFigures } from '@thaw/pages/run-history.ts';
+import type { EpochMetrics } from '@thaw/pages/run-history.ts';
 import type { JobState } from '../../core/state/state.ts';
 import type { LiveData } from '../live-data.ts';
 
 /** Charts over the epochs; null before the first epoch's end. They change only with the events of the run. */
 export function drawEpochs(
   { plan, stages, test, oldTask }: JobState,
-  epochs: readonly EpochFigures[],
+  epochs: readonly EpochMetrics[],
 ): EpochCharts | null {
   if (epochs.length === 0) return null;
   const shown = stages.map(({ stage, best }) => ({
@@ -32,8 +32,8 @@ export function drawEpochs(
   const { figures, legend } = epochCharts(run);
   const times = [seriesOf('time', 3, epochs, [])(({ seconds }) => seconds)];
   const time = { id: 'chart-seconds', series: times, yText: secondsText, ...chartsFrame(run) };
-  const kept = oldTask ? [oldTaskFigure(run, oldTask)] : [];
-  return { figures: [...figures, ...kept, figure('Time per epoch', time)], legend };
+  const retentionCharts = oldTask ? [previousTaskChart(run, oldTask)] : [];
+  return { figures: [...figures, ...retentionCharts, figure('Time per epoch', time)], legend };
 }
 
 export function curvesSection({ epochCharts: charts, losses }: LiveData): Section {

@@ -10,9 +10,9 @@ const shareMin = 0.2;
 export function delays(data: LiveData): string[] {
   return [
     ...missingTrainers(data),
-    ...betterNumber(data),
-    ...awaitedTrainer(data),
-    ...computedAgain(data),
+    ...scalingAdvice(data),
+    ...straggler(data),
+    ...cacheMisses(data),
     ...slowReading(data),
   ];
 }
@@ -23,18 +23,18 @@ function missingTrainers({ status: { state, trainersReady, trainersWanted } }: L
   return [`Only ${trainersReady} of ${countText(trainersWanted, 'trainer')} ${verb} ready.`];
 }
 
-function betterNumber({ status }: LiveData): string[] {
+function scalingAdvice({ status }: LiveData): string[] {
   const advice = adviceText(status);
   return advice === null ? [] : [`${advice}.`];
 }
 
-function awaitedTrainer({ status, awaited }: LiveData): string[] {
+function straggler({ status, awaited }: LiveData): string[] {
   if (!awaited || status.state !== 'Training') return [];
   const share = Math.round(100 * awaited.share);
   return [`The other trainers wait for ${awaited.trainer} ${share} % of the time: it is slower or has more work.`];
 }
 
-function computedAgain({ state: { featureGain } }: LiveData): string[] {
+function cacheMisses({ state: { featureGain } }: LiveData): string[] {
   if (!featureGain || featureGain.misses === 0) return [];
   const times = groupedText(featureGain.misses);
   return [`Features were recomputed ${times} times because they did not fit in the cache; increase trainers.cache.`];

@@ -1,6 +1,6 @@
 // The top of the page after the run has ended: the outcome, output paths and next steps.
 
-import { lossWords } from '@thaw/common/results/metric-text.ts';
+import { lossSummary } from '@thaw/common/results/metric-text.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
@@ -14,30 +14,30 @@ export function endingMarkup(data: LiveData): Markup {
   const isGood = state === 'Succeeded';
   const code = state === 'Failed' ? `[${reason}] ` : '';
   const why = isGood ? null : markup`<p>${code}${message}</p>`;
-  const facts = factList([...testFacts(data), ...placeFacts(data), ...nextFacts(data)]);
+  const facts = factList([...testFacts(data), ...pathFacts(data), ...nextFacts(data)]);
   const last = data.isOver ? note('The run has ended. This page no longer updates.') : null;
   return markup`<div class="end ${isGood ? 'good' : 'bad'}"><h2>${state}</h2>${why}${facts}${last}</div>`;
 }
 
 function testFacts({ state: { test, baseline, plan } }: LiveData): Fact[] {
   if (!test) return [];
-  const before: Fact[] = baseline ? [['before training', lossWords(baseline.test)]] : [];
-  return [...before, ['test', `${lossWords(test)}, ${countText(test.count, nounOf(plan.task))}`]];
+  const before: Fact[] = baseline ? [['before training', lossSummary(baseline.test)]] : [];
+  return [...before, ['test', `${lossSummary(test)}, ${countText(test.count, nounOf(plan.task))}`]];
 }
 
-function placeFacts({ status, out }: LiveData): Fact[] {
+function pathFacts({ status, out }: LiveData): Fact[] {
   const { page, modelFolder, events, logs } = resultFiles(out);
-  const places = status.state === 'Succeeded' ? { report: page, model: modelFolder } : { events, logs };
-  return Object.entries(places).map(([term, place]) => [term, typed(place)]);
+  const paths = status.state === 'Succeeded' ? { report: page, model: modelFolder } : { events, logs };
+  return Object.entries(paths).map(([term, location]) => [term, codeMarkup(location)]);
 }
 
 function nextFacts({ status: { state, reason, name }, out, isOutElsewhere }: LiveData): Fact[] {
-  if (isOutElsewhere) return [['to download', typed(`thaw results ${name}`)]];
+  if (isOutElsewhere) return [['to download', codeMarkup(`thaw results ${name}`)]];
   // Changing the samples or the limit changes the job, so the run could not be resumed.
-  const goesOn = state !== 'Succeeded' && reason !== 'TooManyBadSamples';
-  return goesOn ? [['to resume', typed(`thaw run --resume ${shellWord(out)}`)]] : [];
+  const canResume = state !== 'Succeeded' && reason !== 'TooManyBadSamples';
+  return canResume ? [['to resume', codeMarkup(`thaw run --resume ${shellWord(out)}`)]] : [];
 }
 
-function typed(text: string): Markup {
+function codeMarkup(text: string): Markup {
   return markup`<code>${text}</code>`;
 }

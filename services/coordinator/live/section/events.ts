@@ -4,11 +4,11 @@ import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
 import { countText } from '@thaw/pages/number-text.ts';
 import { note, type Section } from '@thaw/pages/parts.ts';
 import type { LiveData } from '../live-data.ts';
-import type { ToldEvent } from '../run-log.ts';
+import type { DescribedEvent } from '../run-log.ts';
 
 const shownMax = 12;
 
-export function eventsSection({ log: { events, eventsDropped, snapshot }, state }: LiveData): Section {
+export function eventsSection({ log: { events, eventsDropped, checkpoint }, state }: LiveData): Section {
   const newest = events.toReversed();
   const older = newest.slice(shownMax);
   const dropped = eventsDropped > 0 ? note(`${countText(eventsDropped, 'older event')} in events.jsonl.`) : null;
@@ -17,17 +17,17 @@ export function eventsSection({ log: { events, eventsDropped, snapshot }, state 
       ? markup`<details><summary>${countText(older.length, 'earlier event')}</summary>${list(older)}${dropped}</details>`
       : null;
   const stored: Insert =
-    snapshot && state.phase !== 'Succeeded'
-      ? note([timeOf(snapshot), ` ${snapshot.told.text}. A stopped run resumes from this checkpoint.`])
+    checkpoint && state.phase !== 'Succeeded'
+      ? note([timeOf(checkpoint), ` ${checkpoint.description.text}. A stopped run resumes from this checkpoint.`])
       : null;
   return { id: 'events', title: 'Events', body: [stored, list(newest.slice(0, shownMax)), more] };
 }
 
-function list(events: readonly ToldEvent[]): Markup {
-  return markup`<ol class="events">${events.map((event) => markup`<li class="${event.told.tone}">${timeOf(event)} ${event.told.text}</li>`)}</ol>`;
+function list(events: readonly DescribedEvent[]): Markup {
+  return markup`<ol class="events">${events.map((event) => markup`<li class="${event.description.tone}">${timeOf(event)} ${event.description.text}</li>`)}</ol>`;
 }
 
 /** The time of an event in UTC, which the page's script changes to the reader's time zone. */
-function timeOf({ at }: ToldEvent): Markup {
+function timeOf({ at }: DescribedEvent): Markup {
   return markup`<time datetime="${at}">${at.slice(11, 19)} UTC</time>`;
 }

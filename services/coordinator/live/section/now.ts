@@ -1,8 +1,8 @@
 // The top of the page during a run: current activity, progress, metrics, remaining time and bottlenecks.
 
-import { figuresOfSet, figureWords, mainFigure, metricText } from '@thaw/common/results/metric-text.ts';
-import { isWaiting, phaseWords, trainersExpected } from '@thaw/common/results/phase-words.ts';
-import { figureText, none, rateText, shareText, shortText } from '@thaw/common/text/number-text.ts';
+import { mainMetric, metricsOfSplit, metricText, namedMetricText } from '@thaw/common/results/metric-text.ts';
+import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/phase-words.ts';
+import { metricValueText, none, rateText, shareText, shortText } from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
 import { groupedText, secondsText } from '@thaw/pages/number-text.ts';
 import type { LiveData } from '../live-data.ts';
@@ -22,7 +22,7 @@ export function pageTitle({ status, isOver }: LiveData): string {
 }
 
 function stateText({ status }: LiveData): string {
-  const words = phaseWords(status);
+  const words = describePhase(status);
   const sentence = words.charAt(0).toUpperCase() + words.slice(1);
   const { progress } = status;
   if (!progress || isWaiting(status.state) || status.generation === 0) return sentence;
@@ -37,8 +37,8 @@ function progressMarkup({ status }: LiveData): Insert {
   // Before training has started there is nothing to measure.
   if (!progress || status.generation === 0) return tiles([trainers]);
   const { ratio, remainingSeconds, loss, metrics, pace, paceUnit, learningRate } = progress;
-  const validation = figuresOfSet(metrics, 'validation');
-  const [trained, validated] = [mainFigure(metrics), validation && mainFigure(validation)];
+  const validation = metricsOfSplit(metrics, 'validation');
+  const [trained, validated] = [mainMetric(metrics), validation && mainMetric(validation)];
   const known = (value: number, text: string): string => (value > 0 ? text : none);
   const percent = (100 * ratio).toFixed(1);
   return [
@@ -46,12 +46,12 @@ function progressMarkup({ status }: LiveData): Insert {
     tiles([
       ['done', shareText(ratio), 'of the maximum steps'],
       ['time left', known(remainingSeconds, secondsText(remainingSeconds)), 'at the current speed'],
-      ['training loss', known(loss, figureText(loss)), trained && loss > 0 ? figureWords(trained) : ''],
+      ['training loss', known(loss, metricValueText(loss)), trained && loss > 0 ? namedMetricText(trained) : ''],
       validation && validated
         ? [
             `validation ${validated.title}`,
             metricText(validated.name, validated.value),
-            `loss ${figureText(validation.loss)}`,
+            `loss ${metricValueText(validation.loss)}`,
           ]
         : ['validation', none, 'after the first epoch'],
       [

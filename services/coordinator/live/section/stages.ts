@@ -11,14 +11,14 @@ import type { LiveData } from '../live-data.ts';
 export function stagesSection({ state, isOver }: LiveData): Section {
   const cards = state.plan.stages.map((plan, index) => {
     const record = state.stages.find(({ stage }) => stage === index) ?? null;
-    const words = record ? recordWords(record, isOver) : isOver ? 'not started' : 'pending';
+    const words = record ? stageStatus(record, isOver) : isOver ? 'not started' : 'pending';
     const facts = record ? recordFacts(plan, record) : [atMost(plan)];
     return markup`<article class="${words === 'running' ? 'current' : 'other'}"><h3><span class="ordinal">${index + 1}</span> ${plan.name} <em class="phase">${words}</em></h3>${factList(facts)}</article>`;
   });
   return { id: 'stages', title: 'Stages', body: markup`<div class="cards">${cards}</div>` };
 }
 
-function recordWords({ reused, rolledBack, endedAt }: StageRecord, isOver: boolean): string {
+function stageStatus({ reused, rolledBack, endedAt }: StageRecord, isOver: boolean): string {
   if (rolledBack) return 'rolled back';
   if (reused) return 'reused';
   if (endedAt !== null) return 'done';

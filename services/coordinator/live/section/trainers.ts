@@ -21,7 +21,7 @@ export function trainersSection({ state, heartbeat, isOver }: LiveData): Section
   const rows = members.map(
     (member): Row => ({
       name: member.isGuest ? `${member.name} (guest)` : member.name,
-      activity: workWords(state, member, heartbeat(member.incarnation)),
+      activity: activityText(state, member, heartbeat(member.incarnation)),
       shards: rangesText(shardsOf(state, member)),
     }),
   );
@@ -42,18 +42,18 @@ function shardsOf({ generation }: JobState, { incarnation }: Member): number[] {
   return (generation?.shardOwners ?? []).flatMap((owner, shard) => (owner === index ? [shard] : []));
 }
 
-function workWords(state: JobState, member: Member, beat: Heartbeat__Output | null): string {
+function activityText(state: JobState, member: Member, beat: Heartbeat__Output | null): string {
   const { leaving, ready, incarnation } = member;
   if (leaving !== undefined) return `leaving once the other trainers take over: ${leaving}`;
   if (!ready) return 'running the determinism check';
   const joins = state.preparation?.joining.includes(incarnation) ? 'preparing to join: ' : '';
   if (!beat) return `${joins}no heartbeat yet`;
   const waits = beat.waitingFor === '' ? '' : `, waiting for ${beat.waitingFor}`;
-  return `${joins}${phaseWord(beat)}${waits}`;
+  return `${joins}${phaseLabel(beat)}${waits}`;
 }
 
 /** Describes a trainer's phase. The phases within a step change too fast to read, so they share one label. */
-function phaseWord({ phase, done, total }: Heartbeat__Output): string {
+function phaseLabel({ phase, done, total }: Heartbeat__Output): string {
   const counts = total > 0 ? ` ${groupedText(Math.min(done, total))} of ${groupedText(total)}` : '';
   switch (phase) {
     case 'compute':

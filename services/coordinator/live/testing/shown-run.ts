@@ -6,11 +6,11 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { jobStatus } from '../../core/stages/progress.ts';
 import { eventLine } from '../../core/state/event-log.ts';
 import { isTerminal } from '../../core/state/state.ts';
-import { aPlan, Play } from '../../testing/builders.ts';
+import { aPlan, JobDriver } from '../../testing/builders.ts';
 import { type JobPage, openJobPage, type ShownJob } from '../job-page.ts';
 
 export interface ShownRun {
-  readonly play: Play;
+  readonly play: JobDriver;
   readonly job: ShownJob;
   readonly page: JobPage;
   /** The trainers' last heartbeats, by incarnation. */
@@ -20,7 +20,7 @@ export interface ShownRun {
 }
 
 export function showRun(eventsFile: string, plan: Partial<JobPlan> = {}): ShownRun {
-  const play = new Play(aPlan(plan));
+  const play = new JobDriver(aPlan(plan));
   const beats = new Map<string, Heartbeat__Output>();
   let written = 0;
   const job: ShownJob = {

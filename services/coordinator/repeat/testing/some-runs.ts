@@ -2,10 +2,10 @@
 
 import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { makeFolder, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { makeFolder, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { writeGivenJob } from '../../output/given-job.ts';
-import { writeMark } from '../../output/output-folder.ts';
+import { writeSavedJob } from '../../output/given-job.ts';
+import { writeJobMarker } from '../../output/output-folder.ts';
 import { aPreparedJob } from '../../testing/a-prepared-job.ts';
 import { aStage } from '../../testing/builders.ts';
 
@@ -25,8 +25,14 @@ export function runOf(day: number): string {
 export async function writeRun(out: string, prepared = nightly, pid: number | null = null): Promise<string> {
   const files = resultFiles(out);
   await makeFolder(path.dirname(files.jobMark));
-  await writeGivenJob(out, { jobText: '', fileName: 'job.yaml', baseDir: out }, prepared);
-  await writeMark(out, { uid: 'u', name: 'films', jobDigest: 'd', pid, state: pid === null ? 'Succeeded' : 'Running' });
-  await writeJsonWhole(files.labels, prepared.manifest.classes, 'writing the labels');
+  await writeSavedJob(out, { jobText: '', fileName: 'job.yaml', baseDir: out }, prepared);
+  await writeJobMarker(out, {
+    uid: 'u',
+    name: 'films',
+    jobDigest: 'd',
+    pid,
+    state: pid === null ? 'Succeeded' : 'Running',
+  });
+  await writeJsonAtomic(files.labels, prepared.manifest.classes, 'writing the labels');
   return out;
 }

@@ -4,7 +4,16 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { CoreEvent } from '../../core/state/events.ts';
 import { decodeState, encodeState } from '../../core/state/stored-form.ts';
-import { aHello, aPlan, aReady, aStage, aTaken, incarnationOf, type Play, sumsAfter } from '../builders.ts';
+import {
+  aCheckpointReport,
+  aHello,
+  aPlan,
+  aReady,
+  aStage,
+  incarnationOf,
+  type JobDriver,
+  sumsAfter,
+} from '../builders.ts';
 
 /** A command as it is written: `halted trainer-0 step=41`. */
 export interface Line {
@@ -17,7 +26,7 @@ export interface Command {
   /** The command's arguments. Options that are not listed here are rejected. */
   readonly usage: string;
   /** The command's events, all processed in one turn of the coordinator. */
-  events(line: Line, play: Play): readonly CoreEvent[];
+  events(line: Line, play: JobDriver): readonly CoreEvent[];
 }
 
 const noStages: CoreEvent = { kind: 'stagesFound', results: [], badSamples: [] };
@@ -42,7 +51,7 @@ export const commands: Readonly<Record<string, Command>> = {
     events: (line, play) => sameReports(line, play, { handedOver: {} }),
   },
   snapshotDue: { usage: '', events: () => [{ kind: 'snapshotDue' }] },
-  snapshotTaken: { usage: '[TRAINER…] step=STEP digest=DIGEST', events: snapshotsTaken },
+  snapshotTaken: { usage: '[TRAINER…] step=STEP digest=DIGEST', events: checkpointsTaken },
   snapshotKept: { usage: '(its file is stored)', events: snapshotKept },
   lost: {
     usage: 'TRAINER…',
@@ -55,7 +64,7 @@ export const commands: Readonly<Record<string, Command>> = {
   scale: { usage: 'COUNT', events: ({ words }) => [{ kind: 'scale', replicas: numberIn(words[0]) }] },
   suspend: { usage: '', events: () => [{ kind: 'suspend', reason: 'the machines are needed elsewhere' }] },
   resume: { usage: '', events: () => [{ kind: 'resume' }] },
-  resumed: { usage: '(the newest checkpoint is read)', events: snapshotRead },
+  resumed: { usage: '(the newest checkpoint is read)', events: checkpointRead },
   stop: { usage: '', events: () => [{ kind: 'stop', reason: 'Ctrl-C' }] },
   tookOver: { usage: '(by another coordinator process)', events: takeOver },
   exported: { usage: '', events: () => [{ kind: 'exported', weightsDigest: 'sha256:weights' }] },
@@ -105,58 +114,62 @@ function readies(line: Line): readonly CoreEvent[] {
 }
 
 /** The named trainers, or all that train. */
-function speakers(line: Line, { state }: Play): readonly string[] {
+function senders(line: Line, { state }: JobDriver): readonly string[] {
   return line.words.length > 0 ? trainersIn(line) : (state.generation?.members ?? []).map((one) => one.incarnation);
 }
 
 /** The trainers' reports on their current work, which must match the command's name. */
-function reports(line: Line, play: Play): readonly CoreEvent[] {
+function reports(line: Line, play: JobDriver): readonly CoreEvent[] {
   const { accuracy = 0.5, digest } = line.options;
   const own = play.reports([Math.round(10 * Number(accuracy))]);
-  return speakers(line, play).map((from) => {
+  return senders(line, play).map((from) => {
     const report = own.get(from);
     if (report?.result !== line.name) {
       throw new Error(`found ${line.name}; expected ${report?.result ?? 'no report'}, given the current directive`);
     }
     const { trained = null } = report;
-    const said = trained && digest ? { ...trained, stateDigest: digest } : trained;
-    return { kind: 'report', from, report: { ...report, trained: said } };
+    const reported = trained && digest ? { ...trained, stateDigest: digest } : trained;
+    return { kind: 'report', from, report: { ...report, trained: reported } };
   });
 }
 
 /** Reports that all have the same content. */
-function sameReports(line: Line, play: Play, content: Partial<Report>): readonly CoreEvent[] {
+function sameReports(line: Line, play: JobDriver, content: Partial<Report>): readonly CoreEvent[] {
   const { term, directive, preparation } = play.state;
   const revision = content.prepared ? preparation?.revision : directive?.revision;
   const report = { term, revision, result: line.name, ...content } as Report__Output;
-  return speakers(line, play).map((from) => ({ kind: 'report', from, report }));
+  return senders(line, play).map((from) => ({ kind: 'report', from, report }));
 }
 
 /** Size of a state that is sent in three parts. */
 const stateBytes = 3000;
 
-function halts(line: Line, play: Play): readonly CoreEvent[] {
+function halts(line: Line, play: JobDriver): readonly CoreEvent[] {
   const appliedStep = numberIn(line.options.step);
   return sameReports(line, play, { halted: { appliedStep, sums: sumsAfter(appliedStep), stateBytes } });
 }
 
-function snapshotsTaken(line: Line, play: Play): readonly CoreEvent[] {
+function checkpointsTaken(line: Line, play: JobDriver): readonly CoreEvent[] {
   const { openPlan, generation } = play.state;
   const { step, digest } = line.options;
-  return speakers(line, play).map((from) => {
+  return senders(line, play).map((from) => {
     const member = generation?.members.findIndex(({ incarnation }) => incarnation === from) ?? 0;
     const changes = { plan: openPlan?.number ?? 0, ...(digest && { digest }) };
-    return { kind: 'snapshotTaken', from, taken: aTaken(play.state, { step: numberIn(step), member, ...changes }) };
+    return {
+      kind: 'snapshotTaken',
+      from,
+      taken: aCheckpointReport(play.state, { step: numberIn(step), member, ...changes }),
+    };
   });
 }
 
-function snapshotKept(_: Line, { state }: Play): readonly CoreEvent[] {
+function snapshotKept(_: Line, { state }: JobDriver): readonly CoreEvent[] {
   const { writing } = state.pending;
   if (writing.length === 0) throw new Error('no checkpoint file is being written');
   return writing.map((snapshot) => ({ kind: 'snapshotKept', digest: `sha256:file-${snapshot.step}`, snapshot }));
 }
 
-function snapshotRead(_: Line, { state, effects }: Play): readonly CoreEvent[] {
+function checkpointRead(_: Line, { state, effects }: JobDriver): readonly CoreEvent[] {
   const { plan, runToken, restorePoints } = state;
   const written = effects.flatMap((effect) => (effect.kind === 'keepSnapshot' ? [effect.snapshot] : []));
   const snapshot = written.findLast(({ step }) => step === restorePoints[0]?.step) ?? null;
@@ -165,7 +178,7 @@ function snapshotRead(_: Line, { state, effects }: Play): readonly CoreEvent[] {
 }
 
 /** Round-trips the state through storage and increments the term, as a failover does. */
-function takeOver(_: Line, play: Play): readonly CoreEvent[] {
+function takeOver(_: Line, play: JobDriver): readonly CoreEvent[] {
   const stored = decodeState(encodeState(play.state));
   play.state = { ...stored, term: stored.term + 1 };
   return [{ kind: 'tookOver' }];

@@ -2,27 +2,27 @@
 // and the resulting changes. Each command is one turn of the coordinator: decide, store the state, then run the
 // effects.
 
-import { Play } from '../builders.ts';
+import { JobDriver } from '../builders.ts';
 import { commands, type Line, planOf } from './commands.ts';
-import { stateStored, tellChanges } from './tell-changes.ts';
-import { tellEffects } from './tell-effects.ts';
+import { describeChanges, stateStored } from './tell-changes.ts';
+import { describeEffects } from './tell-effects.ts';
 
 /** Returns the transcript with the actual output of its commands. Errors include the line number. */
 export function playTranscript(file: string, text: string): string {
-  let play: Play | null = null;
-  let isAnswer = false;
+  let play: JobDriver | null = null;
+  let isOutput = false;
   const lines = text.split('\n');
   const played = lines.flatMap((line, index) => {
-    if (line === '') isAnswer = false;
-    if (isAnswer) return [];
+    if (line === '') isOutput = false;
+    if (isOutput) return [];
     if (line === '' || line.startsWith('#')) return [line];
-    isAnswer = true;
+    isOutput = true;
     try {
       const next = lines[index + 1] ?? '';
       if (next !== '' && next !== '----') throw new Error(`found "${next}" below; expected ---- or an empty line`);
       const command = parse(line);
       if ((play === null) !== (command.name === 'job')) throw new Error('expected one job, as the first command');
-      play ??= new Play(planOf(command), null);
+      play ??= new JobDriver(planOf(command), null);
       return [line, '----', ...turn(play, command)];
     } catch (thrown) {
       throw new Error(`${file}:${index + 1}: ${(thrown as Error).message}`, { cause: thrown });
@@ -43,13 +43,13 @@ function parse(text: string): Line {
 }
 
 /** Plays one command. With `store=refused` the decision is dropped, as it is by runtime/coordinator.ts. */
-function turn(play: Play, line: Line): string[] {
+function turn(play: JobDriver, line: Line): string[] {
   const before = play.state;
   const sent = play.effects.length;
-  for (const event of commands[line.name]?.events(line, play) ?? []) play.tell(event);
-  const changes = tellChanges(line.name === 'job' ? null : before, play.state);
-  const told = [...changes, ...tellEffects(play.state, play.effects.slice(sent))];
-  if (line.options.store !== 'refused') return told.length > 0 ? told : ['nothing changes'];
+  for (const event of commands[line.name]?.events(line, play) ?? []) play.dispatch(event);
+  const changes = describeChanges(line.name === 'job' ? null : before, play.state);
+  const output = [...changes, ...describeEffects(play.state, play.effects.slice(sent))];
+  if (line.options.store !== 'refused') return output.length > 0 ? output : ['nothing changes'];
   play.state = before;
   play.effects.splice(sent);
   const dropped = changes.filter((change) => change !== stateStored);

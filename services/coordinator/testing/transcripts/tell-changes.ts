@@ -1,20 +1,20 @@
 // Describes the state changes of a decision, one line per change. Transcripts double as documentation, so the lines use
 // the terms of docs/ARCHITECTURE.md.
 
-import { isTakingOver } from '../../core/membership/state-transfer.ts';
+import { isReceivingState } from '../../core/membership/state-transfer.ts';
 import type { Generation, JobState, Member } from '../../core/state/state.ts';
 import { sameStored } from '../../core/state/stored-form.ts';
 
 /** Lists the changes and whether the state is stored. If `before` is null, lists the whole state. */
-export function tellChanges(before: JobState | null, after: JobState): string[] {
+export function describeChanges(before: JobState | null, after: JobState): string[] {
   const known = before ? aspects(before) : {};
-  const changed = Object.entries(aspects(after)).filter(([what, told]) => told !== (known[what] ?? none));
+  const changed = Object.entries(aspects(after)).filter(([what, text]) => text !== (known[what] ?? none));
   const isStored = before === null || !sameStored(before, after);
-  const answers = unstoredAnswers(after);
+  const reports = unstoredReports(after);
   return [
-    ...changed.map(([what, told]) => `${what}: ${told}`),
+    ...changed.map(([what, text]) => `${what}: ${text}`),
     ...(isStored ? [stateStored] : []),
-    ...(answers === null || (before && unstoredAnswers(before) === answers) ? [] : [answers]),
+    ...(reports === null || (before && unstoredReports(before) === reports) ? [] : [reports]),
   ];
 }
 
@@ -37,7 +37,7 @@ function aspects(state: JobState): Readonly<Record<string, string>> {
     generation: generation ? `${generation.number}, ${hostsText(generation)}` : none,
     'open plan': openPlan ? `${openPlan.number}, a ${openPlan.kind === 'halt' ? 'halt' : 'checkpoint'}` : none,
     step: state.cursor.step > 0 ? `${state.cursor.step}` : none,
-    'without the state': listed(namesOf(generation?.members, (one) => train !== null && isTakingOver(train, one))),
+    'without the state': listed(namesOf(generation?.members, (one) => train !== null && isReceivingState(train, one))),
     'best epoch': best ? `accuracy ${best.value}${best.stored ? ', stored' : ''}` : none,
     'epochs without improvement': plateau ? `${plateau.stale}` : none,
     checkpoints: listed(state.restorePoints.map(({ step }) => `after step ${step}`)),
@@ -73,7 +73,7 @@ function rangesIn(numbers: readonly number[]): string {
 }
 
 /** Names the members that have reported while others have not, or returns null. Reports are never stored. */
-function unstoredAnswers({ generation, pending }: JobState): string | null {
+function unstoredReports({ generation, pending }: JobState): string | null {
   const [snapshot] = pending.snapshots;
   const from = snapshot?.answers ?? pending.results;
   const names = namesOf(generation?.members, (one) => from[one] !== undefined);

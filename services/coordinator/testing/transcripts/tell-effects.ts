@@ -8,7 +8,7 @@ import type { JobState, TrainWork, Work } from '../../core/state/state.ts';
 import { aHello } from '../builders.ts';
 
 /** One line per message with all its recipients, in sending order. `state` is the stored state. */
-export function tellEffects(state: JobState, effects: readonly Effect[]): string[] {
+export function describeEffects(state: JobState, effects: readonly Effect[]): string[] {
   const receivers = new Map<string, string[]>();
   for (const effect of effects) {
     const text = effectText(state, effect);

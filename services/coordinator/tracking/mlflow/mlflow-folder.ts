@@ -4,7 +4,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { appendFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { parse, stringify } from 'yaml';
 import type { KeyValue, MlflowStatus, MlflowStore } from './mlflow-store.ts';
 
@@ -23,9 +23,9 @@ export function mlflowFolder(root: string, now: () => number): MlflowStore {
   };
   const makeExperiment = async (id: string, name: string): Promise<void> => {
     const times = { creation_time: now(), last_update_time: now() };
-    const place = path.join(root, id);
-    await writeMeta(place, {
-      ...{ artifact_location: place, experiment_id: id, lifecycle_stage: 'active', name },
+    const folder = path.join(root, id);
+    await writeMeta(folder, {
+      ...{ artifact_location: folder, experiment_id: id, lifecycle_stage: 'active', name },
       ...times,
     });
   };
@@ -46,8 +46,8 @@ export function mlflowFolder(root: string, now: () => number): MlflowStore {
     async createRun({ experimentId, name, user, startTime }) {
       const id = randomBytes(16).toString('hex');
       const folder = path.join(root, experimentId, id);
-      for (const room of ['artifacts', 'metrics', 'params', 'tags'])
-        await mkdir(path.join(folder, room), { recursive: true });
+      for (const subfolder of ['artifacts', 'metrics', 'params', 'tags'])
+        await mkdir(path.join(folder, subfolder), { recursive: true });
       await writeMeta(folder, {
         ...{ artifact_uri: path.join(folder, 'artifacts'), experiment_id: experimentId, lifecycle_stage: 'active' },
         ...{ run_id: id, run_uuid: id, run_name: name, user_id: user, start_time: startTime, end_time: null },
@@ -87,7 +87,7 @@ async function readMeta(folder: string): Promise<Meta> {
 async function writeMeta(folder: string, meta: Meta): Promise<void> {
   // MLflow reads YAML 1.1 and expects the numeric ids as strings.
   const text = stringify(meta, { version: '1.1', defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN' });
-  await writeFileWhole(path.join(folder, 'meta.yaml'), text, 'logging to MLflow');
+  await writeFileAtomic(path.join(folder, 'meta.yaml'), text, 'logging to MLflow');
 }
 
 async function writeValues(folder: string, values: readonly KeyValue[]): Promise<void> {

@@ -2,10 +2,10 @@
 // resumed job continues the same run.
 
 import { readFile } from 'node:fs/promises';
-import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { Parameters } from '../job-parameters.ts';
 import { type KeyValue, type MlflowBatch, MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
-import type { RunFigures } from './run-figures.ts';
+import type { MlflowUpdate } from './run-figures.ts';
 
 export interface MlflowRunOptions {
   /** Opens the tracking store without sending a request. */
@@ -30,7 +30,7 @@ export interface MlflowRun {
   /** Sequence number of the last event whose metrics were sent. */
   readonly sequence: number;
   /** Throws MlflowRefusal if MLflow rejects part of the update. The rest is still sent. */
-  send(figures: RunFigures): Promise<void>;
+  send(figures: MlflowUpdate): Promise<void>;
 }
 
 const recordVersion = 1;
@@ -55,10 +55,10 @@ export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRu
   const { record, job, place } = options;
   let known = await readRecord(options);
   const store = await options.open();
-  const keep = async (changes: Partial<RunRecord>): Promise<RunRecord> => {
+  const saveRecord = async (changes: Partial<RunRecord>): Promise<RunRecord> => {
     const begun = { version: recordVersion, uid: job.uid, place, runId: '', isDescribed: false, sequence: 0 } as const;
     known = { ...begun, ...known, ...changes };
-    await writeJsonWhole(record, known, 'recording the MLflow run id');
+    await writeJsonAtomic(record, known, 'recording the MLflow run id');
     return known;
   };
   return {
@@ -66,14 +66,14 @@ export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRu
       return known?.sequence ?? 0;
     },
     async send({ metrics, tags, status, sequence }) {
-      const { runId, isDescribed } = known ?? (await keep({ runId: await beginRun(store, options) }));
-      let refusal = isDescribed ? null : await describe(store, runId, options);
-      if (!isDescribed) await keep({ isDescribed: true });
+      const { runId, isDescribed } = known ?? (await saveRecord({ runId: await startRun(store, options) }));
+      let refusal = isDescribed ? null : await logParameters(store, runId, options);
+      if (!isDescribed) await saveRecord({ isDescribed: true });
       // Update the status even if the last metrics are rejected, or the run would appear to be running forever.
       if (metrics.length + tags.length > 0)
         refusal = (await refusalOf(store.logBatch(runId, { metrics, tags: tags.map(shortened) }))) ?? refusal;
       if (status) await store.updateRun(runId, status.name, status.endTime);
-      if (sequence > 0) await keep({ sequence });
+      if (sequence > 0) await saveRecord({ sequence });
       if (refusal) throw refusal;
     },
   };
@@ -86,7 +86,7 @@ async function readRecord({ record, job, place }: MlflowRunOptions): Promise<Run
   return isOurs ? found : null;
 }
 
-async function beginRun(store: MlflowStore, options: MlflowRunOptions): Promise<string> {
+async function startRun(store: MlflowStore, options: MlflowRunOptions): Promise<string> {
   const { runId, experiment, job, user, startedAt: startTime } = options;
   if (runId !== undefined) return runId;
   const experimentId =
@@ -95,7 +95,11 @@ async function beginRun(store: MlflowStore, options: MlflowRunOptions): Promise<
 }
 
 /** Logs the job's parameters and returns any rejection. A run's parameters are immutable. */
-async function describe(store: MlflowStore, runId: string, options: MlflowRunOptions): Promise<MlflowRefusal | null> {
+async function logParameters(
+  store: MlflowStore,
+  runId: string,
+  options: MlflowRunOptions,
+): Promise<MlflowRefusal | null> {
   const { job, user, out, parameters } = options;
   const source = { 'mlflow.source.name': 'thaw', 'mlflow.source.type': 'LOCAL', 'mlflow.user': user };
   const params = valuesOf(parameters);

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
-import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
 import { MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
 
 const requestMilliseconds = 10_000;
@@ -15,13 +15,13 @@ export async function mlflowServer(env: MlflowEnvironment): Promise<MlflowStore>
   const authorization = await authorizationOf(env, [username, password].map(decodeURIComponent));
   const base = `${origin}${pathname.replace(/\/+$/, '')}/api/2.0/mlflow`;
 
-  const ask = async <T>(
+  const request = async <T>(
     method: 'GET' | 'POST',
-    place: string,
+    endpoint: string,
     fields: Readonly<Record<string, unknown>>,
   ): Promise<T> => {
     const query = method === 'GET' ? `?${new URLSearchParams(fields as Record<string, string>)}` : '';
-    const response = await fetchOutside(new URL(`${base}/${place}${query}`), {
+    const response = await fetchExternal(new URL(`${base}/${endpoint}${query}`), {
       method,
       headers: { 'content-type': 'application/json', ...(authorization && { authorization }) },
       signal: AbortSignal.timeout(requestMilliseconds),
@@ -34,29 +34,29 @@ export async function mlflowServer(env: MlflowEnvironment): Promise<MlflowStore>
 
   return {
     async experimentOf(name) {
-      const find = () => ask<FoundExperiment>('GET', 'experiments/get-by-name', { experiment_name: name });
+      const find = () => request<FoundExperiment>('GET', 'experiments/get-by-name', { experiment_name: name });
       const found = await find().catch(orMissing);
       if (found) return found.experiment.experiment_id;
-      const made = await ask<{ readonly experiment_id: string }>('POST', 'experiments/create', { name }).catch(
+      const created = await request<{ readonly experiment_id: string }>('POST', 'experiments/create', { name }).catch(
         orMissing,
       );
       // Another run may have created the experiment concurrently.
-      return made?.experiment_id ?? (await find()).experiment.experiment_id;
+      return created?.experiment_id ?? (await find()).experiment.experiment_id;
     },
     async createRun({ experimentId, name, user, startTime }) {
       const run = { experiment_id: experimentId, run_name: name, user_id: user, start_time: startTime };
-      const made = await ask<{ readonly run: { readonly info: { readonly run_id: string } } }>(
+      const created = await request<{ readonly run: { readonly info: { readonly run_id: string } } }>(
         'POST',
         'runs/create',
         run,
       );
-      return made.run.info.run_id;
+      return created.run.info.run_id;
     },
     async logBatch(runId, batch) {
-      await ask('POST', 'runs/log-batch', { run_id: runId, ...batch });
+      await request('POST', 'runs/log-batch', { run_id: runId, ...batch });
     },
     async updateRun(runId, status, endTime) {
-      await ask('POST', 'runs/update', { run_id: runId, status, ...(endTime !== null && { end_time: endTime }) });
+      await request('POST', 'runs/update', { run_id: runId, status, ...(endTime !== null && { end_time: endTime }) });
     },
   };
 }
@@ -74,8 +74,8 @@ function orMissing(thrown: unknown): null {
 const refusals: ReadonlySet<number> = new Set([400, 404, 413, 422]);
 
 function refusalOf(status: number, text: string): Error {
-  const said = `HTTP status ${status}: ${messageIn(text).slice(0, quotedCharactersMax)}`;
-  return refusals.has(status) ? new MlflowRefusal(said) : new Error(said);
+  const message = `HTTP status ${status}: ${messageIn(text).slice(0, quotedCharactersMax)}`;
+  return refusals.has(status) ? new MlflowRefusal(message) : new Error(message);
 }
 
 function messageIn(text: string): string {
@@ -87,19 +87,19 @@ function messageIn(text: string): string {
 }
 
 /**
- * The Authorization header that MLflow's own client would send, or null. `inAddress` is the URL's user and password.
+ * The Authorization header that MLflow's own client would send, or null. `fromUrl` is the URL's user and password.
  */
 async function authorizationOf(
   { token, username, password, credentialsFile }: MlflowEnvironment,
-  inAddress: readonly string[],
+  fromUrl: readonly string[],
 ): Promise<string | null> {
-  const kept = await credentialsIn(credentialsFile);
-  const user = username ?? kept.mlflow_tracking_username;
-  const word = password ?? kept.mlflow_tracking_password;
+  const saved = await credentialsIn(credentialsFile);
+  const user = username ?? saved.mlflow_tracking_username;
+  const secret = password ?? saved.mlflow_tracking_password;
   const basic = (pair: readonly string[]): string => `Basic ${Buffer.from(pair.join(':')).toString('base64')}`;
-  if (user && word) return basic([user, word]);
+  if (user && secret) return basic([user, secret]);
   if (token) return `Bearer ${token}`;
-  return inAddress[0] ? basic(inAddress) : null;
+  return fromUrl[0] ? basic(fromUrl) : null;
 }
 
 /** The fields under `[mlflow]` in a file with `name = value`; none where there is no file. */

@@ -2,12 +2,12 @@
 // Pure.
 
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import type { MeasuredSet } from '../run-points.ts';
-import type { RunNews } from '../tracker.ts';
+import type { TrackedSplit } from '../run-points.ts';
+import type { RunUpdate } from '../tracker.ts';
 import type { KeyValue, MlflowMetric, MlflowStatus } from './mlflow-store.ts';
 
 /** One log-batch request and the status change that follows it. */
-export interface RunFigures {
+export interface MlflowUpdate {
   readonly metrics: readonly MlflowMetric[];
   readonly tags: readonly KeyValue[];
   /** Set if the run has ended or resumed. */
@@ -16,7 +16,7 @@ export interface RunFigures {
   readonly sequence: number;
 }
 
-const prefixes: Readonly<Record<MeasuredSet, string>> = {
+const prefixes: Readonly<Record<TrackedSplit, string>> = {
   train: '',
   validation: 'val_',
   test: 'test_',
@@ -27,7 +27,7 @@ const prefixes: Readonly<Record<MeasuredSet, string>> = {
 export const entitiesMax = 1000;
 
 /** Converts the events after sequence number `after` into as many requests as necessary. */
-export function figuresOf({ events, losses }: RunNews, after: number): readonly RunFigures[] {
+export function mlflowUpdates({ events, losses }: RunUpdate, after: number): readonly MlflowUpdate[] {
   const fresh = events.filter(({ event }) => event.sequence > after);
   const metrics = [
     ...fresh.flatMap(({ at, points }) =>
@@ -51,7 +51,7 @@ export function figuresOf({ events, losses }: RunNews, after: number): readonly 
 }
 
 /** Merges two updates. Returns null if the result is too large or the run's status changes in between. */
-export function joined(one: RunFigures, next: RunFigures): RunFigures | null {
+export function mergeUpdates(one: MlflowUpdate, next: MlflowUpdate): MlflowUpdate | null {
   const entities = [one, next].reduce((sum, { metrics, tags }) => sum + metrics.length + tags.length, 0);
   if (one.status !== null || entities > entitiesMax) return null;
   return {
@@ -70,7 +70,7 @@ function metric(
   return { key, value, timestamp: at, step };
 }
 
-function endingOf(event: JobEvent, endTime: number): Pick<RunFigures, 'status' | 'tags'> | null {
+function endingOf(event: JobEvent, endTime: number): Pick<MlflowUpdate, 'status' | 'tags'> | null {
   const ended = (name: MlflowStatus, why: string) => ({
     status: { name, endTime },
     tags: [{ key: 'thaw.ended', value: why }],

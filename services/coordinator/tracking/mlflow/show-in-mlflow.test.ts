@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import type { RunNews, Tracker } from '../tracker.ts';
+import type { RunUpdate, Tracker } from '../tracker.ts';
 import { type MlflowBatch, MlflowRefusal, type MlflowStore, type NewRun } from './mlflow-store.ts';
-import { type MlflowOptions, showInMlflow } from './show-in-mlflow.ts';
+import { type MlflowOptions, openMlflowTracker } from './show-in-mlflow.ts';
 
 let folder = '';
 before(async () => {
@@ -51,7 +51,7 @@ class Server implements MlflowStore {
   }
 }
 
-const epochs = (...numbers: readonly number[]): RunNews => ({
+const epochs = (...numbers: readonly number[]): RunUpdate => ({
   events: numbers.map((epoch) => ({
     event: { kind: 'epochTrained', sequence: epoch + 1 } as never,
     at: 1000 * epoch,
@@ -59,7 +59,7 @@ const epochs = (...numbers: readonly number[]): RunNews => ({
   })),
   losses: [],
 });
-const succeeded: RunNews = {
+const succeeded: RunUpdate = {
   events: [{ event: { kind: 'jobSucceeded', sequence: 9, weightsDigest: 'w' } as never, at: 9000, points: [] }],
   losses: [],
 };
@@ -70,7 +70,7 @@ function show(
   changes: Partial<MlflowOptions> = {},
 ): Promise<Tracker> & { readonly warnings: string[] } {
   const warnings: string[] = [];
-  const tracker = showInMlflow({
+  const tracker = openMlflowTracker({
     ...{ open: async () => server, place: 'http://mlflow', runId: undefined, experiment: { name: 'pets' } },
     ...{ job: { uid: name, name, digest: 'sha256:0' }, user: 'ann', startedAt: 0, out: '/out' },
     ...{ record: path.join(folder, `${name}.json`), parameters: { seed: 7 }, warn: (text) => void warnings.push(text) },

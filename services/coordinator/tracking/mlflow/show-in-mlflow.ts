@@ -5,7 +5,7 @@ import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
 import type { Tracker } from '../tracker.ts';
 import { type MlflowRunOptions, openMlflowRun } from './mlflow-run.ts';
 import { MlflowRefusal } from './mlflow-store.ts';
-import { figuresOf, joined, type RunFigures } from './run-figures.ts';
+import { type MlflowUpdate, mergeUpdates, mlflowUpdates } from './run-figures.ts';
 
 export interface MlflowOptions extends MlflowRunOptions {
   readonly warn: (message: string) => void;
@@ -19,14 +19,14 @@ const requestsMax = 1000;
 /** Flush timeout at the end of a run, for a reachable and an unreachable server. */
 const closingMilliseconds = { answering: 10_000, away: 2000 } as const;
 
-export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
+export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker> {
   const { warn, place, paceMilliseconds = 2000, retryMilliseconds = 15_000 } = options;
   const run = await openMlflowRun(options);
-  const waiting: RunFigures[] = [];
+  const waiting: MlflowUpdate[] = [];
   const closing = new AbortController();
-  let told = run.sequence;
+  let lastQueued = run.sequence;
   let sending: Promise<void> | null = null;
-  let isAway = false;
+  let isUnreachable = false;
   let isWarned = false;
   const warnOnce = (message: string): void => {
     if (!isWarned) warn(message);
@@ -34,16 +34,16 @@ export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
   };
 
   /** Sends an update. Returns false if it must be retried. */
-  const isSent = async (figures: RunFigures): Promise<boolean> => {
+  const isSent = async (update: MlflowUpdate): Promise<boolean> => {
     try {
-      await run.send(figures);
-      isAway = false;
+      await run.send(update);
+      isUnreachable = false;
       return true;
     } catch (thrown) {
       const reason = reasonOf(thrown);
       // A rejected update would be rejected again and block the queue forever.
       const isRefused = thrown instanceof MlflowRefusal;
-      isAway = !isRefused;
+      isUnreachable = !isRefused;
       const later = isRefused ? 'the rejected values are skipped' : 'logging will be retried';
       warnOnce(`MLflow at ${place}: ${reason}; training continues, and ${later}`);
       return isRefused;
@@ -63,24 +63,24 @@ export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
       sending = null;
     });
   };
-  const keep = (figures: RunFigures): void => {
+  const enqueue = (update: MlflowUpdate): void => {
     // The first update may be in flight.
     const last = waiting.length > 1 ? waiting.pop() : undefined;
-    const both = last && joined(last, figures);
-    waiting.push(...(both ? [both] : [...(last ? [last] : []), figures]));
+    const both = last && mergeUpdates(last, update);
+    waiting.push(...(both ? [both] : [...(last ? [last] : []), update]));
     if (waiting.length > requestsMax) waiting.splice(1, 1);
   };
 
   return {
     async add(news) {
-      for (const figures of figuresOf(news, told)) keep(figures);
-      told = Math.max(told, news.events.at(-1)?.event.sequence ?? 0);
+      for (const update of mlflowUpdates(news, lastQueued)) enqueue(update);
+      lastQueued = Math.max(lastQueued, news.events.at(-1)?.event.sequence ?? 0);
       if (waiting.length > 0) send();
     },
     async close() {
       closing.abort();
       if (waiting.length > 0) send();
-      const most = closingMilliseconds[isAway ? 'away' : 'answering'];
+      const most = closingMilliseconds[isUnreachable ? 'away' : 'answering'];
       await Promise.race([sending, delay(most, undefined, { ref: false })]);
       if (waiting.length > 0) warn(`could not log the run's outcome to MLflow at ${place}; see the output folder`);
     },

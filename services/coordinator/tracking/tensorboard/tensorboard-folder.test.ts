@@ -12,7 +12,7 @@ import {
 } from '../../../../test/support/exported/protobuf-fields.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { curvesIn } from '../../testing/curves-in.ts';
-import type { RunNews } from '../tracker.ts';
+import type { RunUpdate } from '../tracker.ts';
 import { recordsIn } from './record-frames.ts';
 import { openTensorboard } from './tensorboard-folder.ts';
 
@@ -22,7 +22,7 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-const epochs = (...numbers: readonly number[]): RunNews => ({
+const epochs = (...numbers: readonly number[]): RunUpdate => ({
   events: numbers.map((epoch) => ({
     event: { kind: 'epochTrained' } as never,
     at: 1000 * epoch,
@@ -31,7 +31,7 @@ const epochs = (...numbers: readonly number[]): RunNews => ({
   losses: numbers.map((epoch) => ({ at: 1000 * epoch, step: 10 * epoch + 10, loss: 2 })),
 });
 
-const run = async (uid: string, news: RunNews): Promise<void> => {
+const run = async (uid: string, news: RunUpdate): Promise<void> => {
   const board = await openTensorboard({ folder, uid, now: 5000, parameters: { seed: 7 } });
   await board.add(news);
   await board.close();

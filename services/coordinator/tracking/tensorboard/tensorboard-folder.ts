@@ -6,8 +6,8 @@ import { type FileHandle, mkdir, open, readdir, readFile, rm } from 'node:fs/pro
 import path from 'node:path';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import type { Parameters } from '../job-parameters.ts';
-import { type MeasuredSet, measuredSets } from '../run-points.ts';
-import type { RunNews, Tracker } from '../tracker.ts';
+import { type TrackedSplit, trackedSplits } from '../run-points.ts';
+import type { RunUpdate, Tracker } from '../tracker.ts';
 import {
   endingValue,
   firstRecord,
@@ -28,7 +28,7 @@ export interface TensorboardOptions {
 }
 
 /** The root run, which has no scalars. TensorBoard expects hyperparameters in the parent of their runs. */
-const above = '.';
+const rootRun = '.';
 
 interface CurveFile {
   add(values: TimedValues): void;
@@ -38,28 +38,28 @@ interface CurveFile {
 }
 
 export async function openTensorboard({ folder, now, uid, parameters }: TensorboardOptions): Promise<Tracker> {
-  const names: readonly (MeasuredSet | typeof above)[] = [above, ...measuredSets];
+  const names: readonly (TrackedSplit | typeof rootRun)[] = [rootRun, ...trackedSplits];
   const found = await Promise.all(names.map((name) => earlierFiles(path.join(folder, name), uid)));
   const seconds = Math.max(Math.floor(now / 1000), ...found.map(({ newest }) => newest + 1));
   const files = new Map(
     names.map((name, i) => {
       const file = path.join(folder, name, `events.out.tfevents.${seconds}.thaw.${uid}`);
-      return [name, curveFile(file, name === above ? new Map() : (found[i]?.steps ?? new Map()))] as const;
+      return [name, curveFile(file, name === rootRun ? new Map() : (found[i]?.steps ?? new Map()))] as const;
     }),
   );
-  const fileOf = (name: MeasuredSet | typeof above): CurveFile => files.get(name) as CurveFile;
-  fileOf(above).add({
+  const fileOf = (name: TrackedSplit | typeof rootRun): CurveFile => files.get(name) as CurveFile;
+  fileOf(rootRun).add({
     ...{ at: now, step: 0 },
     values: [parametersValue(parameters, now), textValue('job', tableOf(parameters))],
   });
-  await fileOf(above).flush();
+  await fileOf(rootRun).flush();
   // TensorBoard shows the first end status that it finds, so a resumed run must remove the old one.
   for (const old of found[0]?.files ?? []) await rm(old, { force: true });
   // The end status is written last, because the replayed events can include the failure of an earlier process.
   let ending: TimedValues | null = null;
 
   return {
-    async add({ events, losses }: RunNews) {
+    async add({ events, losses }: RunUpdate) {
       for (const { event, at, points } of events) {
         for (const { set, epoch, figures } of points) {
           const values = Object.entries(figures).map(([name, value]) => ({ tag: `epoch_${name}`, simpleValue: value }));
@@ -74,8 +74,8 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
       for (const file of files.values()) await file.flush();
     },
     async close() {
-      if (ending) fileOf(above).add(ending);
-      await fileOf(above).flush();
+      if (ending) fileOf(rootRun).add(ending);
+      await fileOf(rootRun).flush();
       for (const file of files.values()) await file.close();
     },
   };

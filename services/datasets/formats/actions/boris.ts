@@ -5,18 +5,18 @@ import path from 'node:path';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows, Row } from '../tables/list-rows.ts';
-import { momentFormat } from './moment-format.ts';
-import { momentsOf } from './moment-list.ts';
+import { segmentFormat } from './moment-format.ts';
+import { segmentsOf } from './moment-list.ts';
 
 /** The columns that identify a BORIS table, and the standard segment columns that are derived from them. */
-const ownNames = ['Behavior', 'Behavior type', 'Start (s)', 'Stop (s)'];
-const added = ['path', 'start', 'end', 'label'];
+const borisColumns = ['Behavior', 'Behavior type', 'Start (s)', 'Stop (s)'];
+const segmentColumns = ['path', 'start', 'end', 'label'];
 
-export const boris = momentFormat('a BORIS export', async (source) => {
+export const boris = segmentFormat('a BORIS export', async (source) => {
   if (!/\.[ct]sv$/i.test(source.file)) return null;
   const list = await readRows({ ...source, encoding: source.encoding });
-  const isOwn = ownNames.every((name) => list.header.includes(name)) && !list.header.includes('path');
-  return isOwn ? momentsOf(withColumns(list), source) : null;
+  const isBoris = borisColumns.every((name) => list.header.includes(name)) && !list.header.includes('path');
+  return isBoris ? segmentsOf(withColumns(list), source) : null;
 });
 
 /** Adds the standard segment columns to the table, and drops point events, which have no duration. */
@@ -44,12 +44,12 @@ function withColumns(list: CsvRows): CsvRows {
     }
   };
   const points = [...rows].filter(isPoint).length;
-  const ofPoints = `skipped ${plural(points, 'BORIS point event')}: only state events have a start and an end`;
+  const pointWarning = `skipped ${plural(points, 'BORIS point event')}: only state events have a start and an end`;
   return {
     ...list,
-    header: [...header, ...added],
+    header: [...header, ...segmentColumns],
     rows: { [Symbol.iterator]: states },
-    warnings: points > 0 ? [...warnings, ofPoints] : warnings,
+    warnings: points > 0 ? [...warnings, pointWarning] : warnings,
   };
 }
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { FileFinder } from '../find-file.ts';
-import type { ListedMoment, ListedVideo, MomentSource } from './listed-video.ts';
+import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 
 export interface FoundVideo extends ListedVideo {
   /** Path relative to the annotation file's folder; the listed name if the video is elsewhere or missing. */
@@ -16,12 +16,12 @@ export interface FoundVideo extends ListedVideo {
 /** Returns the videos in order of first mention. Throws DataInvalid if rows contradict each other. */
 export function findVideos(
   videos: Iterable<ListedVideo>,
-  { file: list, of }: Pick<MomentSource, 'file' | 'of'>,
+  { file: list, of }: Pick<SegmentSource, 'file' | 'of'>,
 ): FoundVideo[] {
   const root = path.dirname(list);
   const finder = new FileFinder({ folders: [root], others: [], extensions: of.extensions });
   const byName = new Map<string, string | null>();
-  const found = new Map<string, FoundVideo & { readonly moments: ListedMoment[] }>();
+  const found = new Map<string, FoundVideo & { readonly moments: ListedSegment[] }>();
   for (const video of videos) {
     const known = byName.get(video.name);
     const other = video.alias === undefined ? null : finder.find(video.alias);

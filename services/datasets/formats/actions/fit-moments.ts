@@ -2,13 +2,13 @@
 // not fit their video are reported and skipped.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabelledBox } from '@thaw/common/objectives/label.ts';
+import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { durationText, plural } from '@thaw/common/text/number-text.ts';
-import { ClassNumbers } from '../annotations/classes/class-numbers.ts';
-import { background, meantName } from '../annotations/classes/class-words.ts';
+import { ClassIndices } from '../annotations/classes/class-numbers.ts';
+import { background, normalizeClassName } from '../annotations/classes/class-words.ts';
 import { columnKey } from '../tables/column-names.ts';
 import type { FoundVideo } from './find-videos.ts';
-import type { ListedMoment, ListedVideos } from './listed-video.ts';
+import type { ListedSegment, ListedVideos } from './listed-video.ts';
 
 export interface MeasuredVideo extends FoundVideo {
   readonly file: string;
@@ -22,14 +22,14 @@ const secondsMax = 2 ** 16 - 1;
  * How far a segment may extend past the end: one second plus 0.1% of the duration, for players that round 29.97 fps to
  * 30.
  */
-const [overSeconds, overShare] = [1, 0.001];
+const [toleranceSeconds, toleranceFraction] = [1, 0.001];
 
 export function lastSecond(seconds: number): number {
-  return seconds + overSeconds + overShare * seconds;
+  return seconds + toleranceSeconds + toleranceFraction * seconds;
 }
 
-export class FittedMoments {
-  readonly classes = new ClassNumbers();
+export class SegmentConverter {
+  readonly classes = new ClassIndices();
   readonly misplaced: ListedVideos['misplaced'][number][] = [];
   readonly #repeated: string[] = [];
 
@@ -37,7 +37,7 @@ export class FittedMoments {
    * Returns a video's segments as boxes. A segment without a class is an ignore region for all classes. Throws
    * DataInvalid.
    */
-  boxesOf(video: MeasuredVideo): (Omit<LabelledBox, 'label'> & { readonly label: number | null })[] {
+  boxesOf(video: MeasuredVideo): (Omit<LabeledBox, 'label'> & { readonly label: number | null })[] {
     const { id, seconds } = video;
     if (seconds > secondsMax) {
       const found = `${video.file} lasts ${durationText(seconds)}`;
@@ -45,14 +45,14 @@ export class FittedMoments {
     }
     const seen = new Set<string>();
     return video.moments.flatMap((segment) => {
-      const name = meantName(segment.name);
-      const reason = misfit(segment, { id, seconds });
-      if (reason !== null) this.misplaced.push({ id: segment.place, reason });
+      const name = normalizeClassName(segment.name);
+      const reason = segmentProblem(segment, { id, seconds });
+      if (reason !== null) this.misplaced.push({ id: segment.location, reason });
       if (reason !== null || name === background) return [];
       const label = name === null ? null : this.classes.of(name);
       const edges = [segment.start, 0, Math.min(segment.end, seconds), 1] as const;
       const key = `${label} ${edges}`;
-      if (seen.has(key)) this.#repeated.push(segment.place);
+      if (seen.has(key)) this.#repeated.push(segment.location);
       if (seen.has(key)) return [];
       seen.add(key);
       return [{ label, edges, isIgnored: label === null || segment.isIgnored === true }];
@@ -63,12 +63,12 @@ export class FittedMoments {
     const [first, ...others] = this.#repeated;
     const repeated = `skipped ${plural(this.#repeated.length, 'duplicate segment')}`;
     const where = `(${others.length === 0 ? 'at' : 'first at'} ${first})`;
-    return [...(first === undefined ? [] : [`${repeated} ${where}`]), ...alikeWarnings(this.classes.names)];
+    return [...(first === undefined ? [] : [`${repeated} ${where}`]), ...similarNameWarnings(this.classes.names)];
   }
 }
 
 /** Warns about class names that differ only in case or punctuation, which suggests a typo. */
-function alikeWarnings(names: readonly string[]): string[] {
+function similarNameWarnings(names: readonly string[]): string[] {
   const alike = new Map<string, string[]>();
   for (const name of names) {
     const key = columnKey(name);
@@ -80,7 +80,10 @@ function alikeWarnings(names: readonly string[]): string[] {
 }
 
 /** Returns why a segment does not fit its video, as a predicate to follow its location; null if it fits. */
-function misfit({ start, end }: ListedMoment, { id, seconds }: Pick<MeasuredVideo, 'id' | 'seconds'>): string | null {
+function segmentProblem(
+  { start, end }: ListedSegment,
+  { id, seconds }: Pick<MeasuredVideo, 'id' | 'seconds'>,
+): string | null {
   if (start < 0) return `starts at ${start} s, before the start of ${id}`;
   if (end <= start) return `ends at ${end} s, but starts at ${start} s`;
   if (start < seconds && end <= lastSecond(seconds)) return null;

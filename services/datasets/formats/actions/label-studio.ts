@@ -4,66 +4,70 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { isFileOf } from '../listed-place.ts';
-import { objectLists, objectsOf } from '../tables/json-objects.ts';
+import { isSampleFile } from '../listed-place.ts';
+import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
 import { textOf } from '../texts/text-lists.ts';
-import type { ListedMoment, ListedVideo, MomentSource } from './listed-video.ts';
-import { momentFormat } from './moment-format.ts';
+import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
+import { segmentFormat } from './moment-format.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The frame rate that Label Studio assumes if the <Video> tag has no `frameRate`. */
-const usualFrames = 24;
+const defaultFps = 24;
 /** Task data keys that may contain the frame rate, as referenced by `frameRate="$fps"`. */
 const rateNames = ['fps', 'frameRate', 'framerate', 'frame_rate'];
 
-export const labelStudio = momentFormat(
+export const labelStudio = segmentFormat(
   'a Label Studio timeline export',
   async (source) => {
     const { file, of } = source;
-    if (!objectLists.test(file)) return null;
+    if (!jsonFileNames.test(file)) return null;
     const text = await textOf(file, source);
     if (!/"(annotations|timelinelabels|labels)"/.test(text)) return null;
     const videos: ListedVideo[] = [];
-    let [unlabelled, areTasks, areLabels, areCounted] = [0, false, false, false];
+    let [unlabeled, areTasks, areLabels, usesDefaultFps] = [0, false, false, false];
     for (const { object, line, place } of objectsOf(text, file)) {
       areTasks ||= Array.isArray(object.annotations) && isFields(object.data);
       const values = valuesIn(object);
       if (values === null) {
-        unlabelled += 1;
+        unlabeled += 1;
         continue;
       }
       const data = isFields(object.data) ? object.data : object;
       const name = videoIn(data, of);
       if (name === null) return null;
       const rate = rateNames.map((one) => Number(data[one])).find((one) => one > 0);
-      const timeline = { rate: rate ?? usualFrames, place: `${path.basename(file)}:${place ?? line}` };
-      const moments = values.flatMap((value) => momentsIn(value, timeline));
+      const timeline = { rate: rate ?? defaultFps, place: `${path.basename(file)}:${place ?? line}` };
+      const moments = values.flatMap((value) => segmentsIn(value, timeline));
       areLabels ||= moments.length > 0;
-      areCounted ||= rate === undefined && values.some(({ ranges }) => Array.isArray(ranges));
+      usesDefaultFps ||= rate === undefined && values.some(({ ranges }) => Array.isArray(ranges));
       videos.push({ name, line, moments });
     }
     if (areTasks && !areLabels) {
-      const found = `${plural(videos.length + unlabelled, 'Label Studio task')} but no action segment`;
+      const found = `${plural(videos.length + unlabeled, 'Label Studio task')} but no action segment`;
       const expected = 'expected TimelineLabels regions on a video, or Labels regions on its audio';
       throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
     }
     if (!areLabels) return null;
-    return { videos, misplaced: [], warnings: [...ofUnlabelled(unlabelled), ...(areCounted ? [ofFrames] : [])] };
+    return {
+      videos,
+      misplaced: [],
+      warnings: [...unannotatedWarnings(unlabeled), ...(usesDefaultFps ? [defaultFpsWarning] : [])],
+    };
   },
-  begins,
+  hasTimeline,
 );
 
-const ofFrames =
-  `assuming Label Studio's default of ${usualFrames} fps; if the <Video> tag sets ` +
+const defaultFpsWarning =
+  `assuming Label Studio's default of ${defaultFps} fps; if the <Video> tag sets ` +
   'another frameRate, add it as "fps" to the data of each task';
 
-function ofUnlabelled(tasks: number): string[] {
+function unannotatedWarnings(tasks: number): string[] {
   return tasks === 0 ? [] : [`skipped ${plural(tasks, 'unannotated task')}`];
 }
 
 /** Whether the first task of an export has timeline labels. */
-function begins(task: Fields): boolean {
+function hasTimeline(task: Fields): boolean {
   return (valuesIn(task) ?? []).some((value) => Array.isArray(value.ranges) && Array.isArray(value.timelinelabels));
 }
 
@@ -82,7 +86,7 @@ interface Timeline {
   readonly place: string;
 }
 
-function momentsIn(value: Fields, { rate, place }: Timeline): ListedMoment[] {
+function segmentsIn(value: Fields, { rate, place }: Timeline): ListedSegment[] {
   const { ranges, timelinelabels, labels = timelinelabels, start, end } = value;
   const names = (Array.isArray(labels) ? labels : []).filter((one) => typeof one === 'string');
   const isTime = typeof start === 'number' && typeof end === 'number';
@@ -93,15 +97,15 @@ function momentsIn(value: Fields, { rate, place }: Timeline): ListedMoment[] {
       ? [[start, end] as const]
       : [];
   const where = Array.isArray(ranges) ? `${place} (${rate} fps)` : place;
-  return names.flatMap((name) => spans.map(([start, end]) => ({ name, start, end, place: where })));
+  return names.flatMap((name) => spans.map(([start, end]) => ({ name, start, end, location: where })));
 }
 
 /** Returns the path of the task's video, stripped of URL query parts; null if there is none. */
-function videoIn(data: Fields, of: MomentSource['of']): string | null {
+function videoIn(data: Fields, of: SegmentSource['of']): string | null {
   for (const value of Object.values(data)) {
     if (typeof value !== 'string') continue;
     const name = value.replace(/^.*\?d=/, '').replace(/[?#].*$/, '');
-    if (isFileOf(of, name)) return name;
+    if (isSampleFile(of, name)) return name;
   }
   return null;
 }

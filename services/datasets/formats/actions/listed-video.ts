@@ -2,10 +2,10 @@
 // video files.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import type { ReadList } from '../../sample-list.ts';
-import type { SampleWishes } from '../sample-format.ts';
+import type { SourceTable } from '../../sample-list.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 
-export interface MomentSource extends SampleWishes {
+export interface SegmentSource extends SampleReadOptions {
   /** Absolute path of the annotation file. */
   readonly file: string;
   /** The job field to name in errors. */
@@ -19,7 +19,7 @@ export interface ListedVideos {
   readonly misplaced: readonly { readonly id: string; readonly reason: string }[];
   readonly warnings: readonly string[];
   /** The CSV delimiter, if the file has one. */
-  readonly separator?: ReadList['separator'];
+  readonly separator?: SourceTable['separator'];
   /** Name of the column that the likely groups come from. */
   readonly groupColumn?: string | undefined;
 }
@@ -32,7 +32,7 @@ export interface ListedVideo {
   /** The line that lists the video; absent if unknown. */
   readonly line?: number;
   /** Empty if the video contains no action. */
-  readonly moments: readonly ListedMoment[];
+  readonly moments: readonly ListedSegment[];
   readonly set?: SplitName | undefined;
   /** Value of the job's group column. */
   readonly group?: string | undefined;
@@ -41,7 +41,7 @@ export interface ListedVideo {
   readonly seconds?: number | undefined;
 }
 
-export interface ListedMoment {
+export interface ListedSegment {
   /** The class name. */
   readonly name: string;
   /** Seconds from the start of the video. */
@@ -50,5 +50,5 @@ export interface ListedMoment {
   /** True for an ambiguous segment, which training and evaluation ignore. */
   readonly isIgnored?: boolean | undefined;
   /** File and line of the segment, for messages. */
-  readonly place: string;
+  readonly location: string;
 }

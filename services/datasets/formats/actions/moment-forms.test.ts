@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { takeMoments } from './testing/take-moments.ts';
+import { loadSegments } from './testing/take-moments.ts';
 
-interface Moment {
+interface Segment {
   readonly video: string;
   readonly name: string;
   readonly start: number;
@@ -20,7 +20,7 @@ const videos = Object.keys(seconds);
 const framesPerSecond = 8;
 
 /** Segments that begin and end with a frame. */
-const someMoments = fc.array(
+const someSegments = fc.array(
   fc
     .record({
       video: fc.constantFrom(...videos),
@@ -28,17 +28,17 @@ const someMoments = fc.array(
       first: fc.integer({ min: 0, max: 90 }),
       frames: fc.integer({ min: 1, max: 96 }),
     })
-    .map(({ video, name, first, frames }): Moment => {
+    .map(({ video, name, first, frames }): Segment => {
       return { video, name, start: first / framesPerSecond, end: Math.min(96, first + frames) / framesPerSecond };
     }),
   { minLength: 1, maxLength: 8 },
 );
 
 const quoted = (value: string | number): string => `"${String(value).replaceAll('"', '""')}"`;
-const of = (video: string, segments: readonly Moment[]) => segments.filter((one) => one.video === video);
+const of = (video: string, segments: readonly Segment[]) => segments.filter((one) => one.video === video);
 
 /** A Label Studio task; `result` converts each segment. */
-const tasks = (segments: readonly Moment[], data: object, result: (segment: Moment) => object): string =>
+const tasks = (segments: readonly Segment[], data: object, result: (segment: Segment) => object): string =>
   JSON.stringify(
     videos.map((video, id) => ({
       ...{ id, data: { video: `/data/upload/1/0a1b2c3d-${encodeURIComponent(video)}`, ...data } },
@@ -46,7 +46,7 @@ const tasks = (segments: readonly Moment[], data: object, result: (segment: Mome
     })),
   );
 
-const forms: Readonly<Record<string, (segments: readonly Moment[]) => string>> = {
+const forms: Readonly<Record<string, (segments: readonly Segment[]) => string>> = {
   'list.csv': (segments) =>
     [
       ...['path,start,end,label', ...videos.map((video) => `${video},,,`)],
@@ -110,17 +110,20 @@ const forms: Readonly<Record<string, (segments: readonly Moment[]) => string>> =
 const folder = await temporaryFolder({ after });
 await writeFiles(folder, Object.fromEntries(videos.map((video) => [video, ''])));
 // Only the annotation files are compared here; other tests read video headers.
-const ofLength = { ...clips, secondsOf: async (file: string) => seconds[path.basename(file) as keyof typeof seconds] };
+const ofLength = {
+  ...clipModality,
+  secondsOf: async (file: string) => seconds[path.basename(file) as keyof typeof seconds],
+};
 
 for (const [name, written] of Object.entries(forms)) {
   test(`segments round-trip through ${name}`, async () => {
     await fc.assert(
-      fc.asyncProperty(someMoments, async (segments) => {
+      fc.asyncProperty(someSegments, async (segments) => {
         await writeFiles(folder, { [name]: written(segments) });
-        const { lines, column } = await takeMoments(path.join(folder, name), { of: ofLength });
-        const ofMoments = segments.map(({ video, name, start, end }) => `${video} ${name} ${start}-${end}`);
+        const { lines, column } = await loadSegments(path.join(folder, name), { of: ofLength });
+        const ofSegments = segments.map(({ video, name, start, end }) => `${video} ${name} ${start}-${end}`);
         const quiet = name === 'boris.tsv' ? [] : videos.filter((video) => of(video, segments).length === 0);
-        assert.deepEqual([...lines].sort(), [...new Set(ofMoments), ...quiet].sort());
+        assert.deepEqual([...lines].sort(), [...new Set(ofSegments), ...quiet].sort());
         assert.deepEqual(column.misplaced, []);
       }),
       { numRuns: 30 },

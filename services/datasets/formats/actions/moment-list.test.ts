@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
+import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { indexDataSet } from '../../index-data-set.ts';
+import { indexDataset } from '../../index-data-set.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { momentLines, takeMoments, writeVideos } from './testing/take-moments.ts';
+import { loadSegments, segmentLines, writeVideos } from './testing/take-moments.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -20,7 +20,7 @@ async function folderWith(context: TestContext, seconds: Readonly<Record<string,
     folder,
     take: async (name: string, content: string, options = {}) => {
       await writeFiles(folder, { [name]: content });
-      return takeMoments(path.join(folder, name), options);
+      return loadSegments(path.join(folder, name), options);
     },
   };
 }
@@ -40,7 +40,7 @@ test('a table yields one sample per video, with its segments', async (context) =
     samples.map(({ stretch }) => stretch),
     [90, 20, 5].map((end) => ({ start: 0, end })),
   );
-  assert.deepEqual([column.misplaced, column.momentCount], [[], 5]);
+  assert.deepEqual([column.misplaced, column.segmentCount], [[], 5]);
 });
 
 test('tables may have other columns, separators and forms', async (context) => {
@@ -80,7 +80,7 @@ test('segments that do not fit are skipped and named with their lines', async (c
     'invalid segments',
     column.misplaced.map(({ id, reason }) => `${id} ${reason}`),
   );
-  assert.equal(column.momentCount, 12);
+  assert.equal(column.segmentCount, 12);
   assertMessages(warnings, [/ 1 duplicate .*\(at l\.csv:10\)$/]);
 });
 
@@ -89,7 +89,7 @@ test('visually identical class names are merged, and similar ones cause a warnin
   const names = ['long run', 'long  run', 'Long-Run', 'jump'];
   const rows = names.map((name, i) => `a.mp4,${i},${i + 1},${name}`);
   const { column, warnings } = await take('l.csv', ['path,start,end,label', ...rows].join('\n'));
-  assert.deepEqual(column.regionNames, ['long run', 'Long-Run', 'jump']);
+  assert.deepEqual(column.annotationClasses, ['long run', 'Long-Run', 'jump']);
   assertMessages(warnings, [/^"long run" and "Long-Run" .*2 classes/]);
 });
 
@@ -118,9 +118,9 @@ test('videos are split whole, with all classes in each split, and the manifest s
   ]);
   await writeFiles(folder, { 'list.csv': ['path,start,end,label', ...rows, 'lost.mp4,1,2,run'].join('\n') });
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
-  const spec = { source: 'file:list.csv', split, of: clips, labels: 'moments', missingMax: 0.1 } as const;
+  const spec = { source: 'file:list.csv', split, of: clipModality, labels: 'moments', missingMax: 0.1 } as const;
   const options = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
-  const { manifest: made, warnings } = await indexDataSet(spec, options);
+  const { manifest: made, warnings } = await indexDataset(spec, options);
   assertMessages(warnings, [/^1 of 13 .*missing \(lost\.mp4\)/]);
   const manifest = readManifest(writeManifest(made));
   assert.deepEqual(manifest.classes, ['jump', 'once', 'rare', 'run']);
@@ -130,16 +130,16 @@ test('videos are split whole, with all classes in each split, and the manifest s
     const shown = new Set<string>();
     for (const [row, id] of [...columns.ids].entries()) {
       const regions = columns.regions?.at(row) as Uint8Array;
-      const { width, height } = unpackRegions(regions);
-      assert.deepEqual([stretchOf(columns, row), height], [{ start: 0, end: width }, 1]);
-      for (const line of momentLines(id, regions, manifest.classes)) lines.push(line);
-      for (const line of momentLines(id, regions, manifest.classes)) shown.add(line.split(' ')[1] as string);
+      const { width, height } = unpackAnnotations(regions);
+      assert.deepEqual([timeRangeOf(columns, row), height], [{ start: 0, end: width }, 1]);
+      for (const line of segmentLines(id, regions, manifest.classes)) lines.push(line);
+      for (const line of segmentLines(id, regions, manifest.classes)) shown.add(line.split(' ')[1] as string);
     }
     const expected = set === 'train' ? ['jump', 'once', 'rare', 'run'] : ['jump', 'rare', 'run'];
     assert.deepEqual([...shown].sort(), expected, set);
   }
   const expected = rows.map((row) => row.replace(/^(.+),(.+),(.+),(.+)$/, '$1 $4 $2-$3'));
   assert.deepEqual(lines.sort(), expected.sort());
-  assert.deepEqual((await indexDataSet(spec, options)).manifest.digest, made.digest);
-  await assert.rejects(indexDataSet({ ...spec, missingMax: undefined }, options), { code: 'SourceNotFound' });
+  assert.deepEqual((await indexDataset(spec, options)).manifest.digest, made.digest);
+  await assert.rejects(indexDataset({ ...spec, missingMax: undefined }, options), { code: 'SourceNotFound' });
 });

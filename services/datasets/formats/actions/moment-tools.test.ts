@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { labelStudio } from './label-studio.ts';
 import { segmentDatabase } from './segment-database.ts';
-import { takeMoments } from './testing/take-moments.ts';
+import { loadSegments } from './testing/take-moments.ts';
 
 const folder = await temporaryFolder({ after });
 const videos = ['a.mp4', 'b.mp4', 'v_c.mp4'];
@@ -17,8 +17,8 @@ await writeFiles(folder, Object.fromEntries(videos.map((video) => [video, ''])))
 
 async function taken(name: string, content: object | string) {
   await writeFiles(folder, { [name]: typeof content === 'string' ? content : JSON.stringify(content) });
-  const of = { ...clips, secondsOf: async () => 100 };
-  return takeMoments(path.join(folder, name), { of });
+  const of = { ...clipModality, secondsOf: async () => 100 };
+  return loadSegments(path.join(folder, name), { of });
 }
 
 const range = (start: number, end: number, label = 'run') => {
@@ -128,7 +128,7 @@ test('a duration column is used only if the video reports no duration', async ()
   await writeFiles(folder, { 'lengths.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
   const lasting = (seconds: number) => {
     const secondsOf = async (file: string) => (file.endsWith('a.mp4') ? seconds : null);
-    return takeMoments(path.join(folder, 'lengths.csv'), { of: { ...clips, secondsOf } });
+    return loadSegments(path.join(folder, 'lengths.csv'), { of: { ...clipModality, secondsOf } });
   };
   const { samples, column } = await lasting(65_535);
   assert.deepEqual(
@@ -153,8 +153,8 @@ test("groups come from the job's column, or are inferred from a column named gro
     [likely.column.groupColumn, ...likely.samples.map(({ likelyGroup }) => likelyGroup)],
     ['group', 'g1', 'g2'],
   );
-  const of = { ...clips, secondsOf: async () => 100 };
-  const { samples } = await takeMoments(path.join(folder, 'groups.csv'), { of, group: 'team' });
+  const of = { ...clipModality, secondsOf: async () => 100 };
+  const { samples } = await loadSegments(path.join(folder, 'groups.csv'), { of, group: 'team' });
   assert.deepEqual(
     samples.map(({ group, likelyGroup }) => [group, likelyGroup]),
     [
@@ -222,9 +222,12 @@ test('a duration can come from several columns or a database, is rounded up, and
   for (const list of [...lists, JSON.stringify({ database })]) {
     const name = lists.includes(list) ? 'length.csv' : 'length.json';
     await writeFiles(folder, { [name]: list });
-    const of = { ...clips, secondsOf: async () => null };
-    const { samples, column } = await takeMoments(path.join(folder, name), { of });
-    const lengths = samples.map(({ stretch, regions }) => [stretch?.end, unpackRegions(regions as Uint8Array).width]);
+    const of = { ...clipModality, secondsOf: async () => null };
+    const { samples, column } = await loadSegments(path.join(folder, name), { of });
+    const lengths = samples.map(({ stretch, regions }) => [
+      stretch?.end,
+      unpackAnnotations(regions as Uint8Array).width,
+    ]);
     assert.deepEqual([lengths, column.lacking.map(({ id }) => id)], [[[2.25, 3]], ['b.mp4']], list);
   }
 });
@@ -232,7 +235,7 @@ test('a duration can come from several columns or a database, is rounded up, and
 test('a video in two groups is rejected, and so is one that a database has twice, in two splits', async () => {
   await writeFiles(folder, { 'teams.csv': 'path,start,end,label,team\na.mp4,1,2,run,red\na.mp4,3,4,run,blue' });
   await assert.rejects(
-    takeMoments(path.join(folder, 'teams.csv'), { group: 'team' }),
+    loadSegments(path.join(folder, 'teams.csv'), { group: 'team' }),
     /teams\.csv:3: a\.mp4 .*group "blue".*"red"/,
   );
   await assert.rejects(

@@ -5,29 +5,29 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { lastSecond, type MeasuredVideo } from './fit-moments.ts';
 
 /** Fraction of late segments that indicates a wrong unit. Fewer are reported individually. */
-const partMin = 0.5;
+const lateFractionMin = 0.5;
 /** Highest frame rate of common videos. */
-const framesMax = 62;
+const fpsMax = 62;
 
 /**
  * Throws DataInvalid if most segments start after the end of their videos. `list` is the file to name in the message.
  */
 export function requireSeconds(videos: readonly MeasuredVideo[], list: string): void {
-  let [count, late, furthest, areWhole] = [0, 0, 0, true];
+  let [count, late, furthest, areIntegers] = [0, 0, 0, true];
   let example = '';
   for (const { id, seconds, moments } of videos) {
-    for (const { start, end, place } of moments) {
+    for (const { start, end, location: place } of moments) {
       count += 1;
       furthest = Math.max(furthest, end / seconds);
-      areWhole &&= Number.isInteger(start) && Number.isInteger(end);
+      areIntegers &&= Number.isInteger(start) && Number.isInteger(end);
       if (start <= lastSecond(seconds)) continue;
       late += 1;
       example ||= `${place} starts at ${start}, but ${id} lasts ${Number(seconds.toFixed(2))} s`;
     }
   }
-  if (late <= partMin * count) return;
+  if (late <= lateFractionMin * count) return;
   const found = `${late} of ${count} segments start after the end of their videos (${example})`;
-  const likely = furthest <= framesMax ? 'frames: divide by the frame rate' : 'milliseconds: divide by 1000';
-  const remedy = areWhole ? `, but these look like ${likely}` : ' from the start of each file';
+  const likely = furthest <= fpsMax ? 'frames: divide by the frame rate' : 'milliseconds: divide by 1000';
+  const remedy = areIntegers ? `, but these look like ${likely}` : ' from the start of each file';
   throw new ThawError('DataInvalid', `${list}: ${found}; expected seconds${remedy}`);
 }

@@ -7,12 +7,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { ignored } from '../annotations/classes/class-words.ts';
-import { parsedBy } from '../annotations/parse-labels.ts';
-import { setNamed } from '../folders/set-words.ts';
-import { objectLists } from '../tables/json-objects.ts';
+import { parseWithSchema } from '../annotations/parse-labels.ts';
+import { splitNamed } from '../folders/set-words.ts';
+import { jsonFileNames } from '../tables/json-objects.ts';
 import { textOf } from '../texts/text-lists.ts';
 import type { ListedVideo, ListedVideos } from './listed-video.ts';
-import { momentFormat } from './moment-format.ts';
+import { segmentFormat } from './moment-format.ts';
 
 const schema = z.object({
   database: z.record(
@@ -26,24 +26,24 @@ const schema = z.object({
 });
 
 /** The class that THUMOS gives to ambiguous segments. */
-const unsure = 'Ambiguous';
+const ambiguousClass = 'Ambiguous';
 
-export const segmentDatabase = momentFormat(
+export const segmentDatabase = segmentFormat(
   'ActivityNet or THUMOS JSON with a "database" key',
   async (source) => {
     const { file } = source;
-    const text = objectLists.test(file) ? await textOf(file, source) : '';
+    const text = jsonFileNames.test(file) ? await textOf(file, source) : '';
     if (!/^\s*\{/.test(text) || !/"database"\s*:\s*\{/.test(text)) return null;
-    const { database } = parsedBy(schema, jsonIn(text, file), () => file);
+    const { database } = parseWithSchema(schema, jsonIn(text, file), () => file);
     const videos = Object.entries(database).map(([name, { subset = '', duration, annotations }]): ListedVideo => {
       const place = `${path.basename(file)}:${name}`;
       const moments = annotations.map(({ segment: [start, end], label }) => {
-        return { name: label === unsure ? ignored : label, start, end, place };
+        return { name: label === ambiguousClass ? ignored : label, start, end, location: place };
       });
       // ActivityNet's download script prefixes file names with "v_".
-      return { name, alias: `v_${name}`, set: setNamed(subset), seconds: duration, moments };
+      return { name, alias: `v_${name}`, set: splitNamed(subset), seconds: duration, moments };
     });
-    return { ...withSets(videos), misplaced: [] };
+    return { ...withSplits(videos), misplaced: [] };
   },
   ({ database }) => typeof database === 'object' && database !== null,
 );
@@ -60,7 +60,7 @@ function jsonIn(text: string, file: string): unknown {
  * Assigns the videos to splits. ActivityNet's test set is skipped because its labels are withheld. THUMOS trains on its
  * validation set because its training videos are trimmed.
  */
-function withSets(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'warnings'> {
+function withSplits(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'warnings'> {
   const isSecret = (set: SplitName): boolean => all.every((video) => video.set !== set || video.moments.length === 0);
   const secret = splitNames.filter((set) => all.some((video) => video.set === set) && isSecret(set));
   const videos = all.filter(({ set }) => set === undefined || !secret.includes(set));

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { videoLength } from './video-lengths.ts';
+import { videoDuration } from './video-lengths.ts';
 
 test('a video is opened once, and again when it was changed', async (context) => {
   const folder = await temporaryFolder(context);
@@ -16,8 +16,8 @@ test('a video is opened once, and again when it was changed', async (context) =>
     secondsOf: async (video: string) => asked.push(video) * 10,
   };
   const later = { wall: () => Date.now() + 10_000 };
-  const lengths = new KeptLengths(folder);
-  const lengthAt = (clock: typeof later) => videoLength(file, { of, lengths }, clock);
+  const lengths = new DurationCache(folder);
+  const lengthAt = (clock: typeof later) => videoDuration(file, { of, lengths }, clock);
   assert.deepEqual([await lengthAt(later), await lengthAt(later)], [10, 10]);
   // Another change might have the same time.
   assert.equal(await lengthAt({ wall: () => Date.now() }), 20);
@@ -32,5 +32,5 @@ test('a video is opened once, and again when it was changed', async (context) =>
 test('a video that is gone has no length', async (context) => {
   const folder = await temporaryFolder(context);
   const of = { noun: 'video', extensions: new Set<string>(), secondsOf: async () => null };
-  assert.equal(await videoLength(path.join(folder, 'gone.mp4'), { of, lengths: new KeptLengths(folder) }), null);
+  assert.equal(await videoDuration(path.join(folder, 'gone.mp4'), { of, lengths: new DurationCache(folder) }), null);
 });

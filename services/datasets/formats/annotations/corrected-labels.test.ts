@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataSet } from '../../index-data-set.ts';
-import { boxLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { indexDataset } from '../../index-data-set.ts';
+import { boxLines, loadImages, photograph } from './testing/take-pictures.ts';
 
 const size = { width: 10, height: 8 };
-const picture = await photograph(size);
+const image = await photograph(size);
 const images = [{ id: 1, file_name: 'a.jpg', ...size }];
 const categories = [{ id: 1, name: 'cat' }];
 const annotation = { image_id: 1, category_id: 1, bbox: [2, 3, 6, 2] };
@@ -60,11 +60,11 @@ const cases: readonly (readonly [what: string, file: string, text: string, now: 
 for (const [what, file, text, now, before] of cases) {
   test(`${what} is read correctly`, async (context) => {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { [file]: text, 'a.jpg': picture });
+    await writeFiles(root, { [file]: text, 'a.jpg': image });
     const named = (lines: string[]): string[] => lines.map((line) => `a.jpg ${line}`);
-    assert.deepEqual(boxLines(await takePictures(root)), named(now));
-    if (before) assert.deepEqual(boxLines(await takePictures(root, 'boxes', 3)), named(before));
-    else await assert.rejects(takePictures(root, 'boxes', 3));
+    assert.deepEqual(boxLines(await loadImages(root)), named(now));
+    if (before) assert.deepEqual(boxLines(await loadImages(root, 'boxes', 3)), named(before));
+    else await assert.rejects(loadImages(root, 'boxes', 3));
   });
 }
 
@@ -78,22 +78,22 @@ test('ids that differ in their last digits are of two images', async (context) =
     ],
     annotations: [{ image_id: '#1', category_id: '#1', bbox: [2, 3, 6, 2] }],
   }).replace(/"#(\d)"/g, '123456789012345678$1');
-  await writeFiles(root, { 'result.json': text, 'a.jpg': picture, 'b.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 2 3 8 5']);
+  await writeFiles(root, { 'result.json': text, 'a.jpg': image, 'b.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 2 3 8 5']);
 });
 
 test('the dataset digest depends on the data rules', async (context) => {
   const root = await temporaryFolder(context);
   const names = Array.from({ length: 12 }, (_, i) => `${i}`);
   const files = names.flatMap((name) => [
-    [`${name}.jpg`, picture],
+    [`${name}.jpg`, image],
     [`${name}.xml`, voc('90.0')],
   ]);
   await writeFiles(root, Object.fromEntries(files));
   const split = { kind: 'hash', train: 0.5, validation: 0.25, test: 0.25 } as const;
   const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
     const directories = { baseDirectory: root, cacheDirectory: `${root}/.cache`, dataRules };
-    const found = await indexDataSet({ source: 'file:.', split, of: pictures, labels: 'boxes' }, directories);
+    const found = await indexDataset({ source: 'file:.', split, of: imageModality, labels: 'boxes' }, directories);
     return found.manifest.digest;
   };
   assert.notEqual(await digestBy(), await digestBy(3));

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 
 /** Builds CVAT XML from the attributes and shapes of each image. */
 function exported(...images: readonly (readonly [attributes: string, shapes: string])[]): string {
@@ -61,8 +61,8 @@ const shapes: readonly (readonly [what: string, shapes: string, lines: readonly 
 for (const [what, written, lines] of shapes) {
   test(`${what} is an object`, async (context) => {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', written]), 'images/a.jpg': picture });
-    const found = await takePictures(root);
+    await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', written]), 'images/a.jpg': image });
+    const found = await loadImages(root);
     assert.deepEqual(
       boxLines(found),
       lines.map((line) => `images/a.jpg ${line}`),
@@ -74,8 +74,8 @@ for (const [what, written, lines] of shapes) {
 test('mask RLE is row-major within its box', async (context) => {
   const root = await temporaryFolder(context);
   const mask = shape('mask', 'rle="1, 3, 2, 3" left="2" top="3" width="3" height="3"');
-  await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', mask]), 'images/a.jpg': picture });
-  assert.deepEqual(maskLines(await takePictures(root, 'masks')).slice(2, 7), [
+  await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', mask]), 'images/a.jpg': image });
+  assert.deepEqual(maskLines(await loadImages(root, 'masks')).slice(2, 7), [
     'bbbbbbbbbb',
     'bbbccbbbbb',
     'bbcbbbbbbb',
@@ -94,8 +94,8 @@ test('images without shapes are background, and shapes without an area are skipp
     '<tag label="day"></tag>',
   ];
   const list = exported(['name="a.jpg"', [box, ...others].join('\n')], ['name="b.jpg"', '']);
-  await writeFiles(root, { 'annotations.xml': list, 'images/a.jpg': picture, 'images/b.jpg': picture });
-  const found = await takePictures(`${root}/annotations.xml`);
+  await writeFiles(root, { 'annotations.xml': list, 'images/a.jpg': image, 'images/b.jpg': image });
+  const found = await loadImages(`${root}/annotations.xml`);
   assert.deepEqual(
     found.taken.map(({ id }) => id),
     ['images/a.jpg', 'images/b.jpg'],
@@ -115,9 +115,9 @@ test('a project has a folder for each subset, and frames of a video have no exte
   const files = ['Train/a.jpg', 'Test/a.jpg', 'Test/frame_000000.PNG'];
   await writeFiles(root, {
     'annotations.xml': list,
-    ...Object.fromEntries(files.map((file) => [`images/${file}`, picture])),
+    ...Object.fromEntries(files.map((file) => [`images/${file}`, image])),
   });
-  const { taken, missing } = await takePictures(root);
+  const { taken, missing } = await loadImages(root);
   assert.deepEqual(
     taken.map(({ id, set }) => [id, set]),
     [
@@ -139,17 +139,17 @@ test('photographs that are named like masks are photographs', async (context) =>
     const root = await temporaryFolder(context);
     const polygon = shape('polygon', 'points="1,1;4,1;4,3"');
     const list = exported([`name="${one}"`, polygon], [`name="${other}"`, '']);
-    await writeFiles(root, { 'annotations.xml': list, [`images/${one}`]: picture, [`images/${other}`]: picture });
-    for (const wanted of ['boxes', 'masks'] as const) assert.equal((await takePictures(root, wanted)).taken.length, 2);
+    await writeFiles(root, { 'annotations.xml': list, [`images/${one}`]: image, [`images/${other}`]: image });
+    for (const wanted of ['boxes', 'masks'] as const) assert.equal((await loadImages(root, wanted)).taken.length, 2);
   }
 });
 
 test('each of several XML files defines the split that it is named after', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'images/a.jpg': picture, 'images/b.jpg': picture });
+  await writeFiles(root, { 'images/a.jpg': image, 'images/b.jpg': image });
   await writeFiles(root, { 'train.xml': exported(['name="a.jpg"', box]), 'val.xml': exported(['name="b.jpg"', box]) });
   const setsOf = async (rules?: 3): Promise<unknown> =>
-    (await takePictures(root, 'boxes', rules)).taken.map(({ set }) => set);
+    (await loadImages(root, 'boxes', rules)).taken.map(({ set }) => set);
   assert.deepEqual(
     [await setsOf(), await setsOf(3)],
     [
@@ -163,16 +163,16 @@ test('an image has the objects of all files that name it', async (context) => {
   const root = await temporaryFolder(context);
   const dog = shape('box', 'xtl="2" ytl="3" xbr="4" ybr="5"', 'dog');
   await writeFiles(root, {
-    'images/a.jpg': picture,
+    'images/a.jpg': image,
     'one/annotations.xml': exported(['name="a.jpg"', box]),
     'two/annotations.xml': exported(['name="a.jpg"', dog]),
   });
-  assert.deepEqual(boxLines(await takePictures(root)), ['images/a.jpg cat 1 2 5 6', 'images/a.jpg dog 2 3 4 5']);
+  assert.deepEqual(boxLines(await loadImages(root)), ['images/a.jpg cat 1 2 5 6', 'images/a.jpg dog 2 3 4 5']);
 });
 
 const ofVideo =
   '<annotations><version>1.1</version><track id="0" label="cat"><box frame="0"></box></track></annotations>';
-const labelled: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const labeled: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   YOLO: { 'labels/a.txt': '0 0.5 0.5 0.4 0.5\n', 'data.yaml': 'names: [cat]\n' },
   LabelMe: {
     'images/a.json': JSON.stringify({
@@ -190,11 +190,11 @@ const labelled: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-for (const [title, labels] of Object.entries(labelled)) {
+for (const [title, labels] of Object.entries(labeled)) {
   test(`${title} labels take precedence over a CVAT file next to them`, async (context) => {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { ...labels, 'annotations.xml': ofVideo, 'images/a.jpg': picture });
-    assert.deepEqual(boxLines(await takePictures(root)), ['images/a.jpg cat 3 2 7 6']);
+    await writeFiles(root, { ...labels, 'annotations.xml': ofVideo, 'images/a.jpg': image });
+    assert.deepEqual(boxLines(await loadImages(root)), ['images/a.jpg cat 3 2 7 6']);
   });
 }
 
@@ -214,16 +214,16 @@ test('invalid input is rejected', async (context) => {
   ];
   for (const [text, refused] of cases) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'annotations.xml': text, 'images/a.jpg': picture });
-    await assert.rejects(takePictures(root), { code: 'DataInvalid', message: refused });
+    await writeFiles(root, { 'annotations.xml': text, 'images/a.jpg': image });
+    await assert.rejects(loadImages(root), { code: 'DataInvalid', message: refused });
   }
 });
 
 test('an ellipse is rotated clockwise', async (context) => {
   const root = await temporaryFolder(context);
   const ellipse = shape('ellipse', 'cx="5" cy="4" rx="3.8" ry="1" rotation="45"');
-  await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', ellipse]), 'images/a.jpg': picture });
-  assert.deepEqual(maskLines(await takePictures(root, 'masks')), [
+  await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', ellipse]), 'images/a.jpg': image });
+  assert.deepEqual(maskLines(await loadImages(root, 'masks')), [
     'bbbbbbbbbb',
     'bbcbbbbbbb',
     'bbbccbbbbb',
@@ -243,8 +243,8 @@ test('shapes are rescaled from a complete listed size, and skipped shapes are co
     ['width="0" height="16"', '1 2 5 6', 1],
     ['width="20" height="0"', '1 2 5 6', 1],
   ] as const) {
-    await writeFiles(root, { 'annotations.xml': list.replace('width="10" height="8"', size), 'a.jpg': picture });
-    const found = await takePictures(root);
+    await writeFiles(root, { 'annotations.xml': list.replace('width="10" height="8"', size), 'a.jpg': image });
+    const found = await loadImages(root);
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
     assert.match(found.warnings[0] ?? '', /^skipped 2 shapes .*: cuboid$/);
   }
@@ -255,9 +255,9 @@ test('a subset defines the split without its own folder, and a copy of annotatio
   await writeFiles(root, {
     'annotations.xml': exported(['name="a.jpg" subset="Train"', box], ['name="b.jpg" subset="Test"', box]),
     'backup.xml': exported(['name="a.jpg"', box.replace('cat', 'dog')]),
-    'images/a.jpg': picture,
-    'images/b.jpg': picture,
+    'images/a.jpg': image,
+    'images/b.jpg': image,
   });
-  const { taken, names } = await takePictures(root);
+  const { taken, names } = await loadImages(root);
   assert.deepEqual([taken.map(({ set }) => set), names], [['train', 'test'], ['cat']]);
 });

@@ -5,21 +5,21 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { FileFinder } from '../find-file.ts';
-import { setNamed } from '../folders/set-words.ts';
-import type { ListedObject, ListedObjects, ListedPicture, RegionSource } from './listed-picture.ts';
-import { pairFiles, setOfPath } from './pair-files.ts';
-import { turnedBox } from './place-objects.ts';
+import { splitNamed } from '../folders/set-words.ts';
+import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-picture.ts';
+import { pairFiles, splitOfPath } from './pair-files.ts';
+import { rotatedBoxBounds } from './place-objects.ts';
 import { readXml, unescaped } from './read-xml.ts';
-import { regionFormat } from './region-format.ts';
-import { setWarnings } from './splits/own-sets.ts';
+import { annotationFormat } from './region-format.ts';
+import { predefinedSplitWarnings } from './splits/own-sets.ts';
 import { cvatWriter } from './write-cvat.ts';
 
 const openedMax = 16;
 
-export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
-  const lists = await openLists(source);
+export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
+  const lists = await openCvatFiles(source);
   if (lists.length === 0) return null;
-  const pictures = new Map<string, ListedPicture>();
+  const images = new Map<string, ListedImage>();
   /** The raw XML of each image's shapes. Two files may list the same image. */
   const shapes = new Map<string, string>();
   const missing: string[] = [];
@@ -27,7 +27,7 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
   for (const { location, text } of lists) {
     const finder = finderOf(location, source);
     // Datumaro writes one file per split, such as train.xml.
-    const ofList = source.isAsBefore ? undefined : setNamed(path.basename(location, '.xml'));
+    const fileSplit = source.isAsBefore ? undefined : splitNamed(path.basename(location, '.xml'));
     for (const { attributes, content } of elementsIn(text, 'image')) {
       const { name = '', subset = '' } = attributes;
       const written = path.posix.join(subset, name);
@@ -44,10 +44,10 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
         const objects = objectsIn(shapes.get(file) ?? '', `${location}: ${name}`, leftOut);
         return { kind: 'objects', objects, ...(size.width > 0 && size.height > 0 && { size }) };
       };
-      pictures.set(file, { id, file, location, set: setNamed(subset) ?? setOfPath(id) ?? ofList, read });
+      images.set(file, { id, file, location, set: splitNamed(subset) ?? splitOfPath(id) ?? fileSplit, read });
     }
   }
-  const listed = [...pictures.values()];
+  const listed = [...images.values()];
   return {
     pictures: listed,
     names: [],
@@ -55,61 +55,64 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
     get warnings() {
       const count = [...leftOut.values()].reduce((sum, one) => sum + one, 0);
       const left = `skipped ${plural(count, 'shape')} of an unsupported type`;
-      return [...setWarnings(listed), ...(count === 0 ? [] : [`${left}: ${[...leftOut.keys()].join(', ')}`])];
+      return [
+        ...predefinedSplitWarnings(listed),
+        ...(count === 0 ? [] : [`${left}: ${[...leftOut.keys()].join(', ')}`]),
+      ];
     },
     whyEmpty: 'expected boxes, polygons, ellipses or masks, not only image-level tags',
   };
 });
 
-interface CvatList {
+interface CvatFile {
   /** Absolute path. */
   readonly location: string;
   readonly text: string;
 }
 
-async function openLists(source: RegionSource): Promise<CvatList[]> {
-  const opened: CvatList[] = [];
-  for (const name of listsIn(source)) {
+async function openCvatFiles(source: AnnotationSource): Promise<CvatFile[]> {
+  const opened: CvatFile[] = [];
+  for (const name of candidateFiles(source)) {
     const location = path.join(source.root, name);
     // The folder may also contain XML from other programs, in any encoding.
     const text = await readXml(location).catch(() => '');
-    if (listsPictures(text, location)) opened.push({ location, text });
+    if (listsImages(text, location)) opened.push({ location, text });
   }
   return opened;
 }
 
 /** Returns the base names of all images that CVAT files list. */
-export async function namesInCvat(source: RegionSource): Promise<ReadonlySet<string>> {
+export async function namesInCvat(source: AnnotationSource): Promise<ReadonlySet<string>> {
   const names = new Set<string>();
-  for (const list of listsIn(source)) {
+  for (const list of candidateFiles(source)) {
     const text = await readXml(path.join(source.root, list)).catch(() => '');
-    if (!isOfCvat.test(text)) continue;
+    if (!cvatPattern.test(text)) continue;
     for (const { attributes } of elementsIn(text, 'image')) names.add(path.posix.basename(attributes.name ?? ''));
   }
   return names;
 }
 
 /** Returns the candidate CVAT files. An XML file that is paired with an image belongs to Pascal VOC. */
-function listsIn({ only, files, pictures }: RegionSource): readonly string[] {
+function candidateFiles({ only, files, pictures: images }: AnnotationSource): readonly string[] {
   const all = (only === undefined ? files : [only]).filter((file) => /\.xml$/i.test(file));
   const known = all.filter((file) => path.posix.basename(file) === 'annotations.xml');
-  return known.length > 0 ? known : pairFiles(pictures, all).lost.slice(0, openedMax);
+  return known.length > 0 ? known : pairFiles(images, all).lost.slice(0, openedMax);
 }
 
-const isOfCvat = /<annotations>\s*(<version>|<meta>|<image\s)/;
+const cvatPattern = /<annotations>\s*(<version>|<meta>|<image\s)/;
 
 /** Whether the XML is a "CVAT for images" export. Throws DataInvalid for "CVAT for video". */
-function listsPictures(text: string, location: string): boolean {
-  if (!isOfCvat.test(text)) return false;
+function listsImages(text: string, location: string): boolean {
+  if (!cvatPattern.test(text)) return false;
   if (/<image\s/.test(text) || !/<track\s/.test(text)) return true;
   const expected = 'expected the "CVAT for images" export, which lists the same objects frame by frame';
   throw new ThawError('DataInvalid', `${location}: found "CVAT for video"; ${expected}`);
 }
 
 /** Exports store their images in `images`; project exports have one subfolder per subset there. */
-function finderOf(location: string, { root, pictures }: RegionSource): FileFinder {
+function finderOf(location: string, { root, pictures: images }: AnnotationSource): FileFinder {
   const folder = path.dirname(location);
-  const others = pictures.map((picture) => path.join(root, picture));
+  const others = images.map((image) => path.join(root, image));
   return new FileFinder({ folders: [path.join(folder, 'images'), folder], others });
 }
 
@@ -167,7 +170,8 @@ function shapeIn(tag: string, attributes: Element['attributes'], location: strin
     throw new ThawError('DataInvalid', `${location}: found ${found}; expected numbers`);
   };
   if (tag === 'polygon') return { polygons: [numbersOf('points')] };
-  if (tag === 'mask') return { polygons: rowsOf(numbersOf('left', 'top', 'width', 'height', 'rle'), location) };
+  if (tag === 'mask')
+    return { polygons: rleToRectangles(numbersOf('left', 'top', 'width', 'height', 'rle'), location) };
   const degrees = Number(attributes.rotation ?? 0);
   if (tag === 'ellipse') {
     const [cos, sin] = [Math.cos((degrees * Math.PI) / 180), Math.sin((degrees * Math.PI) / 180)];
@@ -181,7 +185,7 @@ function shapeIn(tag: string, attributes: Element['attributes'], location: strin
   }
   if (tag !== 'box') return null;
   const [left = 0, top = 0, right = 0, bottom = 0] = numbersOf('xtl', 'ytl', 'xbr', 'ybr');
-  return { edges: turnedBox([left, top, right, bottom], degrees) };
+  return { edges: rotatedBoxBounds([left, top, right, bottom], degrees) };
 }
 
 /** Number of vertices of the polygon that approximates an ellipse. */
@@ -191,7 +195,10 @@ const ellipseCorners = 64;
  * Converts an RLE mask to polygons that cover the same pixels: one rectangle per horizontal run. The runs are row-major
  * within the mask's box and start with background. Throws DataInvalid.
  */
-function rowsOf([left = 0, top = 0, width = 0, height = 0, ...runs]: readonly number[], location: string): number[][] {
+function rleToRectangles(
+  [left = 0, top = 0, width = 0, height = 0, ...runs]: readonly number[],
+  location: string,
+): number[][] {
   const pixels = runs.reduce((sum, run) => sum + run, 0);
   if (pixels !== width * height) {
     const found = `the rle has ${pixels} pixels, but the mask is ${width} x ${height}`;

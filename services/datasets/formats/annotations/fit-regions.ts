@@ -3,70 +3,70 @@
 // way.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Regions } from '@thaw/common/data/regions.ts';
+import type { Annotations } from '@thaw/common/data/regions.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import { type LabelledBox, unlabelled } from '@thaw/common/objectives/label.ts';
-import type { ClassNumbers } from './classes/class-numbers.ts';
-import { background, meantName } from './classes/class-words.ts';
-import { objectOutline } from './instance-masks/object-outline.ts';
+import { ignoreIndex, type LabeledBox } from '@thaw/common/objectives/label.ts';
+import type { ClassIndices } from './classes/class-numbers.ts';
+import { background, normalizeClassName } from './classes/class-words.ts';
+import { rasterizeInstance } from './instance-masks/object-outline.ts';
 import type { LabelMistakes } from './label-mistakes.ts';
-import type { Listed, ListedObject, ListedPicture, Wanted } from './listed-picture.ts';
+import type { AnnotationType, ListedAnnotations, ListedImage, ListedObject } from './listed-picture.ts';
 import { drawMask } from './masks/draw-mask.ts';
-import { numberedMask, regionsOf } from './masks/mask-regions.ts';
-import { areaOf, isWithin, type PlacedObject, placed, scaled } from './place-objects.ts';
-import { labelledSize, requireShape } from './require-size.ts';
+import { classIndexMask, connectedComponents } from './masks/mask-regions.ts';
+import { areaOf, type BoundedObject, isWithin, scaled, withBounds } from './place-objects.ts';
+import { labeledSize, requireSameAspect } from './require-size.ts';
 
-export interface Fitting {
-  readonly classes: ClassNumbers;
+export interface ConversionContext {
+  readonly classes: ClassIndices;
   readonly mistakes: LabelMistakes;
-  readonly wanted: Wanted;
+  readonly wanted: AnnotationType;
 }
 
 /** Converts the annotations of one image. `size` is the size after EXIF rotation. Throws DataInvalid. */
-export function fitRegions(
-  picture: Pick<ListedPicture, 'id' | 'location'>,
+export function convertAnnotations(
+  image: Pick<ListedImage, 'id' | 'location'>,
   size: SampleSize,
-  { listed, ...fitting }: Fitting & { readonly listed: Listed },
-): Regions {
+  { listed, ...fitting }: ConversionContext & { readonly listed: ListedAnnotations },
+): Annotations {
   const { wanted, classes, mistakes } = fitting;
   if (listed.kind === 'mask') {
-    requireShape(picture, size, listed);
-    if (wanted === 'masks') return { kind: 'mask', ...size, mask: numberedMask(listed, classes) };
+    requireSameAspect(image, size, listed);
+    if (wanted === 'masks') return { kind: 'mask', ...size, mask: classIndexMask(listed, classes) };
     return {
       kind: 'boxes',
       ...size,
-      boxes: boxesOf(regionsOf(listed, size).map(placed), size, { ...fitting, id: picture.id }),
+      boxes: boxesOf(connectedComponents(listed, size).map(withBounds), size, { ...fitting, id: image.id }),
     };
   }
-  const from = labelledSize(picture, size, { listed, mistakes });
-  const objects = listed.objects.map((object) => scaled(placed(named(object)), from, size));
-  const kept = withinPicture(objects, size, (kind) => mistakes.count(kind, picture.id));
+  const from = labeledSize(image, size, { listed, mistakes });
+  const objects = listed.objects.map((object) => scaled(withBounds(named(object)), from, size));
+  const clipped = clipToImage(objects, size, (kind) => mistakes.count(kind, image.id));
   return wanted === 'masks'
-    ? maskOf(kept, size, { ...fitting, id: picture.id })
-    : { kind: 'boxes', ...size, boxes: boxesOf(kept, size, { ...fitting, id: picture.id }) };
+    ? maskOf(clipped, size, { ...fitting, id: image.id })
+    : { kind: 'boxes', ...size, boxes: boxesOf(clipped, size, { ...fitting, id: image.id }) };
 }
 
 function named(object: ListedObject): ListedObject {
-  const name = meantName(object.name);
+  const name = normalizeClassName(object.name);
   return name === null ? { ...object, isIgnored: true } : { ...object, name };
 }
 
-interface OfPicture extends Fitting {
+interface ImageContext extends ConversionContext {
   readonly id: string;
 }
 
-function boxesOf(objects: readonly PlacedObject[], size: SampleSize, picture: OfPicture): LabelledBox[] {
-  const { id, classes, mistakes, wanted } = picture;
-  const boxes: LabelledBox[] = [];
-  const byLeft = new Map<number, LabelledBox[]>();
+function boxesOf(objects: readonly BoundedObject[], size: SampleSize, image: ImageContext): LabeledBox[] {
+  const { id, classes, mistakes, wanted } = image;
+  const boxes: LabeledBox[] = [];
+  const byLeft = new Map<number, LabeledBox[]>();
   for (const object of objects) {
     const { name, edges, isIgnored = false } = object;
-    if (meantName(name) === null || name === background) continue;
+    if (normalizeClassName(name) === null || name === background) continue;
     if (wanted === 'points' && !object.points) {
       mistakes.count('otherClass', id);
       continue;
     }
-    const box = { label: classes.of(name), edges, isIgnored, ...besideBox(object, size, picture) };
+    const box = { label: classes.of(name), edges, isIgnored, ...keypointsOrMask(object, size, image) };
     const near = byLeft.get(edges[0]) ?? [];
     if (near.some((other) => isSame(other, box))) mistakes.count('repeated', id);
     else {
@@ -79,48 +79,56 @@ function boxesOf(objects: readonly PlacedObject[], size: SampleSize, picture: Of
 }
 
 /** Fraction of its box that an object is assumed to cover if no area is given, as in Ultralytics and MMPose. */
-const usualCover = 0.53;
+const defaultAreaFraction = 0.53;
 
 /**
  * Returns the keypoints or instance mask that the task needs. An object that lacks a needed mask becomes a box-shaped
  * ignore region.
  */
-function besideBox(object: PlacedObject, size: SampleSize, { id, mistakes, wanted }: OfPicture): Partial<LabelledBox> {
+function keypointsOrMask(
+  object: BoundedObject,
+  size: SampleSize,
+  { id, mistakes, wanted }: ImageContext,
+): Partial<LabeledBox> {
   const { points = [], area, edges, polygons, runs, isIgnored } = object;
   if (wanted === 'points') {
-    if (!isIgnored && !points.some(([, , sureness]) => sureness > 0)) mistakes.count('noPoints', id);
-    return { pose: { points, area: area ?? usualCover * areaOf(edges) } };
+    if (!isIgnored && !points.some(([, , confidence]) => confidence > 0)) mistakes.count('noPoints', id);
+    return { pose: { points, area: area ?? defaultAreaFraction * areaOf(edges) } };
   }
   if (wanted !== 'outlines') return {};
   const hasOutline = polygons !== undefined || runs !== undefined;
   if (!hasOutline && !isIgnored) mistakes.count('noOutline', id);
-  return { outline: objectOutline(object, size), ...(!hasOutline && { isIgnored: true }) };
+  return { outline: rasterizeInstance(object, size), ...(!hasOutline && { isIgnored: true }) };
 }
 
 /** Whether two boxes are duplicates, as when two people labeled the image or a tool wrote the box twice. */
-function isSame(one: LabelledBox, other: LabelledBox): boolean {
+function isSame(one: LabeledBox, other: LabeledBox): boolean {
   const isSameBox = one.label === other.label && one.edges.every((edge, i) => edge === other.edges[i]);
   return isSameBox && isDeepStrictEqual([one.pose, one.outline], [other.pose, other.outline]);
 }
 
-function maskOf(objects: readonly PlacedObject[], size: SampleSize, { id, classes, mistakes }: OfPicture): Regions {
+function maskOf(
+  objects: readonly BoundedObject[],
+  size: SampleSize,
+  { id, classes, mistakes }: ImageContext,
+): Annotations {
   const fill = classes.of(background);
   const drawn = objects.map((object) => {
     const hasOutline = object.polygons !== undefined || object.runs !== undefined;
     if (!hasOutline) mistakes.count('noOutline', id);
     // A crowd is not a single instance, but its pixels still belong to its class.
-    const isLabelled = hasOutline && meantName(object.name) !== null;
-    return { ...object, value: isLabelled ? classes.of(object.name) : unlabelled };
+    const isLabeled = hasOutline && normalizeClassName(object.name) !== null;
+    return { ...object, value: isLabeled ? classes.of(object.name) : ignoreIndex };
   });
   return { kind: 'mask', ...size, mask: drawMask(size, drawn, fill) };
 }
 
-function withinPicture(
-  objects: readonly PlacedObject[],
+function clipToImage(
+  objects: readonly BoundedObject[],
   size: SampleSize,
   count: (kind: 'cut' | 'outside' | 'empty') => void,
-): PlacedObject[] {
-  return objects.flatMap((object): PlacedObject[] => {
+): BoundedObject[] {
+  return objects.flatMap((object): BoundedObject[] => {
     const [left, top, right, bottom] = object.edges;
     const edges = [
       Math.max(0, left),

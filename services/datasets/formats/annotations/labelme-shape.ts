@@ -44,25 +44,25 @@ export async function shapeObject({
       return { name, polygons: [around] };
     }
     case 'mask':
-      return first && mask ? { name, polygons: await outlinesIn(mask, first) } : null;
+      return first && mask ? { name, polygons: await maskToRectangles(mask, first) } : null;
     default:
       return null;
   }
 }
 
 /** Converts a mask to polygons that cover the same pixels: one rectangle per horizontal run. */
-async function outlinesIn(mask: string, [left, top]: readonly [number, number]): Promise<number[][]> {
+async function maskToRectangles(mask: string, [left, top]: readonly [number, number]): Promise<number[][]> {
   const { width, height, values } = await pngValues(Buffer.from(mask, 'base64')).catch((cause: Error) => {
     throw new Error(`found a mask that is ${cause.message}`, { cause });
   });
-  const stretches: number[][] = [];
+  const rectangles: number[][] = [];
   for (let y = 0; y < height; y++) {
     for (let x = 0; x < width; x++) {
       const start = x;
       while (x < width && values[y * width + x]) x += 1;
       const [from, to, above] = [Math.trunc(left) + start, Math.trunc(left) + x, Math.trunc(top) + y];
-      if (x > start) stretches.push([from, above, to, above, to, above + 1, from, above + 1]);
+      if (x > start) rectangles.push([from, above, to, above, to, above + 1, from, above + 1]);
     }
   }
-  return stretches;
+  return rectangles;
 }

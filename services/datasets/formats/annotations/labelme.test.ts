@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
 
 const size = { width: 8, height: 4 };
-const picture = await photograph(size);
+const image = await photograph(size);
 
 function drawn(shapes: readonly object[], more: object = {}): string {
   const all = { imagePath: 'a.jpg', imageData: 'A'.repeat(5000), imageHeight: 4, imageWidth: 8, ...more };
@@ -72,12 +72,12 @@ test('polygons, rectangles, circles and masks are objects; lines and points are 
     },
     { label: 'cat', points: [[1, 1]], shape_type: 'point' },
   ];
-  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
-  const found = await takePictures(root, 'masks');
+  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': image });
+  const found = await loadImages(root, 'masks');
   assert.deepEqual(maskLines(found), ['bbbbbbbb', 'ccddeefb', 'ccddeeff', 'bbbbbbbb']);
   assertMessages(found.warnings, [/area: 1 line, 1 point$/]);
   const lines = ['a.jpg cat 0 1 2 3', 'a.jpg dog 2 1 4 3', 'a.jpg egg 4 1 6 3', 'a.jpg fox 6 1 8 3'];
-  assert.deepEqual(boxLines(await takePictures(root)), lines);
+  assert.deepEqual(boxLines(await loadImages(root)), lines);
 });
 
 test('polygons of one group are one object, and some names are not classes', async (context) => {
@@ -88,9 +88,9 @@ test('polygons of one group are one object, and some names are not classes', asy
     square('__ignore__', 6, 7),
     square('_background_', 4, 5),
   ];
-  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 0 1 6 3']);
-  assert.equal(maskLines(await takePictures(root, 'masks'))[1], 'cbbbbc?b');
+  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 0 1 6 3']);
+  assert.equal(maskLines(await loadImages(root, 'masks'))[1], 'cbbbbc?b');
 });
 
 test('an image is found by its name, else by the path in its JSON', async (context) => {
@@ -100,11 +100,11 @@ test('an image is found by its name, else by the path in its JSON', async (conte
     'json/b.json': drawn([square('dog', 0, 2)], { imagePath: '..\\photos\\other.jpg' }),
     'json/c.json': drawn([square('dog', 0, 2)], { imagePath: 'c.jpg' }),
     'json/d.json': drawn([square('dog', 2, 4)], { imagePath: 'C:\\Users\\Jörg Weiß\\Bilder\\Löwe 1.jpg' }),
-    'photos/a.jpg': picture,
-    'photos/Löwe 1.jpg': picture,
-    'photos/other.jpg': picture,
+    'photos/a.jpg': image,
+    'photos/Löwe 1.jpg': image,
+    'photos/other.jpg': image,
   });
-  const found = await takePictures(root);
+  const found = await loadImages(root);
   const lines = ['photos/a.jpg cat 0 1 2 3', 'photos/other.jpg dog 0 1 2 3', 'photos/Löwe 1.jpg dog 2 1 4 3'];
   assert.deepEqual(boxLines(found).sort(), lines.sort());
   assert.deepEqual(found.missing, ['the image of json/c.json']);
@@ -115,24 +115,24 @@ test('a copy of a JSON does not replace the labels of its image', async (context
   await writeFiles(root, {
     'a.json': drawn([square('cat', 0, 2)]),
     'a (copy).json': drawn([square('dog', 0, 4)]),
-    'a.jpg': picture,
+    'a.jpg': image,
   });
-  const found = await takePictures(root);
+  const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 2 3']);
   assertMessages(found.warnings, [/^skipped 1 JSON .* a \(copy\)\.json: /]);
 });
 
 test('a malformed shape is rejected', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': picture });
-  await assert.rejects(takePictures(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
+  await writeFiles(root, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': image });
+  await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
 });
 
 test('a mask that is not an image is rejected with the number of its shape', async (context) => {
   const root = await temporaryFolder(context);
   const shapes = [square('cat', 0, 2), square('dog', 2, 4, { shape_type: 'mask', mask: 'AAAA' })];
-  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
-  await assert.rejects(takePictures(root), {
+  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': image });
+  await assert.rejects(loadImages(root), {
     code: 'DataInvalid',
     message: /a\.json: shapes\.1: .*not a PNG$/,
   });
@@ -147,8 +147,8 @@ test('each group and label is an object of its own, and all shapes without an ar
     square('dog', 4, 5, { group_id: 0, shape_type: null, mask: null }),
     square('cat', 6, 7, { group_id: 0 }),
   ];
-  await writeFiles(root, { 'a.json': drawn([line, ...shapes, line]), 'a.jpg': picture });
-  const found = await takePictures(root);
+  await writeFiles(root, { 'a.json': drawn([line, ...shapes, line]), 'a.jpg': image });
+  const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 7 3', 'a.jpg cat 2 1 3 3', 'a.jpg dog 4 1 5 3']);
   assertMessages(found.warnings, [/area: 2 lines$/]);
 });
@@ -161,18 +161,18 @@ test('shapes are rescaled from a complete listed size', async (context) => {
     [16, 0, '2 1 4 3', 0],
     [undefined, undefined, '2 1 4 3', 0],
   ] as const) {
-    await writeFiles(root, { 'a.json': drawn([square('cat', 2, 4)], { imageWidth, imageHeight }), 'a.jpg': picture });
-    const found = await takePictures(root);
+    await writeFiles(root, { 'a.json': drawn([square('cat', 2, 4)], { imageWidth, imageHeight }), 'a.jpg': image });
+    const found = await loadImages(root);
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned]);
   }
 });
 
 test('a JSON without shapes has no labels, and of two that name one image the first counts', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'settings.json': '{}', 'a.jpg': picture });
-  await assert.rejects(takePictures(root), /expected annotations in/);
+  await writeFiles(root, { 'settings.json': '{}', 'a.jpg': image });
+  await assert.rejects(loadImages(root), /expected annotations in/);
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
-  const found = await takePictures(root);
+  const found = await loadImages(root);
   assert.deepEqual([boxLines(found), found.missing], [['a.jpg cat 0 1 2 3'], []]);
   assert.match(found.warnings.join(), /^skipped 1 JSON .* 2\.json: /);
 });
@@ -183,8 +183,8 @@ test('the box of a mask is around its pixels, and not around its image', async (
     .png()
     .toBuffer();
   const shape = square('cat', 2, 4, { shape_type: 'mask', mask: png.toString('base64') });
-  await writeFiles(root, { 'a.json': drawn([shape]), 'a.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 3 1 4 2']);
+  await writeFiles(root, { 'a.json': drawn([shape]), 'a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 3 1 4 2']);
 });
 
 test('shapes without a field for their group stay apart, and the runs of a mask end with its rows', async (context) => {
@@ -196,6 +196,6 @@ test('shapes without a field for their group stay apart, and the runs of a mask 
     square('cat', 0, 1, { group_id: undefined }),
     square('cat', 2, 4, { group_id: undefined, shape_type: 'mask', mask: png.toString('base64') }),
   ];
-  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 0 1 1 3', 'a.jpg cat 2 1 4 3']);
+  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 0 1 1 3', 'a.jpg cat 2 1 4 3']);
 });

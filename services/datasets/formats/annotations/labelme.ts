@@ -4,15 +4,15 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
-import { eachAhead } from '../../each-ahead.ts';
+import { mapConcurrently } from '../../each-ahead.ts';
 import { FileFinder } from '../find-file.ts';
-import { type JsonPieces, openJson } from './coco/json-pieces.ts';
+import { type JsonScanner, openJson } from './coco/json-pieces.ts';
 import { shapeObject } from './labelme-shape.ts';
-import type { ListedObject, ListedObjects, RegionSource } from './listed-picture.ts';
+import type { AnnotationSource, ListedObject, ListedObjects } from './listed-picture.ts';
 import { type Pairs, pairFiles } from './pair-files.ts';
-import { parsedBy } from './parse-labels.ts';
-import { pictureList } from './picture-list.ts';
-import { regionFormat } from './region-format.ts';
+import { parseWithSchema } from './parse-labels.ts';
+import { imageList } from './picture-list.ts';
+import { annotationFormat } from './region-format.ts';
 import { labelmeWriter } from './write-labelme.ts';
 
 const shapeSchema = z.object({
@@ -25,19 +25,19 @@ const shapeSchema = z.object({
 
 export type LabelmeShape = z.infer<typeof shapeSchema>;
 
-export const labelme = regionFormat('LabelMe', [labelmeWriter], async (source) => {
-  const { root, files, pictures } = source;
+export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (source) => {
+  const { root, files, pictures: images } = source;
   const found = pairFiles(
-    pictures,
+    images,
     files.filter((file) => file.endsWith('.json')),
   );
   const first = found.labelled[0]?.labels ?? found.lost[0];
   if (first === undefined || !(await openJson(path.join(root, first))).fields().has('shapes')) return null;
   const left = new Map<string, number>();
-  const { pairs, others } = await withPaths(found, root);
+  const { pairs, others } = await pairByImagePath(found, root);
   const warnings =
     others.length === 0 ? [] : [`skipped ${plural(others.length, 'JSON file')}, such as ${others[0]}: ${why}`];
-  const listed = pictureList(source, {
+  const listed = imageList(source, {
     pairs,
     read: (file) => objectsIn(file, source, (kind) => left.set(kind, (left.get(kind) ?? 0) + 1)),
   });
@@ -56,40 +56,43 @@ const why = 'the image already has another label file';
  * Pairs the remaining JSON files with images by their `imagePath`. `others` lists files whose image is already paired,
  * such as backup copies.
  */
-async function withPaths(pairs: Pairs, root: string): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
+async function pairByImagePath(
+  pairs: Pairs,
+  root: string,
+): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
   const finder = new FileFinder({ folders: [root], others: pairs.pictures.map((file) => path.join(root, file)) });
-  const pictures = new Set(pairs.pictures);
-  const taken = new Set(pairs.labelled.map(({ picture }) => picture));
+  const images = new Set(pairs.pictures);
+  const taken = new Set(pairs.labelled.map(({ picture: image }) => image));
   const labelled = [...pairs.labelled];
   const [lost, others]: [string[], string[]] = [[], []];
-  const read = eachAhead(pairs.lost, async (file) => ({ file, json: await openJson(path.join(root, file)) }));
+  const read = mapConcurrently(pairs.lost, async (file) => ({ file, json: await openJson(path.join(root, file)) }));
   for await (const { file, json } of read) {
     const fields = json.fields();
     if (!fields.has('shapes')) continue;
-    const written = String(pieceOf(json, 'imagePath')).replaceAll('\\', '/');
+    const written = String(fieldOf(json, 'imagePath')).replaceAll('\\', '/');
     const found = finder.find(path.posix.join(path.posix.dirname(file), written));
-    const picture = found === null ? '' : path.relative(root, found).replaceAll(path.sep, '/');
-    if (!pictures.has(picture)) lost.push(file);
-    else if (taken.has(picture)) others.push(file);
-    else labelled.push({ picture, labels: file });
-    taken.add(picture);
+    const image = found === null ? '' : path.relative(root, found).replaceAll(path.sep, '/');
+    if (!images.has(image)) lost.push(file);
+    else if (taken.has(image)) others.push(file);
+    else labelled.push({ picture: image, labels: file });
+    taken.add(image);
   }
   return { pairs: { ...pairs, labelled, lost }, others };
 }
 
-function pieceOf(json: JsonPieces, key: string): unknown {
+function fieldOf(json: JsonScanner, key: string): unknown {
   const [start, end] = json.fields().get(key) ?? [];
   return start === undefined || end === undefined ? undefined : json.parse(start, end, key);
 }
 
 async function objectsIn(
   file: string,
-  { isAsBefore }: RegionSource,
+  { isAsBefore }: AnnotationSource,
   leftOut: (kind: string) => void,
 ): Promise<ListedObjects> {
   const json = await openJson(file);
-  const [width, height] = [Number(pieceOf(json, 'imageWidth')), Number(pieceOf(json, 'imageHeight'))];
-  const shapes = parsedBy(z.array(shapeSchema), pieceOf(json, 'shapes'), () => `${file}: shapes`);
+  const [width, height] = [Number(fieldOf(json, 'imageWidth')), Number(fieldOf(json, 'imageHeight'))];
+  const shapes = parseWithSchema(z.array(shapeSchema), fieldOf(json, 'shapes'), () => `${file}: shapes`);
   const objects: ListedObject[] = [];
   const groups = new Map<string, number>();
   for (const [i, shape] of shapes.entries()) {

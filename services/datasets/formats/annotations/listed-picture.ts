@@ -3,13 +3,13 @@
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { Point } from '@thaw/common/objectives/label.ts';
-import type { SampleWishes } from '../sample-format.ts';
+import type { Keypoint } from '@thaw/common/objectives/label.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 
-export type Wanted = 'boxes' | 'points' | 'outlines' | 'masks';
+export type AnnotationType = 'boxes' | 'points' | 'outlines' | 'masks';
 
 /** The files to search for annotations. */
-export interface RegionSource extends Pick<SampleWishes, 'of'> {
+export interface AnnotationSource extends Pick<SampleReadOptions, 'of'> {
   /** The job field to name in errors. */
   readonly field: string;
   /**
@@ -17,7 +17,7 @@ export interface RegionSource extends Pick<SampleWishes, 'of'> {
    * boxes, or from the bounds of a polygon, RLE or connected mask component. Instance masks ('outlines') come from
    * polygons or RLE.
    */
-  readonly wanted: Wanted;
+  readonly wanted: AnnotationType;
   /** Whether to follow the legacy data rules (version 3 or earlier), for a run that started under them. */
   readonly isAsBefore: boolean;
   /** The dataset folder; image ids are paths relative to it. */
@@ -32,8 +32,8 @@ export interface RegionSource extends Pick<SampleWishes, 'of'> {
   readonly named?: string;
 }
 
-export interface ListedPictures {
-  readonly pictures: readonly ListedPicture[];
+export interface ListedImages {
+  readonly pictures: readonly ListedImage[];
   /** The declared class names; some classes may have no object. */
   readonly names: readonly string[];
   /** Ids of listed images whose files are missing. */
@@ -59,7 +59,7 @@ export interface ListedSkeleton {
   readonly sigmas?: readonly number[] | undefined;
 }
 
-export interface ListedPicture {
+export interface ListedImage {
   /** Path of the image relative to the source's root. */
   readonly id: string;
   /** Absolute path of the image. */
@@ -69,10 +69,10 @@ export interface ListedPicture {
   readonly set?: SplitName | undefined;
   readonly group?: string | undefined;
   /** Reads the image's annotations. `size` is the size after EXIF rotation. Throws DataInvalid. */
-  read(size: SampleSize): Promise<Listed>;
+  read(size: SampleSize): Promise<ListedAnnotations>;
 }
 
-export type Listed = ListedObjects | ListedMask;
+export type ListedAnnotations = ListedObjects | ListedMask;
 
 export interface ListedObjects {
   readonly kind: 'objects';
@@ -99,9 +99,9 @@ export interface ListedObject {
   readonly edges?: Edges;
   /** Polygons as flat arrays of x and y, each implicitly closed. */
   readonly polygons?: readonly (readonly number[])[];
-  readonly runs?: Runs;
+  readonly runs?: Rle;
   /** The object's keypoints, if the task needs them and its class has any. */
-  readonly points?: readonly Point[];
+  readonly points?: readonly Keypoint[];
   /** Area in pixels of an object with keypoints, if the annotation gives one. */
   readonly area?: number;
   /** True for an object marked as crowd or difficult. */
@@ -109,6 +109,6 @@ export interface ListedObject {
 }
 
 /** COCO run-length encoding (RLE): column-major, starting with background. */
-export interface Runs extends SampleSize {
+export interface Rle extends SampleSize {
   readonly counts: readonly number[];
 }

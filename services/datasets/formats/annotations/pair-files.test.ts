@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { liesInClass, pairFiles, setOfPath } from './pair-files.ts';
+import { isInClassFolder, pairFiles, splitOfPath } from './pair-files.ts';
 
 const cases: readonly (readonly [picture: string, labels: string, isPair: boolean])[] = [
   ['images/train/a.jpg', 'labels/train/a.txt', true],
@@ -16,22 +16,22 @@ const cases: readonly (readonly [picture: string, labels: string, isPair: boolea
   ['a.b.jpg', 'a.txt', false],
 ];
 
-for (const [picture, labels, isPair] of cases) {
-  test(`${labels} is ${isPair ? '' : 'not '}of ${picture}`, () => {
-    assert.deepEqual(pairFiles([picture], [labels]).labelled, isPair ? [{ picture, labels }] : []);
+for (const [image, labels, isPair] of cases) {
+  test(`${labels} is ${isPair ? '' : 'not '}of ${image}`, () => {
+    assert.deepEqual(pairFiles([image], [labels]).labelled, isPair ? [{ picture: image, labels }] : []);
   });
 }
 
 test('a duplicate name is resolved by its folder, or not at all', () => {
-  const pictures = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
-  const { labelled, lost } = pairFiles(pictures, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
+  const images = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
+  const { labelled, lost } = pairFiles(images, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
   assert.deepEqual(labelled, [{ picture: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
   assert.deepEqual(lost, ['labels/b/2.txt']);
 });
 
 test('Pascal VOC folder names are ignored, so images may be in subfolders', () => {
-  const pictures = ['JPEGImages/b/1.jpg', 'JPEGImages/c/1.jpg'];
-  const { labelled } = pairFiles(pictures, ['Annotations/b/1.xml', 'Annotations/c/1.xml']);
+  const images = ['JPEGImages/b/1.jpg', 'JPEGImages/c/1.jpg'];
+  const { labelled } = pairFiles(images, ['Annotations/b/1.xml', 'Annotations/c/1.xml']);
   assert.deepEqual(labelled, [
     { picture: 'JPEGImages/b/1.jpg', labels: 'Annotations/b/1.xml' },
     { picture: 'JPEGImages/c/1.jpg', labels: 'Annotations/c/1.xml' },
@@ -40,7 +40,7 @@ test('Pascal VOC folder names are ignored, so images may be in subfolders', () =
 
 test('splits are inferred from words in folder names', () => {
   const found = ['images/train2017/a.jpg', 'obj_valid_data/a.jpg', 'Test/a.jpg', 'test.jpg', 'trained/a.jpg'].map(
-    setOfPath,
+    splitOfPath,
   );
   assert.deepEqual(found, ['train', 'validation', 'test', undefined, undefined]);
 });
@@ -54,14 +54,14 @@ test('content words in folder names are ignored in any case, and are not classes
   ];
   for (const folder of folders) {
     const { labelled } = pairFiles(['a/1.jpg', 'b/1.jpg'], [`${folder}/b/1.txt`]);
-    assert.deepEqual([labelled[0]?.picture, liesInClass(`${folder}/1.jpg`)], ['b/1.jpg', false], folder);
+    assert.deepEqual([labelled[0]?.picture, isInClassFolder(`${folder}/1.jpg`)], ['b/1.jpg', false], folder);
   }
 });
 
 test('labels go to the image of their name, and those that fit it less well do not replace them', () => {
-  const pictures = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
+  const images = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
   const labels = ['elsewhere/a.txt', 'a_label.txt', 'c_gt.txt', 'b.png.txt', 'a.txt'];
-  assert.deepEqual(pairFiles(pictures, labels).labelled, [
+  assert.deepEqual(pairFiles(images, labels).labelled, [
     { picture: 'a.jpg', labels: 'a.txt' },
     { picture: 'b.png', labels: 'b.png.txt' },
     { picture: 'img_c.jpg', labels: 'c_gt.txt' },

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { setNamed } from '../folders/set-words.ts';
+import { splitNamed } from '../folders/set-words.ts';
 
 export interface Pairs {
   readonly pictures: readonly string[];
@@ -21,34 +21,35 @@ const roles = new Set(
 );
 const joinedRoles = /jpegimages|segmentationclass(?:png)?|groundtruth|ground_truth|img_dir|ann_dir/gi;
 /** Prefixes and suffixes added to the image's name, as in 0001_mask.png and mask_0001.png. */
-const marks = /^(image|img|mask|label|seg|gt)[ _-]|[ _.-](image|img|mask|masks|label|labels|seg|segmentation|gt|l)$/gi;
+const affixes =
+  /^(image|img|mask|label|seg|gt)[ _-]|[ _.-](image|img|mask|masks|label|labels|seg|segmentation|gt|l)$/gi;
 
 /** Pairs the files. All paths are below one folder. */
-export function pairFiles(pictures: readonly string[], labels: readonly string[]): Pairs {
+export function pairFiles(images: readonly string[], labels: readonly string[]): Pairs {
   const found = new Map<string, string>();
   const rest = new Set(labels);
   const match = (keyOf: (file: string) => string): void => {
     const files = grouped(rest, keyOf);
-    for (const picture of found.size === pictures.length || files.size === 0 ? [] : pictures) {
-      const [file] = files.get(keyOf(picture)) ?? [];
-      if (file === undefined || found.has(picture)) continue;
-      found.set(picture, file);
+    for (const image of found.size === images.length || files.size === 0 ? [] : images) {
+      const [file] = files.get(keyOf(image)) ?? [];
+      if (file === undefined || found.has(image)) continue;
+      found.set(image, file);
       rest.delete(file);
     }
   };
   match((file) => `${folderKey(file)}/${stemOf(file)}`);
-  match((file) => `${folderKey(file)}/${stemOf(file).replace(marks, '')}`);
-  const stems = rest.size === 0 ? new Map<string, string[]>() : grouped(pictures, stemOf);
+  match((file) => `${folderKey(file)}/${stemOf(file).replace(affixes, '')}`);
+  const stems = rest.size === 0 ? new Map<string, string[]>() : grouped(images, stemOf);
   for (const file of rest) {
-    const [picture, another] = stems.get(stemOf(file)) ?? [];
-    if (picture === undefined || another !== undefined || found.has(picture)) continue;
-    if (setOfPath(picture) === setOfPath(file)) found.set(picture, file);
+    const [image, another] = stems.get(stemOf(file)) ?? [];
+    if (image === undefined || another !== undefined || found.has(image)) continue;
+    if (splitOfPath(image) === splitOfPath(file)) found.set(image, file);
   }
   return {
-    pictures,
-    labelled: pictures.flatMap((picture) => {
-      const file = found.get(picture);
-      return file === undefined ? [] : [{ picture, labels: file }];
+    pictures: images,
+    labelled: images.flatMap((image) => {
+      const file = found.get(image);
+      return file === undefined ? [] : [{ picture: image, labels: file }];
     }),
     lost: [...rest].filter((file) => !stems.has(stemOf(file))),
   };
@@ -66,11 +67,11 @@ function grouped(files: Iterable<string>, keyOf: (file: string) => string): Map<
 }
 
 /** Returns the split that a folder in the path is named after, as in images/train2017 or obj_valid_data. */
-export function setOfPath(file: string): SplitName | undefined {
+export function splitOfPath(file: string): SplitName | undefined {
   const folders = path.posix.dirname(file).split('/');
   return folders
     .flatMap(wordsOf)
-    .map(setNamed)
+    .map(splitNamed)
     .find((set) => set !== undefined);
 }
 
@@ -78,11 +79,11 @@ export function setOfPath(file: string): SplitName | undefined {
  * Whether an image is in a class folder: the first folder in its path that is not a split has a name other than a
  * content word such as `images`. A name without letters, such as `0`, counts as a class.
  */
-export function liesInClass(file: string): boolean {
+export function isInClassFolder(file: string): boolean {
   for (const folder of file.split('/').slice(0, -1)) {
     const words = wordsOf(folder.replace(joinedRoles, ' images '));
-    if (words.length === 0 || !words.every((word) => roles.has(word.toLowerCase()) || setNamed(word))) return true;
-    if (!words.some((word) => setNamed(word))) return false;
+    if (words.length === 0 || !words.every((word) => roles.has(word.toLowerCase()) || splitNamed(word))) return true;
+    if (!words.some((word) => splitNamed(word))) return false;
   }
   return false;
 }

@@ -3,42 +3,42 @@
 import path from 'node:path';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import type { Listed, ListedPicture, ListedPictures, RegionSource } from './listed-picture.ts';
-import { type Pairs, setOfPath } from './pair-files.ts';
-import { setWarnings } from './splits/own-sets.ts';
+import type { AnnotationSource, ListedAnnotations, ListedImage, ListedImages } from './listed-picture.ts';
+import { type Pairs, splitOfPath } from './pair-files.ts';
+import { predefinedSplitWarnings } from './splits/own-sets.ts';
 
-interface OwnFiles extends Pick<ListedPictures, 'skeletons'> {
+interface PerImageLabels extends Pick<ListedImages, 'skeletons'> {
   readonly pairs: Pairs;
   /** Reads the labels in a file, given by its absolute path. */
-  readonly read: (file: string, size: SampleSize) => Promise<Listed>;
+  readonly read: (file: string, size: SampleSize) => Promise<ListedAnnotations>;
   /** Returns the split of an image path, if the dataset defines one. */
-  readonly setOf?: ((picture: string) => ListedPicture['set']) | undefined;
+  readonly setOf?: ((image: string) => ListedImage['set']) | undefined;
   /** Whether an image without a label file is known to contain no object. Default: false. */
-  readonly isBackground?: (picture: string) => boolean;
+  readonly isBackground?: (image: string) => boolean;
   /** Whether to skip an image because no split file lists it. Default: false. */
-  readonly isInNone?: (picture: string) => boolean;
+  readonly isInNone?: (image: string) => boolean;
   readonly names?: readonly string[];
   readonly warnings?: readonly string[];
   readonly whyEmpty?: string;
 }
 
 /** Lists the images. Images without labels are skipped with a warning. */
-export function pictureList({ root }: RegionSource, own: OwnFiles): ListedPictures {
-  const { pairs, read, setOf = setOfPath, isBackground = () => false, isInNone = () => false, ...more } = own;
-  const files = new Map(pairs.labelled.map(({ picture, labels }) => [picture, path.join(root, labels)]));
+export function imageList({ root }: AnnotationSource, own: PerImageLabels): ListedImages {
+  const { pairs, read, setOf = splitOfPath, isBackground = () => false, isInNone = () => false, ...more } = own;
+  const files = new Map(pairs.labelled.map(({ picture: image, labels }) => [image, path.join(root, labels)]));
   const [shown, left, others]: [string[], string[], string[]] = [[], [], []];
-  for (const picture of pairs.pictures) {
-    if (!files.has(picture) && !isBackground(picture)) left.push(picture);
-    else (isInNone(picture) ? others : shown).push(picture);
+  for (const image of pairs.pictures) {
+    if (!files.has(image) && !isBackground(image)) left.push(image);
+    else (isInNone(image) ? others : shown).push(image);
   }
-  const pictures = shown.map((picture): ListedPicture => {
-    const labels = files.get(picture);
+  const images = shown.map((image): ListedImage => {
+    const labels = files.get(image);
     return {
-      id: picture,
-      file: path.join(root, picture),
-      location: labels ?? path.join(root, path.posix.dirname(picture)),
-      set: setOf(picture),
-      group: groupOf(picture),
+      id: image,
+      file: path.join(root, image),
+      location: labels ?? path.join(root, path.posix.dirname(image)),
+      set: setOf(image),
+      group: groupOf(image),
       read: async (size) => (labels === undefined ? { kind: 'objects', objects: [] } : read(labels, size)),
     };
   });
@@ -49,13 +49,13 @@ export function pictureList({ root }: RegionSource, own: OwnFiles): ListedPictur
   return {
     names: [],
     ...more,
-    pictures,
+    pictures: images,
     missing: pairs.lost.map((file) => `the image of ${file}`),
-    warnings: [...(more.warnings ?? []), ...leftOut, ...setWarnings(pictures)],
+    warnings: [...(more.warnings ?? []), ...leftOut, ...predefinedSplitWarnings(images)],
   };
 }
 
 /** Returns the source image's name for a Roboflow file. Augmented copies share that name and differ in a suffix. */
-export function groupOf(picture: string): string | undefined {
-  return /([^/]+)\.rf\.\w+\.\w+$/.exec(picture)?.[1];
+export function groupOf(image: string): string | undefined {
+  return /([^/]+)\.rf\.\w+\.\w+$/.exec(image)?.[1];
 }

@@ -1,27 +1,27 @@
 // Computes and transforms the bounding boxes of listed objects.
 
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { Edges, ListedObject, Runs } from './listed-picture.ts';
+import type { Edges, ListedObject, Rle } from './listed-picture.ts';
 
-export type PlacedObject = ListedObject & { readonly edges: Edges };
+export type BoundedObject = ListedObject & { readonly edges: Edges };
 
 /** Returns the object with a bounding box. An empty box is replaced by the bounds of the segmentation or keypoints. */
-export function placed(object: ListedObject): PlacedObject {
+export function withBounds(object: ListedObject): BoundedObject {
   const { edges, polygons, runs, points = [] } = object;
   if (edges && areaOf(edges) > 0) return { ...object, edges };
-  const labelled = points.flatMap(([x, y, sureness]) => (sureness > 0 ? [x, y] : []));
-  const ofPoints = labelled.length > 0 ? aroundPolygons([labelled]) : edges;
-  const around = polygons ? aroundPolygons(polygons) : runs ? aroundRuns(runs) : ofPoints;
+  const labeled = points.flatMap(([x, y, confidence]) => (confidence > 0 ? [x, y] : []));
+  const keypointBounds = labeled.length > 0 ? polygonBounds([labeled]) : edges;
+  const around = polygons ? polygonBounds(polygons) : runs ? rleBounds(runs) : keypointBounds;
   return { ...object, edges: around ?? [0, 0, 0, 0] };
 }
 
 /** Rescales an object to another image size. RLE masks are unchanged, because they carry their own size. */
-export function scaled(object: PlacedObject, from: SampleSize, to: SampleSize): PlacedObject {
+export function scaled(object: BoundedObject, from: SampleSize, to: SampleSize): BoundedObject {
   const [x, y] = [to.width / from.width, to.height / from.height];
   if (x === 1 && y === 1) return object;
   const [left, top, right, bottom] = object.edges;
   const polygons = object.polygons?.map((points) => points.map((value, i) => value * (i % 2 === 0 ? x : y)));
-  const points = object.points?.map(([across, down, sureness]) => [across * x, down * y, sureness] as const);
+  const points = object.points?.map(([across, down, confidence]) => [across * x, down * y, confidence] as const);
   return {
     ...object,
     edges: [left * x, top * y, right * x, bottom * y],
@@ -32,7 +32,7 @@ export function scaled(object: PlacedObject, from: SampleSize, to: SampleSize): 
 }
 
 /** Returns the axis-aligned bounds of a box rotated about its center. */
-export function turnedBox([left, top, right, bottom]: Edges, degrees: number): Edges {
+export function rotatedBoxBounds([left, top, right, bottom]: Edges, degrees: number): Edges {
   if (degrees === 0) return [left, top, right, bottom];
   const angle = (degrees * Math.PI) / 180;
   const [cos, sin] = [Math.abs(Math.cos(angle)), Math.abs(Math.sin(angle))];
@@ -51,13 +51,13 @@ export function areaOf([left, top, right, bottom]: Edges): number {
  */
 const tolerance = 0.01;
 
-export function isWithin({ edges }: Pick<PlacedObject, 'edges'>, { width, height }: SampleSize): boolean {
+export function isWithin({ edges }: Pick<BoundedObject, 'edges'>, { width, height }: SampleSize): boolean {
   const [left, top, right, bottom] = edges;
   const [across, down] = [width * tolerance + 1, height * tolerance + 1];
   return left >= -across && top >= -down && right <= width + across && bottom <= height + down;
 }
 
-function aroundPolygons(polygons: readonly (readonly number[])[]): Edges {
+function polygonBounds(polygons: readonly (readonly number[])[]): Edges {
   let [left, top, right, bottom] = [Infinity, Infinity, -Infinity, -Infinity];
   for (const points of polygons) {
     for (let i = 0; i < points.length; i += 2) {
@@ -68,7 +68,7 @@ function aroundPolygons(polygons: readonly (readonly number[])[]): Edges {
   return [left, top, right, bottom];
 }
 
-function aroundRuns({ height, counts }: Runs): Edges {
+function rleBounds({ height, counts }: Rle): Edges {
   let [left, top, right, bottom] = [Infinity, Infinity, 0, 0];
   let start = 0;
   for (const [i, count] of counts.entries()) {

@@ -15,7 +15,7 @@ export async function readXml(file: string): Promise<string> {
   throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected the XML of an annotation tool`);
 }
 
-const signs: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+const namedEntities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
 /**
  * Resolves XML entities in text or an attribute value. Content that contains tags is only stripped of a CDATA wrapper.
@@ -23,7 +23,7 @@ const signs: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', qu
 export function unescaped(text: string): string {
   if (text.includes('<')) return text.replace(/^<!\[CDATA\[([\s\S]*)\]\]>$/, '$1');
   return text.replace(/&(?:#(\d+)|#x([\da-f]+)|(\w+));/gi, (whole, decimal, hexadecimal, name) => {
-    if (name !== undefined) return signs[name] ?? whole;
+    if (name !== undefined) return namedEntities[name] ?? whole;
     return String.fromCodePoint(decimal ? Number(decimal) : Number.parseInt(hexadecimal, 16));
   });
 }

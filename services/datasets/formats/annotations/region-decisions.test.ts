@@ -1,34 +1,34 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { packRegions, unpackRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/data/regions.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { eachAhead } from '../../each-ahead.ts';
+import { mapConcurrently } from '../../each-ahead.ts';
 import { SampleList } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { FileFinder } from '../find-file.ts';
 import { findClassList, isClassList } from './classes/class-list.ts';
-import { ClassNumbers } from './classes/class-numbers.ts';
-import { meantName } from './classes/class-words.ts';
-import { joinNames } from './classes/region-names.ts';
+import { ClassIndices } from './classes/class-numbers.ts';
+import { normalizeClassName } from './classes/class-words.ts';
+import { mergeClasses } from './classes/region-names.ts';
 import { objectOf } from './coco/coco-object.ts';
-import { fitRegions } from './fit-regions.ts';
+import { convertAnnotations } from './fit-regions.ts';
 import { LabelMistakes } from './label-mistakes.ts';
 import { shapeObject } from './labelme-shape.ts';
-import type { ListedMask, Wanted } from './listed-picture.ts';
-import { numberedMask, regionsOf } from './masks/mask-regions.ts';
+import type { AnnotationType, ListedMask } from './listed-picture.ts';
+import { classIndexMask, connectedComponents } from './masks/mask-regions.ts';
 import { groupOf } from './picture-list.ts';
-import { isWithin, placed, scaled, turnedBox } from './place-objects.ts';
+import { isWithin, rotatedBoxBounds, scaled, withBounds } from './place-objects.ts';
 import { readXml, unescaped } from './read-xml.ts';
-import { haveSets, setWarnings } from './splits/own-sets.ts';
+import { haveSplits, predefinedSplitWarnings } from './splits/own-sets.ts';
 
 const golden = goldenFile(import.meta.url);
 
 const size = { width: 100, height: 50 };
 
 test("an object's bounds come from its box, or else from its segmentation", () => {
-  const edgesOf = (object: object) => placed({ name: 'a', ...object }).edges;
+  const edgesOf = (object: object) => withBounds({ name: 'a', ...object }).edges;
   const polygons = [
     [10, 5, 20, 5, 20, 40],
     [0, 30, 4, 30, 4, 33],
@@ -46,7 +46,7 @@ test("an object's bounds come from its box, or else from its segmentation", () =
       [0, 0, 0, 0],
     ],
   );
-  const object = placed({ name: 'a', edges: [1, 2, 3, 4], polygons: [[1, 2, 3, 4, 5, 6]] });
+  const object = withBounds({ name: 'a', edges: [1, 2, 3, 4], polygons: [[1, 2, 3, 4, 5, 6]] });
   const twice = scaled(object, size, { width: 200, height: 25 });
   assert.deepEqual([twice.edges, twice.polygons], [[2, 1, 6, 2], [[2, 1, 6, 2, 10, 3]]]);
 });
@@ -58,10 +58,10 @@ test('an object may overshoot the border by one pixel plus 1% of the side', () =
 });
 
 /** Boxes or a mask of objects in an image, and what was wrong with them. */
-function fitted(objects: readonly object[], wanted: Wanted = 'boxes') {
-  const [classes, mistakes] = [new ClassNumbers(), new LabelMistakes()];
+function fitted(objects: readonly object[], wanted: AnnotationType = 'boxes') {
+  const [classes, mistakes] = [new ClassIndices(), new LabelMistakes()];
   const listed = { kind: 'objects', objects } as never;
-  const regions = fitRegions({ id: 'a.png', location: 'list' }, size, { listed, classes, mistakes, wanted });
+  const regions = convertAnnotations({ id: 'a.png', location: 'list' }, size, { listed, classes, mistakes, wanted });
   return { regions, names: classes.names, warnings: mistakes.warnings };
 }
 
@@ -106,35 +106,35 @@ test('components are 8-connected, and their boxes are in image pixels', () => {
     values: Uint8Array.of(1, 0, 0, 1, 0, 1, 0, 2),
     names: ['background', 'cat', null],
   };
-  assert.deepEqual(regionsOf(mask, { width: 8, height: 2 }), [
+  assert.deepEqual(connectedComponents(mask, { width: 8, height: 2 }), [
     { name: 'cat', edges: [0, 0, 4, 2] },
     { name: 'cat', edges: [6, 0, 8, 1] },
   ]);
   const below = { ...mask, values: Uint8Array.of(0, 0, 0, 0, 0, 1, 1, 0) };
-  assert.deepEqual(regionsOf(below, { width: 8, height: 6 }), [{ name: 'cat', edges: [2, 3, 6, 6] }]);
-  const classes = new ClassNumbers();
+  assert.deepEqual(connectedComponents(below, { width: 8, height: 6 }), [{ name: 'cat', edges: [2, 3, 6, 6] }]);
+  const classes = new ClassIndices();
   classes.of('dog');
-  const { classes: numbers } = numberedMask(mask, classes);
+  const { classes: numbers } = classIndexMask(mask, classes);
   // Classes are indexed in order of occurrence, and unlabeled pixels have the highest index.
   assert.deepEqual([...numbers], [1, 2, 2, 1, 2, 1, 2, 255]);
 });
 
 test('classes are numbered once, whatever their spelling, and keep their names when lists are joined', () => {
-  const classes = new ClassNumbers();
+  const classes = new ClassIndices();
   assert.deepEqual(
     ['é', 'a', 'e\u0301', 'a'].map((name) => classes.of(name)),
     [0, 1, 0, 1],
   );
   assert.deepEqual([classes.names, classes.unused(['a', 'b', 'b'])], [['é', 'a'], ['b']]);
   const samples = new SampleList('/');
-  samples.regionNames = ['cat', 'dog'];
+  samples.annotationClasses = ['cat', 'dog'];
   const boxes = [{ label: 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
-  const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes });
-  const joined = joinNames(samples, ['cow', 'cat'])({ id: '', file: '', label: '', regions });
-  const found = unpackRegions(joined.regions as Uint8Array);
-  assert.deepEqual(samples.regionNames, ['cat', 'dog', 'cow']);
+  const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });
+  const joined = mergeClasses(samples, ['cow', 'cat'])({ id: '', file: '', label: '', regions });
+  const found = unpackAnnotations(joined.regions as Uint8Array);
+  assert.deepEqual(samples.annotationClasses, ['cat', 'dog', 'cow']);
   assert.equal(found.kind === 'boxes' && found.boxes[0]?.label, 2);
-  assert.deepEqual(['__background__', 'Background', '_ignore_', '__ignore__', 'ignore'].map(meantName), [
+  assert.deepEqual(['__background__', 'Background', '_ignore_', '__ignore__', 'ignore'].map(normalizeClassName), [
     'background',
     'background',
     null,
@@ -214,13 +214,13 @@ test('an image is found by its base name, unless that is ambiguous', async (cont
 test('predefined splits are kept if there is a training set and every image has a split', () => {
   const sets = (...all: readonly (string | undefined)[]) => all.map((set) => ({ set })) as never;
   assert.deepEqual(
-    [haveSets(sets('train', 'test')), haveSets(sets('train')), haveSets(sets('test', 'validation'))],
+    [haveSplits(sets('train', 'test')), haveSplits(sets('train')), haveSplits(sets('test', 'validation'))],
     [true, false, false],
   );
-  assert.match(setWarnings(sets('train', 'test', undefined))[0] ?? '', /splits train and test .*outside/);
-  assert.match(setWarnings(sets('test', 'validation'))[0] ?? '', /validation and test .*no training/);
-  assert.match(setWarnings(sets('train', undefined))[0] ?? '', /split train .*outside/);
-  assert.deepEqual(setWarnings(sets('train', 'train')), []);
+  assert.match(predefinedSplitWarnings(sets('train', 'test', undefined))[0] ?? '', /splits train and test .*outside/);
+  assert.match(predefinedSplitWarnings(sets('test', 'validation'))[0] ?? '', /validation and test .*no training/);
+  assert.match(predefinedSplitWarnings(sets('train', undefined))[0] ?? '', /split train .*outside/);
+  assert.deepEqual(predefinedSplitWarnings(sets('train', 'train')), []);
   assert.deepEqual(['a/cat_jpg.rf.0a1b.jpg', 'a/cat.jpg'].map(groupOf), ['cat_jpg', undefined]);
 });
 
@@ -234,7 +234,7 @@ test('work is done ahead, and its results keep their order', async () => {
     return 2 * item;
   };
   const results: number[] = [];
-  for await (const result of eachAhead([0, 1, 2, 3, 4], work, 3)) results.push(result);
+  for await (const result of mapConcurrently([0, 1, 2, 3, 4], work, 3)) results.push(result);
   assert.deepEqual(results, [0, 2, 4, 6, 8]);
   assert.equal(most, 3);
 });
@@ -246,7 +246,7 @@ test('XML entities are decoded', () => {
 });
 
 test('an object without a box is bounded by its labeled keypoints; keypoints and area are rescaled', () => {
-  const object = placed({
+  const object = withBounds({
     name: 'a',
     edges: [0, 0, 0, 0],
     area: 6,
@@ -286,7 +286,7 @@ test('a rotated box is replaced by its bounds, in either direction', () => {
   // The angle has the sine 0.6 and the cosine 0.8, which makes 20 x 10 pixels 22 wide and 20 high.
   const angle = (Math.asin(0.6) * 180) / Math.PI;
   for (const degrees of [angle, -angle, 180 + angle]) {
-    const edges = turnedBox([10, 20, 30, 30], degrees).map((edge) => Number(edge.toFixed(6)));
+    const edges = rotatedBoxBounds([10, 20, 30, 30], degrees).map((edge) => Number(edge.toFixed(6)));
     assert.deepEqual(edges, [9, 15, 31, 35]);
   }
 });
@@ -317,7 +317,11 @@ test('a crowd needs neither keypoints nor a mask', () => {
 });
 
 test('whitespace around reserved class names is ignored', () => {
-  assert.deepEqual([' background ', ' __Ignore__ ', 'backgrounds'].map(meantName), ['background', null, 'backgrounds']);
+  assert.deepEqual([' background ', ' __Ignore__ ', 'backgrounds'].map(normalizeClassName), [
+    'background',
+    null,
+    'backgrounds',
+  ]);
 });
 
 test('XML is read in the encoding that it names and without its comments, or rejected with its location', async (context) => {

@@ -1,27 +1,27 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { findData } from '../formats.ts';
-import { ListedPlace } from '../listed-place.ts';
+import { DataPath } from '../listed-place.ts';
 import { photograph } from './testing/take-pictures.ts';
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 const root = await temporaryFolder({ after });
 await writeFiles(root, {
   'cfg/pets.yaml': 'path: ../pets/one\ntrain: images\nnames: [cat]',
   'pets/classes.txt': 'cat',
-  'pets/one/images/a.jpg': picture,
+  'pets/one/images/a.jpg': image,
   'pets/one/labels/a.txt': '0 0.5 0.5 0.4 0.5',
   'pets/one/notes.doc': '',
-  'drawn/images/a.jpg': picture,
+  'drawn/images/a.jpg': image,
   'drawn/masks/a.png': await sharp({ create: { width: 10, height: 8, channels: 3, background: 'white' } })
     .png()
     .toBuffer(),
-  'coco/a.jpg': picture,
-  'coco/unlisted.jpg': picture,
+  'coco/a.jpg': image,
+  'coco/unlisted.jpg': image,
   'coco/classes.txt': 'cat',
   'coco/list.json': JSON.stringify({
     images: [{ id: 1, file_name: 'a.jpg' }],
@@ -39,8 +39,8 @@ for (const [what, place, needed] of [
   ['an annotation file with its images', 'coco/list.json', ['coco/a.jpg', 'coco/list.json']],
 ] as const) {
   test(`another machine needs ${what}, and no other file`, async () => {
-    const found = await findData(await ListedPlace.at(path.join(root, place), 'data'), {
-      of: pictures,
+    const found = await findData(await DataPath.at(path.join(root, place), 'data'), {
+      of: imageModality,
       labels: 'boxes',
     });
     assert.deepEqual(Array.from(await found.files(), (file) => path.relative(root, file)).sort(), needed);
@@ -56,8 +56,8 @@ test('instance masks are detected if any object has polygons or RLE', async () =
       annotations: [box, { ...box, segmentation }],
     };
     await writeFiles(root, { 'coco/more.json': JSON.stringify(list) });
-    const dataPath = await ListedPlace.at(path.join(root, 'coco/more.json'), 'data');
-    return (await findData(dataPath, { of: pictures, labels: 'boxes' })).besideBoxes?.();
+    const dataPath = await DataPath.at(path.join(root, 'coco/more.json'), 'data');
+    return (await findData(dataPath, { of: imageModality, labels: 'boxes' })).extraAnnotations?.();
   };
   assert.deepEqual(await besideWith([]), []);
   assert.deepEqual(await besideWith([[1, 1, 3, 1, 3, 3]]), ['outlines']);

@@ -5,21 +5,21 @@ import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelWriter } from '../label-writer.ts';
-import { isFileOf, ListedPlace } from '../listed-place.ts';
-import type { SampleFormat, SampleWishes } from '../sample-format.ts';
+import { DataPath, isSampleFile } from '../listed-place.ts';
+import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { findClassList } from './classes/class-list.ts';
-import type { ListedPictures, RegionSource } from './listed-picture.ts';
-import { readRegions } from './read-regions.ts';
-import { dataFolderOf, requirePlaces } from './splits/data-yaml.ts';
+import type { AnnotationSource, ListedImages } from './listed-picture.ts';
+import { readAnnotations } from './read-regions.ts';
+import { dataFolderOf, requireSplitPaths } from './splits/data-yaml.ts';
 
 /**
  * `list` returns the images annotated in this format, or null if there are none. It throws SourceNotFound or
  * DataInvalid.
  */
-export function regionFormat(
+export function annotationFormat(
   title: string,
   writers: readonly LabelWriter[],
-  list: (source: RegionSource) => Promise<ListedPictures | null>,
+  list: (source: AnnotationSource) => Promise<ListedImages | null>,
 ): SampleFormat {
   return {
     title,
@@ -28,52 +28,55 @@ export function regionFormat(
       const source = await sourceAt(dataPath, options);
       const listed = await list(source);
       if (!listed) return null;
-      if (listed.pictures.length === 0) throw noPictures(listed, dataPath);
-      const read = () => readRegions(listed, source);
+      if (listed.pictures.length === 0) throw noImagesError(listed, dataPath);
+      const read = () => readAnnotations(listed, source);
       const files = async () => filesOf(source, (await read()).samples.files);
-      return { read, files, besideBoxes: () => besideBoxes(listed) };
+      return { read, files, extraAnnotations: () => extraAnnotations(listed) };
     },
   };
 }
 
 /** Number of images that are inspected for instance masks. */
-const lookedMax = 16;
+const inspectedMax = 16;
 
-async function besideBoxes({ skeletons = [], pictures }: ListedPictures): Promise<('points' | 'outlines')[]> {
+async function extraAnnotations({
+  skeletons = [],
+  pictures: images,
+}: ListedImages): Promise<('points' | 'outlines')[]> {
   // Any size works, because only the annotation types matter here. Errors are reported when the labels are read.
-  const reading = pictures.slice(0, lookedMax).map((one) => one.read({ width: 1000, height: 1000 }).catch(() => null));
+  const reading = images.slice(0, inspectedMax).map((one) => one.read({ width: 1000, height: 1000 }).catch(() => null));
   const objects = (await Promise.all(reading)).flatMap((one) => (one?.kind === 'objects' ? one.objects : []));
   const hasOutlines = objects.some(({ polygons, runs }) => polygons ?? runs);
   return [...(skeletons.length > 0 ? (['points'] as const) : []), ...(hasOutlines ? (['outlines'] as const) : [])];
 }
 
 /** Whether a file represents its whole folder. Users often pass the file that other training tools expect. */
-function isOfFolder(file: string): boolean {
+function representsFolder(file: string): boolean {
   return /\.(ya?ml|txt|names)$/.test(file);
 }
 
-async function sourceAt(dataPath: ListedPlace, { labels, of, dataRules }: SampleWishes): Promise<RegionSource> {
+async function sourceAt(dataPath: DataPath, { labels, of, dataRules }: SampleReadOptions): Promise<AnnotationSource> {
   const { field, location, isFile } = dataPath;
   const wanted = labels === 'masks' || labels === 'points' || labels === 'outlines' ? labels : 'boxes';
   const options = { field, of, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
-  if (isFile && !isOfFolder(location))
+  if (isFile && !representsFolder(location))
     return { ...options, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };
   const isNamed = isFile && /\.ya?ml$/.test(location) && !options.isAsBefore;
   const folder = isNamed ? await dataFolder(dataPath) : isFile ? dataPath.above : dataPath;
   const files = [...(await folder.listing()).files];
-  const pictures = files.filter((file) => isFileOf(of, file));
-  if (isNamed && pictures.length === 0) await requirePlaces(location, field);
-  return { ...options, root: folder.location, files, pictures, ...(isNamed && { named: location }) };
+  const images = files.filter((file) => isSampleFile(of, file));
+  if (isNamed && images.length === 0) await requireSplitPaths(location, field);
+  return { ...options, root: folder.location, files, pictures: images, ...(isNamed && { named: location }) };
 }
 
 /** Caches dataset folders that differ from their data.yaml's folder, because every format lists them. */
-const dataFolders = new WeakMap<ListedPlace, ListedPlace>();
+const dataFolders = new WeakMap<DataPath, DataPath>();
 
-async function dataFolder(dataPath: ListedPlace): Promise<ListedPlace> {
+async function dataFolder(dataPath: DataPath): Promise<DataPath> {
   const { field, location, above } = dataPath;
   const folder = await dataFolderOf(location, field);
   if (folder === above.location) return above;
-  const known = dataFolders.get(dataPath) ?? new ListedPlace(folder, { field, isFile: false });
+  const known = dataFolders.get(dataPath) ?? new DataPath(folder, { field, isFile: false });
   dataFolders.set(dataPath, known);
   return known;
 }
@@ -85,16 +88,16 @@ const labelFiles = /\.(txt|names|json|xml|ya?ml)$/i;
  * Returns all files of the dataset: the folder's images and labels (or the single annotation file), images stored
  * elsewhere, and the class list, which may be in the parent folder.
  */
-async function filesOf(source: RegionSource, pictures: Iterable<string>): Promise<Iterable<string>> {
+async function filesOf(source: AnnotationSource, images: Iterable<string>): Promise<Iterable<string>> {
   const { root, only, of, named } = source;
   const classes = only === undefined ? await findClassList(source) : null;
-  const files = source.files.filter((file) => labelFiles.test(file) || isFileOf(of, file));
+  const files = source.files.filter((file) => labelFiles.test(file) || isSampleFile(of, file));
   const here = only === undefined ? files : [only];
-  const beside = [classes?.file, named].filter((file) => file !== undefined);
-  return new Set([...beside, ...here.map((file) => path.join(root, file)), ...pictures]);
+  const metadataFiles = [classes?.file, named].filter((file) => file !== undefined);
+  return new Set([...metadataFiles, ...here.map((file) => path.join(root, file)), ...images]);
 }
 
-function noPictures({ missing }: ListedPictures, { location, field }: ListedPlace): ThawError {
+function noImagesError({ missing }: ListedImages, { location, field }: DataPath): ThawError {
   if (missing.length === 0) {
     return new ThawError(
       'DataInvalid',

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { LabelMistakes } from './label-mistakes.ts';
 import type { Edges } from './listed-picture.ts';
-import { labelledSize, requireShape } from './require-size.ts';
-import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { labeledSize, requireSameAspect } from './require-size.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
 
 /** Stored rotated: upright, it is 40 wide and 80 high. */
 const turned = await photograph({ width: 80, height: 40 }, 6);
@@ -41,10 +41,10 @@ for (const [what, list, expected, warned] of cases) {
     const root = await temporaryFolder(context);
     await writeFiles(root, { 'result.json': list, 'a.jpg': turned });
     if (typeof expected !== 'string') {
-      await assert.rejects(takePictures(root), { code: 'DataInvalid', message: expected });
+      await assert.rejects(loadImages(root), { code: 'DataInvalid', message: expected });
       return;
     }
-    const found = await takePictures(root);
+    const found = await loadImages(root);
     assert.deepEqual(boxLines(found), [expected]);
     assert.match(found.warnings.join(), warned ?? /^$/);
   });
@@ -57,8 +57,8 @@ test('RLE for a smaller image is resized', async (context) => {
     'result.json': listOf(2, 4, [0, 0, 0, 0], runs),
     'a.jpg': await photograph({ width: 2, height: 4 }),
   });
-  assert.deepEqual(maskLines(await takePictures(root, 'masks')), ['bb', 'bb', 'cc', 'cc']);
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 0 2 2 4']);
+  assert.deepEqual(maskLines(await loadImages(root, 'masks')), ['bb', 'bb', 'cc', 'cc']);
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 0 2 2 4']);
 });
 
 const [named, size] = [
@@ -70,7 +70,7 @@ const [named, size] = [
 function meantIn(width: number, height: number, ...boxes: readonly Edges[]): number[] {
   const mistakes = new LabelMistakes();
   const objects = boxes.map((edges) => ({ name: 'cat', edges }));
-  const meant = labelledSize(named, size, { listed: { kind: 'objects', objects, size: { width, height } }, mistakes });
+  const meant = labeledSize(named, size, { listed: { kind: 'objects', objects, size: { width, height } }, mistakes });
   return [meant.width, meant.height, mistakes.countOf('scaled'), mistakes.countOf('otherSize')];
 }
 
@@ -88,7 +88,7 @@ test('a listed size is used if its aspect ratio matches within 1% and it contain
 
 test("a mask's aspect ratio may differ from its image's by 3%", () => {
   const mask = { kind: 'mask', width: 1, height: 1, values: Uint8Array.of(0), names: [] } as const;
-  const check = (width: number) => () => requireShape(named, size, { ...mask, size: { width, height: 400 } });
+  const check = (width: number) => () => requireSameAspect(named, size, { ...mask, size: { width, height: 400 } });
   assert.doesNotThrow(check(205));
   assert.throws(check(207), {
     message: /^list: a\.jpg is 100 x 200 .*mask is 207 x 400; .*same image/,

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 const box = (xmin: number | string, ymin: number, xmax: number, ymax: number): string =>
   `<bndbox><xmax>${xmax}</xmax><xmin>${xmin}</xmin><ymin>${ymin}</ymin><ymax>${ymax}</ymax></bndbox>`;
 const annotation = (...objects: readonly string[]): string =>
@@ -30,11 +30,11 @@ for (const [what, object, lines] of objects) {
   test(`${what} is read`, async (context) => {
     const root = await temporaryFolder(context);
     const text = annotation(object, `<name>dog</name>${box(0, 0, 1, 1)}`);
-    await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': picture });
+    await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': image });
     const expected = [...lines, 'dog 0 0 1 1'].map((line) =>
       line[0] === '~' ? `JPEGImages/a.jpg ${line}` : `JPEGImages/a.jpg ${line}`,
     );
-    assert.deepEqual(boxLines(await takePictures(root)), expected);
+    assert.deepEqual(boxLines(await loadImages(root)), expected);
   });
 }
 
@@ -44,9 +44,9 @@ test('polygons come as points or as numbered corners, and make masks', async (co
   const corners = '<polygon><x1>0</x1><y1>0</y1><x2>4</x2><y2>0</y2><x3>4</x3><y3>2</y3><x4>0</x4><y4>2</y4></polygon>';
   for (const polygon of [points, corners]) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${polygon}`), 'a.jpg': picture });
-    assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 0 0 4 2']);
-    assert.deepEqual(maskLines(await takePictures(root, 'masks')).slice(0, 3), [
+    await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${polygon}`), 'a.jpg': image });
+    assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 0 0 4 2']);
+    assert.deepEqual(maskLines(await loadImages(root, 'masks')).slice(0, 3), [
       'ccccbbbbbb',
       'ccccbbbbbb',
       'bbbbbbbbbb',
@@ -59,9 +59,9 @@ test('an object with several polygons covers all of them', async (context) => {
   const corners = (left: number): string =>
     `<polygon><x1>${left}</x1><y1>1</y1><x2>${left + 2}</x2><y2>1</y2><x3>${left + 2}</x3><y3>3</y3><x4>${left}</x4><y4>3</y4></polygon>`;
   const cat = `<name>cat</name>${box(1, 1, 8, 3)}${corners(1)}${corners(6)}`;
-  await writeFiles(root, { 'a.xml': annotation(cat), 'a.jpg': picture });
-  assert.equal(maskLines(await takePictures(root, 'masks'))[1], 'bccbbbccbb');
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 1 8 3']);
+  await writeFiles(root, { 'a.xml': annotation(cat), 'a.jpg': image });
+  assert.equal(maskLines(await loadImages(root, 'masks'))[1], 'bccbbbccbb');
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 1 1 8 3']);
 });
 
 test('masks and visualizations are not samples, and are not paired with label files', async (context) => {
@@ -70,14 +70,14 @@ test('masks and visualizations are not samples, and are not paired with label fi
   await writeFiles(root, {
     'Annotations/a.xml': text,
     'Annotations/b.xml': text,
-    'AnnotationsVisualization/b.jpg': picture,
+    'AnnotationsVisualization/b.jpg': image,
     'ImageSets/Main/train.txt': 'a\nb\n',
-    'JPEGImages/a.jpg': picture,
-    'JPEGImages/b.jpg': picture,
-    'SegmentationClass/a.png': picture,
-    'SegmentationObject/a.png': picture,
+    'JPEGImages/a.jpg': image,
+    'JPEGImages/b.jpg': image,
+    'SegmentationClass/a.png': image,
+    'SegmentationObject/a.png': image,
   });
-  const found = await takePictures(root);
+  const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['JPEGImages/a.jpg cat 1 2 5 6', 'JPEGImages/b.jpg cat 1 2 5 6']);
   assert.equal(found.taken.length, 2);
   assert.deepEqual(found.warnings, []);
@@ -93,8 +93,8 @@ test('pixels are numbered from 1 in VOC itself and by Roboflow', async (context)
     const root = await temporaryFolder(context);
     const text = annotation(`<name>cat</name>${box(2, 3, 5, 6)}`, `<name>dog</name>${polygon}`);
     const source = `<annotation><source><database>${database}</database></source>`;
-    await writeFiles(root, { 'a.xml': text.replace('<annotation>', source), 'a.jpg': picture });
-    assert.deepEqual(boxLines(await takePictures(root)), lines, database);
+    await writeFiles(root, { 'a.xml': text.replace('<annotation>', source), 'a.jpg': image });
+    assert.deepEqual(boxLines(await loadImages(root)), lines, database);
   }
 });
 
@@ -104,13 +104,13 @@ test('ImageSets are the split, and images without a file are skipped', async (co
     const text = annotation(`<name>cat</name>${box(1, 2, 5, 6)}`);
     await writeFiles(root, {
       [`Annotations/${name}.xml`]: text,
-      [`JPEGImages/${name}.jpg`]: picture,
+      [`JPEGImages/${name}.jpg`]: image,
       [`ImageSets/Main/${set}.txt`]: `${name}\n`,
       [`ImageSets/Main/cat_${set}.txt`]: `${name} 1\n`,
     });
   }
-  await writeFiles(root, { 'JPEGImages/new.jpg': picture });
-  const { taken, warnings } = await takePictures(root);
+  await writeFiles(root, { 'JPEGImages/new.jpg': image });
+  const { taken, warnings } = await loadImages(root);
   assert.deepEqual(
     taken.map(({ id, set }) => [id, set]),
     [
@@ -132,8 +132,8 @@ test('invalid input is rejected', async (context) => {
   ];
   for (const [text, refused] of cases) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': picture });
-    await assert.rejects(takePictures(root), { code: 'DataInvalid', message: refused });
+    await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': image });
+    await assert.rejects(loadImages(root), { code: 'DataInvalid', message: refused });
   }
 });
 
@@ -146,16 +146,16 @@ test('boxes are rescaled from a complete size in VOC or LabelMe XML', async (con
     ['<size><width>0</width><height>16</height></size>', '2 4 6 8', 0],
     ['<size><width>20</width><height>0</height></size>', '2 4 6 8', 0],
   ] as const) {
-    await writeFiles(root, { 'a.xml': `<annotation>${size}${cat}</annotation>`, 'a.jpg': picture });
-    const found = await takePictures(root);
+    await writeFiles(root, { 'a.xml': `<annotation>${size}${cat}</annotation>`, 'a.jpg': image });
+    const found = await loadImages(root);
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
   }
 });
 
 test('boxes without polygons make no masks', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': picture });
-  await assert.rejects(takePictures(root, 'masks'), {
+  await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': image });
+  await assert.rejects(loadImages(root, 'masks'), {
     code: 'DataInvalid',
     message: /1 boxes .*no segmentation in 1 image/,
   });

@@ -4,38 +4,38 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { ListedObject, ListedObjects, RegionSource } from './listed-picture.ts';
+import type { AnnotationSource, ListedObject, ListedObjects } from './listed-picture.ts';
 import { pairFiles } from './pair-files.ts';
-import { pictureList } from './picture-list.ts';
-import { turnedBox } from './place-objects.ts';
+import { imageList } from './picture-list.ts';
+import { rotatedBoxBounds } from './place-objects.ts';
 import { readXml, unescaped } from './read-xml.ts';
-import { regionFormat } from './region-format.ts';
+import { annotationFormat } from './region-format.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { vocWriter } from './write-voc.ts';
 
 /** Folders of masks and visualizations, whose files have the same names as the photographs. */
 const drawnFolder = /(^|\/)(Segmentation(Class|Object)\w*|\w+Visualization)\//i;
 
-export const voc = regionFormat('Pascal VOC', [vocWriter], async (source) => {
+export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) => {
   const { root, files } = source;
-  const pictures = source.pictures.filter((file) => !drawnFolder.test(file));
+  const images = source.pictures.filter((file) => !drawnFolder.test(file));
   const pairs = pairFiles(
-    pictures,
+    images,
     files.filter((file) => /\.xml$/i.test(file)),
   );
   const first = pairs.labelled[0]?.labels ?? pairs.lost[0];
   if (first === undefined) return null;
   const text = await readXml(path.join(root, first));
   if (!/<annotation[\s>]/.test(text)) return null;
-  return pictureList(source, {
+  return imageList(source, {
     pairs,
-    read: async (file) => picturesObjects(await readXml(file), file, source),
-    ...(await readImageSets(source, { pictures })),
+    read: async (file) => objectsIn(await readXml(file), file, source),
+    ...(await readImageSets(source, { pictures: images })),
     whyEmpty: 'expected objects with bounding boxes; Label Studio omits polygons from VOC exports, so export as COCO',
   });
 });
 
-function picturesObjects(text: string, file: string, { isAsBefore }: RegionSource): ListedObjects {
+function objectsIn(text: string, file: string, { isAsBefore }: AnnotationSource): ListedObjects {
   const size = sizeIn(contentOf(text, 'size') ?? contentOf(text, 'imagesize') ?? '');
   const first = firstPixel(text);
   const objects = [...text.matchAll(/<object>([\s\S]*?)<\/object>/g)].flatMap(([, object = ''], i) => {
@@ -65,13 +65,13 @@ function sizeIn(text: string): SampleSize | undefined {
   return width > 0 && height > 0 ? { width, height } : undefined;
 }
 
-interface Around {
+interface ObjectContext {
   readonly first: 0 | 1;
   readonly location: string;
   readonly isAsBefore: boolean;
 }
 
-function objectIn(text: string, { first, location, isAsBefore }: Around): ListedObject {
+function objectIn(text: string, { first, location, isAsBefore }: ObjectContext): ListedObject {
   const name = contentOf(text, 'name') ?? '';
   const polygons = polygonsIn(text).map((points) => points.map((value) => value - first));
   const written = contentOf(text, 'bndbox') ?? '';
@@ -89,7 +89,7 @@ function objectIn(text: string, { first, location, isAsBefore }: Around): Listed
   return {
     name,
     isIgnored: contentOf(text, 'difficult') === '1',
-    ...(hasBox && { edges: isAsBefore ? box : turnedBox(box, rotationIn(text)) }),
+    ...(hasBox && { edges: isAsBefore ? box : rotatedBoxBounds(box, rotationIn(text)) }),
     ...(polygons.length > 0 && { polygons }),
   };
 }
@@ -102,12 +102,12 @@ function rotationIn(text: string): number {
 
 /** Returns an object's polygons. A partly occluded object has several. */
 function polygonsIn(text: string): number[][] {
-  const outlines = ['polygon', 'segm'].map((tag) =>
+  const byTag = ['polygon', 'segm'].map((tag) =>
     [...text.matchAll(new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`, 'g'))]
       .map(([, points = '']) => pointsIn(points))
       .filter((points) => points.length >= 6),
   );
-  return outlines.find((found) => found.length > 0) ?? [];
+  return byTag.find((found) => found.length > 0) ?? [];
 }
 
 /** Points written as `<pt><x>1</x><y>2</y></pt>` or as `<x1>1</x1><y1>2</y1>`. */

@@ -17,8 +17,8 @@ export const labelmeWriter: LabelWriter = {
           [right, bottom],
         ],
       }));
-      const picture = { imagePath: path.posix.basename(sample.name), imageData: null };
-      const written = { version: '5.0.0', flags: {}, shapes, ...picture, imageHeight: height, imageWidth: width };
+      const image = { imagePath: path.posix.basename(sample.name), imageData: null };
+      const written = { version: '5.0.0', flags: {}, shapes, ...image, imageHeight: height, imageWidth: width };
       yield { path: `${stemOf(sample.name)}.json`, content: `${JSON.stringify(written, null, 2)}\n` };
     }
   },

@@ -20,8 +20,8 @@ export const yoloWriter: LabelWriter = {
       const { boxes, width, height } = labelOf(sample, 'boxes');
       const lines = boxes.map(({ name, edges: [left, top, right, bottom] }) => {
         const [x, y] = [(left + right) / 2 / width, (top + bottom) / 2 / height];
-        const shares = [x, y, (right - left) / width, (bottom - top) / height];
-        return [classes.indexOf(name), ...shares.map((share) => share.toFixed(decimals))].join(' ');
+        const normalized = [x, y, (right - left) / width, (bottom - top) / height];
+        return [classes.indexOf(name), ...normalized.map((coordinate) => coordinate.toFixed(decimals))].join(' ');
       });
       yield { path: `labels/train/${stemOf(sample.name)}.txt`, content: linesOf(lines) };
     }

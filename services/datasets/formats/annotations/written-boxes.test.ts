@@ -6,10 +6,10 @@ import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { writersOf } from '../formats.ts';
 import type { SuggestedSample, WrittenFile } from '../label-writer.ts';
-import { boxLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { boxLines, loadImages, photograph } from './testing/take-pictures.ts';
 
 const size = { width: 40, height: 30 };
-const picture = await photograph(size);
+const image = await photograph(size);
 
 /** Simulates the tool's export: Label Studio imports tasks and exports COCO. */
 function exported({ path, content }: WrittenFile): readonly [path: string, content: string] {
@@ -46,8 +46,31 @@ interface Rectangle {
 }
 
 /** Characters that are special in the formats, and letters of several scripts. */
-const signs = ['a', 'B', '7', 'é', '猫', ' ', '"', "'", '&', '<', '>', ',', ';', '#', '%', '=', '-', '+', '.', '🦊'];
-const word = fc.array(fc.constantFrom(...signs), { minLength: 1, maxLength: 6 }).map((parts) => `x${parts.join('')}x`);
+const characters = [
+  'a',
+  'B',
+  '7',
+  'é',
+  '猫',
+  ' ',
+  '"',
+  "'",
+  '&',
+  '<',
+  '>',
+  ',',
+  ';',
+  '#',
+  '%',
+  '=',
+  '-',
+  '+',
+  '.',
+  '🦊',
+];
+const word = fc
+  .array(fc.constantFrom(...characters), { minLength: 1, maxLength: 6 })
+  .map((parts) => `x${parts.join('')}x`);
 const boxes = fc.array(
   fc.record({
     label: fc.nat(1),
@@ -78,10 +101,10 @@ for (const writer of writersOf('boxes')) {
         }),
       );
       const root = await temporaryFolder(context);
-      const copies = samples.map((sample) => [writer.copyTo?.(sample) ?? '', picture] as const);
+      const copies = samples.map((sample) => [writer.copyTo?.(sample) ?? '', image] as const);
       const files = Array.from(writer.write(samples, { model: 'm', classes }), exported);
       await writeFiles(root, Object.fromEntries([...copies, ...files]) as Record<string, string | Buffer>);
-      const read = boxLines(await takePictures(root));
+      const read = boxLines(await loadImages(root));
       const wanted = samples.flatMap((sample) =>
         sample.label.kind === 'boxes'
           ? sample.label.boxes.map(({ name, edges }) => `${writer.copyTo?.(sample)} ${name} ${edges.join(' ')}`)

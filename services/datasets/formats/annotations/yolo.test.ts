@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 const box = '1 0.5 0.5 0.4 0.5\n';
 const boxed = 'dog 3 2 7 6';
 const yaml = 'path: ../datasets/x\ntrain: ../train/images\nnc: 2\nnames: [cat, dog]\n';
@@ -46,8 +46,8 @@ for (const [tool, file, text, more] of layouts) {
   test(`folders as ${tool} writes them`, async (context) => {
     const root = await temporaryFolder(context);
     const other = file.replace(/[^/]+$/, 'empty.jpg');
-    await writeFiles(root, { [file]: picture, [text]: box, [other]: picture, ...more });
-    const found = await takePictures(root);
+    await writeFiles(root, { [file]: image, [text]: box, [other]: image, ...more });
+    const found = await loadImages(root);
     assert.deepEqual(boxLines(found), [`${file} ${boxed}`]);
     assert.deepEqual(
       found.taken.map(({ id }) => id).sort(),
@@ -60,17 +60,17 @@ for (const [tool, file, text, more] of layouts) {
 
 test('a split folder finds class names in its parent, and data.yaml represents its folder', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'data.yaml': yaml, 'train/images/a.jpg': picture, 'train/labels/a.txt': box });
-  assert.deepEqual(boxLines(await takePictures(`${root}/train`)), [`images/a.jpg ${boxed}`]);
-  assert.deepEqual(boxLines(await takePictures(`${root}/data.yaml`)), [`train/images/a.jpg ${boxed}`]);
+  await writeFiles(root, { 'data.yaml': yaml, 'train/images/a.jpg': image, 'train/labels/a.txt': box });
+  assert.deepEqual(boxLines(await loadImages(`${root}/train`)), [`images/a.jpg ${boxed}`]);
+  assert.deepEqual(boxLines(await loadImages(`${root}/data.yaml`)), [`train/images/a.jpg ${boxed}`]);
 });
 
 test('boxes and polygons may be mixed, and make masks', async (context) => {
   const root = await temporaryFolder(context);
   const text = `${box}0 0 0 0.2 0 0.2 0.25 0 0.25\n\n`;
-  await writeFiles(root, { 'classes.txt': 'cat\ndog', 'images/a.jpg': picture, 'labels/a.txt': text });
-  assert.deepEqual(boxLines(await takePictures(root)), [`images/a.jpg ${boxed}`, 'images/a.jpg cat 0 0 2 2']);
-  const found = await takePictures(root, 'masks');
+  await writeFiles(root, { 'classes.txt': 'cat\ndog', 'images/a.jpg': image, 'labels/a.txt': text });
+  assert.deepEqual(boxLines(await loadImages(root)), [`images/a.jpg ${boxed}`, 'images/a.jpg cat 0 0 2 2']);
+  const found = await loadImages(root, 'masks');
   const [within, outside] = ['bbb????bbb', 'bbbbbbbbbb'];
   assert.deepEqual(maskLines(found), ['ccbbbbbbbb', 'ccbbbbbbbb', within, within, within, within, outside, outside]);
   assert.match(found.warnings.join(), /1 object .*no polygon.*unlabeled/);
@@ -78,9 +78,9 @@ test('boxes and polygons may be mixed, and make masks', async (context) => {
 
 test('photographs that are named like masks have their polygons', async (context) => {
   const root = await temporaryFolder(context);
-  const files = { 'classes.txt': 'cat\n', 'images/1_l.jpg': picture, 'images/1_r.jpg': picture };
+  const files = { 'classes.txt': 'cat\n', 'images/1_l.jpg': image, 'images/1_r.jpg': image };
   await writeFiles(root, { ...files, 'labels/1_l.txt': '0 0 0 0.2 0 0.2 0.25 0 0.25\n' });
-  assert.equal(maskLines(await takePictures(root, 'masks'))[0], 'ccbbbbbbbb');
+  assert.equal(maskLines(await loadImages(root, 'masks'))[0], 'ccbbbbbbbb');
 });
 
 test('object detection uses only the box of a pose', async (context) => {
@@ -88,11 +88,11 @@ test('object detection uses only the box of a pose', async (context) => {
   const pose = 'kpt_shape: [2, 3]\nnames: [cat, dog]\n';
   const files = {
     'data.yaml': pose,
-    'images/a.jpg': picture,
+    'images/a.jpg': image,
     'labels/a.txt': '1 0.5 0.5 0.4 0.5 0.1 0.1 2 0.2 0.2 2\n',
   };
   await writeFiles(root, files);
-  assert.deepEqual(boxLines(await takePictures(root)), [`images/a.jpg ${boxed}`]);
+  assert.deepEqual(boxLines(await loadImages(root)), [`images/a.jpg ${boxed}`]);
 });
 
 test('a label file without an image is reported as missing, and other text files are ignored', async (context) => {
@@ -103,8 +103,8 @@ test('a label file without an image is reported as missing, and other text files
     'labels/notes.txt': 'ask Zoë',
     'classes.txt': 'cat\ndog',
   };
-  await writeFiles(root, { ...texts, 'images/a.jpg': picture });
-  assert.deepEqual((await takePictures(root)).missing, ['the image of labels/gone.txt']);
+  await writeFiles(root, { ...texts, 'images/a.jpg': image });
+  assert.deepEqual((await loadImages(root)).missing, ['the image of labels/gone.txt']);
 });
 
 test('an invalid line is rejected with its number', async (context) => {
@@ -121,16 +121,16 @@ test('an invalid line is rejected with its number', async (context) => {
   ];
   for (const [i, [text, refused, names = 'cat\ndog']] of cases.entries()) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': picture, 'labels/a.txt': text, 'classes.txt': names });
-    await assert.rejects(takePictures(root), { code: 'DataInvalid', message: refused }, `case ${i}`);
+    await writeFiles(root, { 'images/a.jpg': image, 'labels/a.txt': text, 'classes.txt': names });
+    await assert.rejects(loadImages(root), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
 
 test('extra whitespace, CRLF, boxes twice the image size and gaps in class indices are accepted', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'names: {1: dog, 3: a, 4: b, 5: c, 6: d, 7: e, 8: background, 9: __ignore__}';
-  await writeFiles(root, { 'data.yaml': yaml, 'a.jpg': picture, 'a.txt': ' 1 0.5 0.5 2 0.5 \r\n\r\n' });
-  const found = await takePictures(`${root}/a.txt`);
+  await writeFiles(root, { 'data.yaml': yaml, 'a.jpg': image, 'a.txt': ' 1 0.5 0.5 2 0.5 \r\n\r\n' });
+  const found = await loadImages(`${root}/a.txt`);
   assert.deepEqual(
     [boxLines(found), found.warnings[0]],
     [['a.jpg dog 0 2 10 6'], '5 classes never occur: a, b, c, d, e'],
@@ -141,12 +141,12 @@ test('captions and empty files without a class list are not labels, but label fi
   for (const [files, message] of [
     [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /expected annotations in/],
     [{ 'a.txt': '' }, /expected annotations in/],
-    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': picture, 'classes.txt': 'dog' }, /expected annotations in/],
+    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': image, 'classes.txt': 'dog' }, /expected annotations in/],
     [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /no object in 1 image/],
     [{ 'b.txt': box, 'classes.txt': 'dog' }, /none of the 1 .*image of b\.txt/],
   ] as const) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { ...files, 'a.jpg': picture });
-    await assert.rejects(takePictures(root), message);
+    await writeFiles(root, { ...files, 'a.jpg': image });
+    await assert.rejects(loadImages(root), message);
   }
 });

@@ -5,28 +5,28 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { Point } from '@thaw/common/objectives/label.ts';
-import { eachAhead } from '../../each-ahead.ts';
+import type { Keypoint } from '@thaw/common/objectives/label.ts';
+import { mapConcurrently } from '../../each-ahead.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
-import type { ListedObject, RegionSource } from './listed-picture.ts';
+import type { AnnotationSource, ListedObject } from './listed-picture.ts';
 import { pairFiles } from './pair-files.ts';
-import { pictureList } from './picture-list.ts';
-import { regionFormat } from './region-format.ts';
-import { type SetPlace, setPlacesIn } from './splits/data-yaml.ts';
+import { imageList } from './picture-list.ts';
+import { annotationFormat } from './region-format.ts';
+import { type SplitPath, splitPathsIn } from './splits/data-yaml.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { yoloWriter } from './write-yolo.ts';
 
-export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
-  const { root, files, pictures, field, wanted } = source;
+export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
+  const { root, files, pictures: images, field, wanted } = source;
   const pairs = pairFiles(
-    pictures,
+    images,
     files.filter((file) => file.endsWith('.txt') && !isClassList(file)),
   );
-  const lost = await objectTexts(root, pairs.lost);
+  const lost = await filesWithObjects(root, pairs.lost);
   const [first = lost[0]] = pairs.labelled.map(({ labels }) => labels);
   const classes = first === undefined ? null : await findClassList(source);
   const texts = pairs.labelled.slice(0, openedMax).map(({ labels }) => labels);
-  const hasObjects = lost.length > 0 || (await objectTexts(root, texts)).length > 0;
+  const hasObjects = lost.length > 0 || (await filesWithObjects(root, texts)).length > 0;
   if (first === undefined || (!hasObjects && !(classes && (await areEmpty(root, texts))))) return null;
   if (!classes) {
     const found = `found YOLO label files, such as ${first}, but no class names`;
@@ -35,9 +35,9 @@ export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
       `${field}: ${root}: ${found}; expected a data.yaml with names, or a classes.txt`,
     );
   }
-  const sets = await readImageSets(source, { pictures, places: await placesOf(classes, source) });
-  const folders = new Set(pairs.labelled.map(({ picture }) => path.posix.dirname(picture)));
-  return pictureList(source, {
+  const sets = await readImageSets(source, { pictures: images, places: await splitPathsOf(classes, source) });
+  const folders = new Set(pairs.labelled.map(({ picture: image }) => path.posix.dirname(image)));
+  return imageList(source, {
     pairs: { ...pairs, lost },
     read: async (file, size) => ({
       kind: 'objects',
@@ -45,7 +45,7 @@ export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
     }),
     setOf: sets.setOf,
     isInNone: sets.isInNone,
-    isBackground: (picture) => folders.has(path.posix.dirname(picture)),
+    isBackground: (image) => folders.has(path.posix.dirname(image)),
     names: classes.names.filter((name) => name !== undefined),
     skeletons: classes.points ? [classes.points] : [],
     whyEmpty: 'expected label files with objects; CVAT omits polygons and masks from "YOLO 1.1", so export as COCO',
@@ -56,17 +56,17 @@ export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
  * Returns the split paths of the data.yaml that lists the classes. A data.yaml in the parent folder is ignored, because
  * it also covers other folders.
  */
-async function placesOf({ file }: ClassList, { root, named }: RegionSource): Promise<SetPlace[]> {
+async function splitPathsOf({ file }: ClassList, { root, named }: AnnotationSource): Promise<SplitPath[]> {
   const isOwn = file === named || file.startsWith(root + path.sep);
-  return isOwn && /\.ya?ml$/.test(file) ? setPlacesIn(file, root) : [];
+  return isOwn && /\.ya?ml$/.test(file) ? splitPathsIn(file, root) : [];
 }
 
 const openedMax = 16;
 
 /** Returns the text files that contain objects. Other text files, such as a README, may be among the labels. */
-async function objectTexts(root: string, files: readonly string[]): Promise<string[]> {
+async function filesWithObjects(root: string, files: readonly string[]): Promise<string[]> {
   const found: string[] = [];
-  const read = eachAhead(files, async (file) => ({ file, text: await textOf(path.join(root, file)) }));
+  const read = mapConcurrently(files, async (file) => ({ file, text: await textOf(path.join(root, file)) }));
   for await (const { file, text } of read) if (/^\s*\d+(\.0+)?([ \t]+[-+.\de]+){4,}\s*$/im.test(text)) found.push(file);
   return found;
 }
@@ -81,39 +81,40 @@ async function textOf(file: string): Promise<string> {
   return (await readFile(file)).toString('latin1');
 }
 
-interface OfPicture {
+interface ImageContext {
   readonly file: string;
   readonly classes: ClassList;
   readonly size: SampleSize;
-  readonly wanted: RegionSource['wanted'];
+  readonly wanted: AnnotationSource['wanted'];
 }
 
-function objectsIn(text: string, picture: OfPicture): ListedObject[] {
-  return text.split('\n').flatMap((line, i) => (line.trim() === '' ? [] : [objectIn(line.trim(), i + 1, picture)]));
+function objectsIn(text: string, image: ImageContext): ListedObject[] {
+  return text.split('\n').flatMap((line, i) => (line.trim() === '' ? [] : [objectIn(line.trim(), i + 1, image)]));
 }
 
 /** Largest value accepted as a normalized coordinate; larger values are pixels. */
-const shareMax = 2;
+const normalizedMax = 2;
 
-function objectIn(line: string, number: number, { file, classes, size, wanted }: OfPicture): ListedObject {
+function objectIn(line: string, number: number, { file, classes, size, wanted }: ImageContext): ListedObject {
   const refuse = (expected: string): never => {
     const shown = line.length > 60 ? `${line.slice(0, 60)}…` : line;
     throw new ThawError('DataInvalid', `${file}:${number}: found "${shown}"; expected ${expected}`);
   };
   const [label = -1, ...all] = line.split(/\s+/).map(Number);
-  const shares = classes.points ? all.slice(0, 4) : all;
+  const normalized = classes.points ? all.slice(0, 4) : all;
   const name = classes.names[label];
-  if (shares.length === 5) refuse('a class and four numbers; the fifth number looks like a confidence score');
-  if (shares.length < 4 || shares.length % 2 === 1)
+  if (normalized.length === 5) refuse('a class and four numbers; the fifth number looks like a confidence score');
+  if (normalized.length < 4 || normalized.length % 2 === 1)
     refuse('a class with a box of four numbers, or with a polygon of six or more');
-  if (shares.some((share) => !(Math.abs(share) <= shareMax))) refuse('normalized coordinates from 0 to 1');
+  if (normalized.some((coordinate) => !(Math.abs(coordinate) <= normalizedMax)))
+    refuse('normalized coordinates from 0 to 1');
   if (name === undefined) return refuse(`a class index below ${classes.names.length}, as listed in ${classes.file}`);
-  const points = shares.map((share, i) => share * (i % 2 === 0 ? size.width : size.height));
+  const points = normalized.map((coordinate, i) => coordinate * (i % 2 === 0 ? size.width : size.height));
   if (points.length > 4) return { name, polygons: [points] };
   const [x, y, width, height] = points as [number, number, number, number];
   const edges = [x - width / 2, y - height / 2, x + width / 2, y + height / 2] as const;
   if (wanted !== 'points' || !classes.points) return { name, edges };
-  const own = pointsIn(all.slice(4), classes.points, size);
+  const own = keypointsIn(all.slice(4), classes.points, size);
   return typeof own === 'string' ? refuse(own) : { name, edges, points: own };
 }
 
@@ -121,21 +122,21 @@ function objectIn(line: string, number: number, { file, classes, size, wanted }:
  * Parses the keypoints after a box, or returns a description of the expected form. Without a visibility value, a
  * keypoint at the origin or with a negative coordinate is unlabeled.
  */
-function pointsIn(
+function keypointsIn(
   all: readonly number[],
   { count, numbers, location }: NonNullable<ClassList['points']>,
   size: SampleSize,
-): Point[] | string {
+): Keypoint[] | string {
   if ((numbers !== 2 && numbers !== 3) || all.length !== count * numbers)
     return `a class, a box and ${count} keypoints of 2 or 3 numbers each, matching kpt_shape in ${location}`;
-  const points = Array.from({ length: count }, (_, point): Point => {
+  const points = Array.from({ length: count }, (_, point): Keypoint => {
     const [x = 0, y = 0, visibility = Number(x >= 0 && y >= 0 && x + y > 0)] = all.slice(
       point * numbers,
       (point + 1) * numbers,
     );
     return visibility > 0 ? [x, y, 1] : [0, 0, 0];
   });
-  if (all.some(Number.isNaN) || points.flat().some((share) => Math.abs(share) > shareMax))
+  if (all.some(Number.isNaN) || points.flat().some((coordinate) => Math.abs(coordinate) > normalizedMax))
     return 'normalized keypoint coordinates from 0 to 1';
-  return points.map(([x, y, sureness]) => [x * size.width, y * size.height, sureness]);
+  return points.map(([x, y, confidence]) => [x * size.width, y * size.height, confidence]);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { conversationIn, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import { parseConversation, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { conversationGroups, longParagraphs } from './conversation-groups.ts';
 
 const textOf = (i: number): string =>
@@ -12,7 +12,7 @@ const short = 'Translate this into French.';
 function groupsOf(fieldsOf: (text: string, i: number) => object): (number | undefined)[] {
   const all = Array.from(
     { length: 40 },
-    (_, i) => conversationIn({ ...fieldsOf(textOf(i >> 2), i) }) as readonly Turn[],
+    (_, i) => parseConversation({ ...fieldsOf(textOf(i >> 2), i) }) as readonly Turn[],
   );
   return conversationGroups(all.map((turns) => ({ paragraphs: longParagraphs(turns) })));
 }
@@ -83,7 +83,7 @@ it('keeps the groups that a file names, however large they are', () => {
 
 it('takes a line of a hundred characters for a long paragraph, however it ends', () => {
   const keysOf = (content: string) =>
-    longParagraphs(conversationIn({ prompt: content, completion: 'a' }) as readonly Turn[]);
+    longParagraphs(parseConversation({ prompt: content, completion: 'a' }) as readonly Turn[]);
   const line = 'x'.repeat(100);
   assert.deepEqual([keysOf(line.slice(1)).length, keysOf(line).length], [0, 1]);
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));

@@ -14,7 +14,7 @@ const longMin = 100;
  */
 const joinedMax = 0.2;
 
-export interface ToGroup {
+export interface GroupKeys {
   /** The conversation's group id in the file. */
   readonly group?: string | undefined;
   /** Distinct hashes of the conversation's long paragraphs. */
@@ -33,7 +33,7 @@ export function longParagraphs(turns: readonly Turn[]): number[] {
 }
 
 /** Returns, for each conversation, the index of the first conversation of its group; undefined if it is ungrouped. */
-export function conversationGroups(conversations: readonly ToGroup[]): (number | undefined)[] {
+export function conversationGroups(conversations: readonly GroupKeys[]): (number | undefined)[] {
   const most = Math.ceil(joinedMax * conversations.length);
   const firsts = Int32Array.from(conversations.keys());
   const sizes = new Int32Array(conversations.length).fill(1);

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataSet } from '../../index-data-set.ts';
-import { type DataSpec, listPlace } from '../../list-samples.ts';
-import type { SampleWishes } from '../sample-format.ts';
+import { indexDataset } from '../../index-data-set.ts';
+import { type DataSpec, listSamplesAt } from '../../list-samples.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 const lines = (count: number, fieldsOf: (i: number) => object): string =>
@@ -20,8 +20,8 @@ async function divided(context: TestContext, files: Readonly<Record<string, stri
   await writeFiles(folder, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const source = 'file:chat.jsonl';
-  const { manifest, warnings } = await indexDataSet(
-    { source, split, of: texts, labels: 'replies', ...spec },
+  const { manifest, warnings } = await indexDataset(
+    { source, split, of: textModality, labels: 'replies', ...spec },
     directories,
   );
   const sets = new Map<number, Set<string>>();
@@ -63,8 +63,8 @@ async function tested(context: TestContext, list: string, spec: Partial<DataSpec
     cacheDirectory: path.join(folder, 'cache'),
     ...(dataRules && { dataRules }),
   };
-  const data = { source: 'file:chat.jsonl', split, of: texts, labels: 'replies', ...spec } as const;
-  const { manifest } = await indexDataSet(data, directories);
+  const data = { source: 'file:chat.jsonl', split, of: textModality, labels: 'replies', ...spec } as const;
+  const { manifest } = await indexDataset(data, directories);
   return Array.from(manifest.sets.test.ids, (id) => Number(id.split(':')[1])).sort((a, b) => a - b);
 }
 
@@ -103,11 +103,11 @@ test('a conversation without an answer is skipped as far as the job allows it', 
 async function listed(
   context: TestContext,
   files: Readonly<Record<string, string>>,
-  options: Partial<SampleWishes> = {},
+  options: Partial<SampleReadOptions> = {},
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const { samples } = await listPlace(folder, 'data', { of: texts, labels: 'replies', ...options });
+  const { samples } = await listSamplesAt(folder, 'data', { of: textModality, labels: 'replies', ...options });
   return samples.map(({ set = '-', group = '-' }) => `${set} ${group}`);
 }
 

@@ -4,30 +4,30 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
-  conversationForms,
-  conversationIn,
+  conversationFormats,
   isConversation,
+  parseConversation,
   withoutAnswer,
 } from '@thaw/common/modalities/texts/conversation.ts';
-import { type Listed, SampleList } from '../../sample-list.ts';
-import { eachByItself } from '../../splits/likely-groups.ts';
-import { setNamed } from '../folders/set-words.ts';
-import type { ListedPlace } from '../listed-place.ts';
-import type { SampleFormat, SampleWishes } from '../sample-format.ts';
-import { objectLists, objectsOf } from '../tables/json-objects.ts';
-import { type TextList, textListFormat } from '../texts/text-lists.ts';
-import { conversationGroups, longParagraphs, type ToGroup } from './conversation-groups.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { noGrouping } from '../../splits/likely-groups.ts';
+import { splitNamed } from '../folders/set-words.ts';
+import type { DataPath } from '../listed-place.ts';
+import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
+import { type TextFile, textFileFormat } from '../texts/text-lists.ts';
+import { conversationGroups, type GroupKeys, longParagraphs } from './conversation-groups.ts';
 
-const title = `JSONL with conversations: ${conversationForms}`;
+const title = `JSONL with conversations: ${conversationFormats}`;
 
-export const conversations: SampleFormat = textListFormat({
+export const conversations: SampleFormat = textFileFormat({
   title,
-  names: objectLists,
+  names: jsonFileNames,
   begins: isConversation,
   read: listConversations,
 });
 
-interface Found extends ToGroup {
+interface ListedConversation extends GroupKeys {
   readonly id: string;
   readonly file: string;
   /** The conversation's byte range, if it was extracted into a cache file. */
@@ -42,16 +42,16 @@ interface Found extends ToGroup {
 }
 
 async function listConversations(
-  lists: AsyncIterable<TextList>,
-  { location }: ListedPlace,
-  { group: named, columns, dataRules, written }: SampleWishes,
-): Promise<Listed> {
-  const found: Found[] = [];
+  lists: AsyncIterable<TextFile>,
+  { location }: DataPath,
+  { group: named, columns, dataRules, written }: SampleReadOptions,
+): Promise<SampleListing> {
+  const found: ListedConversation[] = [];
   const samples = new SampleList(location);
   for await (const { file, name, set, text } of lists) {
     for (const { object, line } of objectsOf(text, file, `expected ${title}`)) {
       const [id, place] = [`${name}:${line}`, `${file}:${line}`];
-      const turns = conversationIn(object);
+      const turns = parseConversation(object);
       if (turns === withoutAnswer) {
         samples.misplaced.push({ id, reason: 'has no answer' });
         continue;
@@ -63,13 +63,13 @@ async function listConversations(
       found.push({ id, place, set, split, group, paragraphs, file, ...written?.add(JSON.stringify(turns)) });
     }
   }
-  const isNamed = named !== undefined && named !== eachByItself;
+  const isNamed = named !== undefined && named !== noGrouping;
   if (isNamed && found.every(({ group }) => group === undefined)) {
     const lacking = `no conversation in ${location} has the field "${named}"`;
     throw new ThawError('DataInvalid', `spec.data.split.group: ${lacking}; expected an existing field`);
   }
   const firsts = isNamed ? [] : conversationGroups(found);
-  const sets = isReadBy(3, dataRules) ? found.map(({ set }) => set) : setsOf(found, columns?.split);
+  const sets = isReadBy(3, dataRules) ? found.map(({ set }) => set) : splitsOf(found, columns?.split);
   if (isNamed) requireWholeGroups(found, sets);
   for (const [i, { id, file, offset, bytes = 0, group }] of found.entries()) {
     const set = sets[i];
@@ -90,11 +90,11 @@ async function listConversations(
  * Returns each conversation's split, from its file name or else from its split field. `named` is the field name, if the
  * job sets one. Throws DataInvalid if only some conversations have a split.
  */
-function setsOf(found: readonly Found[], named: string | undefined): (SplitName | undefined)[] {
+function splitsOf(found: readonly ListedConversation[], named: string | undefined): (SplitName | undefined)[] {
   const hasField = named !== undefined || found.some(({ split }) => split !== undefined);
   return found.map(({ set, split, place }) => {
     if (set || !hasField) return set;
-    const own = typeof split === 'string' ? setNamed(split) : undefined;
+    const own = typeof split === 'string' ? splitNamed(split) : undefined;
     if (own) return own;
     const wrong = `${named ?? 'split'}: found ${JSON.stringify(split) ?? 'none'}`;
     throw new ThawError('DataInvalid', `${place}: ${wrong}; expected ${splitNames.join(', ')}`);
@@ -102,14 +102,14 @@ function setsOf(found: readonly Found[], named: string | undefined): (SplitName 
 }
 
 /** Throws DataInvalid if the split field puts a group into two splits. */
-function requireWholeGroups(found: readonly Found[], sets: readonly (SplitName | undefined)[]): void {
+function requireWholeGroups(found: readonly ListedConversation[], sets: readonly (SplitName | undefined)[]): void {
   const setOfGroup = new Map<string, SplitName | undefined>();
   for (const [i, { group, set: ofFile, place }] of found.entries()) {
     if (group === undefined || ofFile) continue;
     const other = setOfGroup.get(group) ?? sets[i];
     if (other !== sets[i]) {
-      const torn = `group "${group}" is in ${sets[i]} here but in ${other} above`;
-      throw new ThawError('DataInvalid', `${place}: ${torn}; expected one split per group`);
+      const conflict = `group "${group}" is in ${sets[i]} here but in ${other} above`;
+      throw new ThawError('DataInvalid', `${place}: ${conflict}; expected one split per group`);
     }
     setOfGroup.set(group, other);
   }

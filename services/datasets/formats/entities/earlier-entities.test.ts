@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type EarlierText, isEarlierConll, ofEarlierObject, readEarlierConll } from './earlier-entities.ts';
+import { type EarlierText, isEarlierConll, parseEarlierObject, readEarlierConll } from './earlier-entities.ts';
 
 const reported = ({ line, text, names }: EarlierText): string =>
   `${line}: ${text} (${names.map(({ name, start, end }) => `${name} ${text.slice(start, end)}`).join(', ')})`;
@@ -32,7 +32,7 @@ test('I, E or L continues an entity of the same class, unless an O comes between
     ['B-X I-Y-Z I-Y-Z', 'X a, Y-Z bb c'],
   ] as const)
     assert.equal(
-      reported(ofEarlierObject({ words: ['a', 'bb', 'c'], ner_tags: tags.split(' ') }, 1)),
+      reported(parseEarlierObject({ words: ['a', 'bb', 'c'], ner_tags: tags.split(' ') }, 1)),
       `1: a bb c (${names})`,
     );
 });
@@ -60,7 +60,7 @@ test('entities are sorted by offset', () => {
     },
     { data: { text }, annotations: [{ result: values.map((value) => ({ value })) }] },
   ])
-    assert.equal(reported(ofEarlierObject(object, 4)), '4: Ada saw Rome (PER Ada, LOC Rome)');
+    assert.equal(reported(parseEarlierObject(object, 4)), '4: Ada saw Rome (PER Ada, LOC Rome)');
 });
 
 test('invalid input is rejected with its line', () => {
@@ -77,5 +77,5 @@ test('invalid input is rejected with its line', () => {
     ...[{ text: 'Ada' }, { entities: [] }, { tokens: ['a'], tags: [] }, { tokens: ['a'], tags: [0] }],
     ...[{ tokens: ['a'] }, { tokens: ['a', 'b'], tags: ['O', 0] }],
   ])
-    assert.throws(() => ofEarlierObject(object, 4), refusedIn(4), JSON.stringify(object));
+    assert.throws(() => parseEarlierObject(object, 4), refusedIn(4), JSON.stringify(object));
 });

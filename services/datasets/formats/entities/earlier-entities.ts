@@ -11,7 +11,7 @@ export interface EarlierText {
 }
 
 type Fields = Readonly<Record<string, unknown>>;
-type Name = EarlierText['names'][number];
+type Entity = EarlierText['names'][number];
 
 const taggedLine = /^(\S+)(?:[ \t].*)?[ \t](O|[BIESLU]-\S+)\s*$/;
 
@@ -34,27 +34,27 @@ export function* readEarlierConll(text: string): Generator<EarlierText> {
       words.push(tagged[1] as string);
       tags.push(tagged[2] as string);
     } else if (isStart || content.trim() === '') {
-      if (words.length > 0) yield ofWords(words, tags, first);
+      if (words.length > 0) yield fromTaggedWords(words, tags, first);
       [words, tags] = [[], []];
     } else refuse(line);
   }
 }
 
-export function ofEarlierObject(object: Fields, line: number): EarlierText {
+export function parseEarlierObject(object: Fields, line: number): EarlierText {
   const [words, tags] = [object.tokens ?? object.words, object.tags ?? object.ner_tags ?? object.labels];
   if (Array.isArray(words)) {
     const isWhole = Array.isArray(tags) && tags.length === words.length && tags.every((tag) => typeof tag === 'string');
-    return isWhole ? ofWords(words.map(String), tags, line) : refuse(line);
+    return isWhole ? fromTaggedWords(words.map(String), tags, line) : refuse(line);
   }
   const text = object.text ?? (object.data as Fields | undefined)?.text;
   const listed = object.entities ?? object.spans ?? object.label ?? object.labels ?? resultsOf(object);
   if (typeof text !== 'string' || !Array.isArray(listed)) return refuse(line);
-  const names = listed.map((one) => nameOf(one, line));
+  const names = listed.map((one) => entityOf(one, line));
   const areInside = names.every(({ start, end }) => start >= 0 && end > start && end <= text.length);
   return areInside ? { line, text, names: names.toSorted((a, b) => a.start - b.start) } : refuse(line);
 }
 
-function ofWords(words: readonly string[], tags: readonly string[], line: number): EarlierText {
+function fromTaggedWords(words: readonly string[], tags: readonly string[], line: number): EarlierText {
   const names: { name: string; start: number; end: number }[] = [];
   let start = 0;
   let open = false;
@@ -77,7 +77,7 @@ function resultsOf({ annotations }: Fields): unknown {
   return Array.isArray(first?.result) ? (first.result as Fields[]).map(({ value }) => value) : undefined;
 }
 
-function nameOf(one: unknown, line: number): Name {
+function entityOf(one: unknown, line: number): Entity {
   const { start, end, start_offset: first, end_offset: last, label, labels, type } = Object(one) as Fields;
   const classes = labels ?? label ?? type;
   const [from, to, name] = Array.isArray(one)

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Regions, unpackRegions } from '@thaw/common/data/regions.ts';
-import { plainLines } from '@thaw/common/modalities/texts/read-text.ts';
+import { type Annotations, unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { ListedPlace } from '../listed-place.ts';
-import type { SampleWishes } from '../sample-format.ts';
+import { DataPath } from '../listed-place.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 import { beginsWithTags, entities } from './list-entities.ts';
 
 interface Named {
@@ -23,21 +23,23 @@ interface Named {
 async function named(
   context: TestContext,
   list: string | readonly object[],
-  { file = 'a.jsonl', dataRules }: { readonly file?: string } & Pick<SampleWishes, 'dataRules'> = {},
+  { file = 'a.jsonl', dataRules }: { readonly file?: string } & Pick<SampleReadOptions, 'dataRules'> = {},
 ): Promise<Named> {
   const folder = await temporaryFolder(context);
   const content = typeof list === 'string' ? list : list.map((one) => JSON.stringify(one)).join('\n');
   await writeFile(path.join(folder, file), content);
   const texts: string[] = [];
   const add = (text: string) => ({ file, offset: texts.push(text), bytes: text.length });
-  const dataPath = await ListedPlace.at(path.join(folder, file), 'spec.data.source');
+  const dataPath = await DataPath.at(path.join(folder, file), 'spec.data.source');
   const found = await entities.find(dataPath, { of: modalityOf('tokenClassification'), written: { add }, dataRules });
   const { samples, warnings = [] } = (await found?.read()) ?? assert.fail('found nothing');
   const names = Array.from(samples, ({ regions }, i) => {
-    const { boxes } = unpackRegions(regions as Uint8Array) as Extract<Regions, { kind: 'boxes' }>;
-    const text = plainLines(texts[i] as string);
+    const { boxes } = unpackAnnotations(regions as Uint8Array) as Extract<Annotations, { kind: 'boxes' }>;
+    const text = normalizeNewlines(texts[i] as string);
     assert.ok(!boxes.some(({ isIgnored }) => isIgnored));
-    return boxes.map(({ label, edges: [start, , end] }) => `${samples.regionNames[label]} ${text.slice(start, end)}`);
+    return boxes.map(
+      ({ label, edges: [start, , end] }) => `${samples.annotationClasses[label]} ${text.slice(start, end)}`,
+    );
   });
   return {
     names,

@@ -1,8 +1,8 @@
 // Types returned by the NER readers. Entities have their offsets as listed; place-names.ts aligns them with the text.
 
-import type { Counting } from '@thaw/common/text/characters.ts';
+import type { OffsetConvention } from '@thaw/common/text/characters.ts';
 
-export interface ListedName {
+export interface ListedEntity {
   /** The classes that the file assigns to this span. */
   readonly classes: readonly [string, ...string[]];
   /** The 0-based offset of the entity's first character; `end` is exclusive. */
@@ -16,7 +16,7 @@ export interface ListedText {
   /** The 1-based line on which the text starts. */
   readonly line: number;
   readonly text: string;
-  readonly names: readonly ListedName[];
+  readonly names: readonly ListedEntity[];
   /** The offset unit that the file's format suggests. */
-  readonly counting: Counting;
+  readonly counting: OffsetConvention;
 }

@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Counting } from '@thaw/common/text/characters.ts';
+import type { OffsetConvention } from '@thaw/common/text/characters.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { NamePlacer } from './place-names.ts';
+import { EntityAligner } from './place-names.ts';
 
 type Name = readonly [start: number, end: number, text?: string];
 type Text = readonly [text: string, ...names: Name[]];
 
 /** The entities of each text, or why it cannot be used, and the warnings. All entities are of the class X. */
-function placed(texts: readonly Text[], counting: Counting = 'characters') {
+function placed(texts: readonly Text[], counting: OffsetConvention = 'characters') {
   const listed = texts.map(([text, ...names], line) => ({
     ...{ line, text, counting },
     names: names.map(([start, end, own]) => ({ classes: ['X'] as const, start, end, ...(own && { text: own }) })),
   }));
-  const placer = new NamePlacer(listed);
+  const placer = new EntityAligner(listed);
   const found = listed.map((one) => {
-    const { names, misplaced } = placer.place(one, `a:${one.line}`);
+    const { names, misplaced } = placer.align(one, `a:${one.line}`);
     return misplaced ?? names.map(({ start, end }) => one.text.slice(start, end)).join();
   });
-  return { found, said: placer.said().join('\n') };
+  return { found, said: placer.warnings().join('\n') };
 }
 
 test('adjacent entities are both kept', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasEntities, ofObject } from './read-entities.ts';
+import { hasEntities, parseEntityObject } from './read-entities.ts';
 
 const answered = (...result: readonly object[]) => ({ data: { text: 'Ada' }, annotations: [{ result }] });
 
@@ -33,6 +33,6 @@ test('Doccano offsets count UTF-16 code units, and others count code points', ()
     [{ completions: [{ result: [{ value: { start: 0, end: 3, labels: ['PER'] } }] }] }, 'characters'],
   ] as const) {
     const expected = { line: 4, text: 'Ada', names: [{ classes: ['PER'], start: 0, end: 3 }], counting };
-    assert.deepEqual(ofObject({ text: 'Ada', ...names }, { file: 'a', line: 4 }), expected);
+    assert.deepEqual(parseEntityObject({ text: 'Ada', ...names }, { file: 'a', line: 4 }), expected);
   }
 });

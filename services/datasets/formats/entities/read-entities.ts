@@ -2,8 +2,8 @@
 // Face datasets, and tagged words.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Counting } from '@thaw/common/text/characters.ts';
-import type { ListedName, ListedText } from './listed-text.ts';
+import type { OffsetConvention } from '@thaw/common/text/characters.ts';
+import type { ListedEntity, ListedText } from './listed-text.ts';
 import type { TaggedWords } from './read-tags.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -18,7 +18,7 @@ export function hasEntities(object: Fields): boolean {
   if (typeof text !== 'string' || !Array.isArray(entities)) return false;
   // A text without entities could be NER data, unless it has other kinds of Label Studio results.
   if (entities.length === 0 && (resultOf(object)?.length ?? 0) > 0) return false;
-  return entities.every((one) => nameOf(one) !== null);
+  return entities.every((one) => entityOf(one) !== null);
 }
 
 /**
@@ -27,22 +27,22 @@ export function hasEntities(object: Fields): boolean {
  */
 function fieldsIn(object: Fields) {
   const tokens = object.tokens ?? object.words;
-  const isOfWords = Array.isArray(tokens) && tokens.every((one) => typeof one !== 'object');
+  const areWords = Array.isArray(tokens) && tokens.every((one) => typeof one !== 'object');
   return {
-    tokens: isOfWords ? (tokens as unknown[]) : null,
+    tokens: areWords ? (tokens as unknown[]) : null,
     tags: object.tags ?? object.ner_tags ?? object.labels,
     text: object.text ?? (object.data as Fields | undefined)?.text,
     entities:
       'annotation_id' in object
-        ? namesOfControls(object)
-        : (object.entities ?? object.spans ?? object.label ?? object.labels ?? answeredNames(object)),
+        ? jsonMinEntities(object)
+        : (object.entities ?? object.spans ?? object.label ?? object.labels ?? labelStudioEntities(object)),
   };
 }
 
 /**
  * Parses one object. Returns null for a text that is unlabeled or was skipped during annotation. Throws DataInvalid.
  */
-export function ofObject(
+export function parseEntityObject(
   object: Fields,
   { file, line }: { readonly file: string; readonly line: number },
 ): ListedText | TaggedWords | null {
@@ -59,15 +59,15 @@ export function ofObject(
   }
   if (typeof text !== 'string') return refuse('an object without a text');
   if (!Array.isArray(entities)) return refuse('a text without entities');
-  const names = entities.map((one: unknown) => nameOf(one) ?? refuse(`the entity ${JSON.stringify(one)}`));
+  const names = entities.map((one: unknown) => entityOf(one) ?? refuse(`the entity ${JSON.stringify(one)}`));
   return { line, text, names, counting: countingIn(object) };
 }
 
 /** Doccano, which is recognized by its field names, counts UTF-16 code units by default. */
-function countingIn({ label, entities }: Fields): Counting {
+function countingIn({ label, entities }: Fields): OffsetConvention {
   const [first] = [label, entities].flatMap((one) => (Array.isArray(one) ? one : []));
-  const isOfDoccano = Array.isArray(first) ? Array.isArray(label) : 'start_offset' in Object(first);
-  return isOfDoccano ? 'units' : 'characters';
+  const isDoccano = Array.isArray(first) ? Array.isArray(label) : 'start_offset' in Object(first);
+  return isDoccano ? 'units' : 'characters';
 }
 
 /** Whether a text was rejected or ignored in Prodigy, or has only canceled annotations in Label Studio. */
@@ -88,7 +88,7 @@ const isGiven = ({ was_cancelled: wasCancelled }: Fields): boolean => wasCancell
  * Returns the entities of the first annotation in a Label Studio export. Ignores other results, such as relations,
  * comments and choices.
  */
-function answeredNames(object: Fields): unknown[] | undefined {
+function labelStudioEntities(object: Fields): unknown[] | undefined {
   return resultOf(object)
     ?.map(({ value }) => value)
     .filter(hasLabels);
@@ -100,17 +100,17 @@ function resultOf(object: Fields): Fields[] | undefined {
 }
 
 /** Returns the entities of a JSON-MIN export, which has one user-named field for each control that was used. */
-function namesOfControls(object: Fields): unknown[] {
+function jsonMinEntities(object: Fields): unknown[] {
   return Object.values(object).flat().filter(hasLabels);
 }
 
 /** Whether a result is a labeled region. HTML and dialogue regions have no plain offsets, and are rejected later. */
-function hasLabels(answer: unknown): boolean {
-  return Object.keys(Object(answer)).some((key) => /labels$/i.test(key));
+function hasLabels(result: unknown): boolean {
+  return Object.keys(Object(result)).some((key) => /labels$/i.test(key));
 }
 
 /** Parses an entity in any supported notation; null for anything else. */
-function nameOf(one: unknown): ListedName | null {
+function entityOf(one: unknown): ListedEntity | null {
   const fields = Object(one) as Fields;
   const [start, end, classes] = Array.isArray(one)
     ? (one as unknown[])
@@ -124,6 +124,6 @@ function nameOf(one: unknown): ListedName | null {
   if (!Number.isInteger(from) || !Number.isInteger(to)) return null;
   if (all.length === 0 || all.some((name) => typeof name !== 'string')) return null;
   const { text } = fields;
-  const places = { start: from as number, end: to as number };
-  return { classes: all as [string, ...string[]], ...places, ...(typeof text === 'string' && { text }) };
+  const offsets = { start: from as number, end: to as number };
+  return { classes: all as [string, ...string[]], ...offsets, ...(typeof text === 'string' && { text }) };
 }

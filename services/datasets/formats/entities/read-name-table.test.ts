@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nameTableIn, readNameTable } from './read-name-table.ts';
+import { entityTableLayout, readEntityTable } from './read-name-table.ts';
 
 /** Reads semicolon-separated lines. */
 function read(header: string, ...lines: readonly string[]) {
   const rows = lines.map((line, i) => ({ values: line.split(';'), line: i + 2 }));
-  return [...readNameTable({ header: header.split(';'), rows }, 'a.csv')];
+  return [...readEntityTable({ header: header.split(';'), rows }, 'a.csv')];
 }
 
 test('the header distinguishes rows, CoNLL-style lines and other tables', () => {
@@ -18,7 +18,7 @@ test('the header distinguishes rows, CoNLL-style lines and other tables', () => 
     ['text,id', null],
     ['id,tag', null],
   ] as const)
-    assert.equal(nameTableIn(`${header}\na\n\nb`), expected, header);
+    assert.equal(entityTableLayout(`${header}\na\n\nb`), expected, header);
 });
 
 test('a sentence may be named in each of its rows, its tags may come first, and a class may have a space', () => {

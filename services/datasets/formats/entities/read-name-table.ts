@@ -5,8 +5,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { CsvRows, Row } from '../tables/list-rows.ts';
 import type { ListedText } from './listed-text.ts';
-import { ofObject } from './read-entities.ts';
-import { isPlainlyTag, type TaggedWords } from './read-tags.ts';
+import { parseEntityObject } from './read-entities.ts';
+import { isBioTag, type TaggedWords } from './read-tags.ts';
 
 const columns = {
   word: ['word', 'words', 'token', 'tokens'],
@@ -44,7 +44,7 @@ function textColumn(header: readonly string[]): number {
  * Returns the layout below a header with word and tag columns, or text and entity columns: table rows, or CoNLL-style
  * lines with blank lines between sentences. Returns null without such a header.
  */
-export function nameTableIn(text: string): 'rows' | 'lines' | null {
+export function entityTableLayout(text: string): 'rows' | 'lines' | null {
   const header = headerOf(text);
   const hasTags = fits(header, 'tag');
   const hasTexts = textColumn(header) >= 0 && (hasTags || fits(header, 'entities'));
@@ -64,7 +64,7 @@ function headerOf(text: string): string[] {
 }
 
 /** Throws DataInvalid. */
-export function* readNameTable({ header, rows }: CsvRows, file: string): Generator<ListedText | TaggedWords | null> {
+export function* readEntityTable({ header, rows }: CsvRows, file: string): Generator<ListedText | TaggedWords | null> {
   const [word, tag, sentence] = [columnOf(header, 'word'), columnOf(header, 'tag'), columnOf(header, 'sentence')];
   const words = word >= 0 ? word : textColumn(header);
   const areLists = hasLists(rows, tag);
@@ -76,11 +76,11 @@ export function* readNameTable({ header, rows }: CsvRows, file: string): Generat
     const place = { file, line };
     if (areLists) {
       const tokens = listIn(values[words]) ?? (values[words] ?? '').split(/\s+/);
-      yield ofObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, place);
+      yield parseEntityObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, place);
       continue;
     }
     const fields = header.map((name, i) => fieldOf(nameKey(name).toLowerCase(), values[i] ?? ''));
-    const read = ofObject(Object.fromEntries(fields), place);
+    const read = parseEntityObject(Object.fromEntries(fields), place);
     // The CSV reader normalizes line endings to \n, but the offsets may count \r\n. Alignment decides by word
     // boundaries.
     const isText = read && 'names' in read;
@@ -89,14 +89,14 @@ export function* readNameTable({ header, rows }: CsvRows, file: string): Generat
 }
 
 /** Number of rows checked for lists of tags. One row is not enough, because a one-word text has a single tag. */
-const tellingRows = 100;
+const sniffedRows = 100;
 
 function hasLists(rows: Iterable<Row>, column: number): boolean {
   let count = 0;
   for (const { values } of rows) {
     if (listIn(values[column])) return true;
     count += 1;
-    if (count === tellingRows) break;
+    if (count === sniffedRows) break;
   }
   return false;
 }
@@ -139,7 +139,7 @@ function listIn(cell = ''): readonly unknown[] | null {
   const value = cellOf(cell);
   if (Array.isArray(value)) return value.every((one) => typeof one !== 'object') ? value : null;
   const parts = cell.trim().split(/\s+/);
-  return parts.length > 1 && parts.every(isPlainlyTag) ? parts : null;
+  return parts.length > 1 && parts.every(isBioTag) ? parts : null;
 }
 
 /** Tokenizes JSON and Python literals into strings, brackets, separators and other values. */
@@ -152,9 +152,9 @@ function cellOf(cell: string): unknown {
   let json = '';
   for (const [part] of cell.matchAll(parts)) {
     // NumPy separates values with only a space.
-    const goesOn = /[^[{:,]$/.test(json) && !/^[\])}:,]/.test(part);
+    const needsComma = /[^[{:,]$/.test(json) && !/^[\])}:,]/.test(part);
     const isEnd = /^[\])}]/.test(part);
-    json = `${isEnd ? json.replace(/,$/, '') : json}${goesOn ? ',' : ''}${inJson[part] ?? quotedAgain(part)}`;
+    json = `${isEnd ? json.replace(/,$/, '') : json}${needsComma ? ',' : ''}${inJson[part] ?? toJsonString(part)}`;
   }
   try {
     return JSON.parse(json);
@@ -164,7 +164,7 @@ function cellOf(cell: string): unknown {
 }
 
 /** Converts a single-quoted string to a JSON string. */
-function quotedAgain(part: string): string {
+function toJsonString(part: string): string {
   if (!part.startsWith("'")) return part;
   return `"${part.slice(1, -1).replace(/\\'|"/g, (character) => (character === '"' ? '\\"' : "'"))}"`;
 }

@@ -2,7 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { linesOf, type TextLine } from '../tables/text-lines.ts';
-import { isPlainlyTag, type TaggedWords } from './read-tags.ts';
+import { isBioTag, type TaggedWords } from './read-tags.ts';
 
 const expectedForms =
   'expected one word and tag per line (such as "Paris B-LOC") with an empty line between sentences, JSONL with ' +
@@ -14,7 +14,7 @@ export function isTagged(text: string): boolean {
   for (const { content } of linesOf(text)) {
     if (content.startsWith(documentStart) || isComment(content)) continue;
     const cells = content.trim().split(/[ \t]+/);
-    return cells.length > 1 && isPlainlyTag(cells.at(-1) as string);
+    return cells.length > 1 && isBioTag(cells.at(-1) as string);
   }
   return false;
 }
@@ -53,7 +53,7 @@ export function* readTaggedLines(text: string, file: string): Generator<TaggedWo
 function isComment(content: string): boolean {
   return (
     /^#\s/.test(content) &&
-    !isPlainlyTag(
+    !isBioTag(
       content
         .trim()
         .split(/[ \t]+/)
@@ -69,23 +69,23 @@ interface TagColumns {
 }
 
 /** Number of lines used to detect the columns. */
-const tellingLines = 100;
+const sniffedLines = 100;
 
 /**
  * Detects the delimiter and the word and tag columns, which are normally the first and the last. In files with numbered
  * words, the word follows its number, and tags of nested entities follow the main tag.
  */
 function columnsIn(text: string): TagColumns {
-  const begun: TextLine[] = [];
+  const head: TextLine[] = [];
   for (const line of linesOf(text)) {
-    if (!line.content.startsWith(documentStart) && !isComment(line.content)) begun.push(line);
-    if (begun.length === tellingLines) break;
+    if (!line.content.startsWith(documentStart) && !isComment(line.content)) head.push(line);
+    if (head.length === sniffedLines) break;
   }
   // Tab-separated cells may contain spaces, unless every first cell does.
   const hasTabs =
-    begun.every(({ content }) => content.includes('\t')) && begun.some(({ content }) => /^\S+\t/.test(content));
+    head.every(({ content }) => content.includes('\t')) && head.some(({ content }) => /^\S+\t/.test(content));
   const cellsOf = (line: string): string[] => line.split(hasTabs && line.includes('\t') ? '\t' : /[ \t]+/);
-  const rows = begun.map(({ content, line }) => ({ cells: cellsOf(content.trimEnd()), line }));
+  const rows = head.map(({ content, line }) => ({ cells: cellsOf(content.trimEnd()), line }));
   let number = 0;
   const hasSecond = rows.some(({ cells }) => cells[0] === '2');
   const areNumbered =
@@ -95,5 +95,5 @@ function columnsIn(text: string): TagColumns {
       return cells.length > 2 && cells[0] === String(number);
     });
   if (!areNumbered) return { cellsOf, word: 0, tag: -1 };
-  return { cellsOf, word: 1, tag: rows.every(({ cells }) => isPlainlyTag(cells[2] ?? '')) ? 2 : -1 };
+  return { cellsOf, word: 1, tag: rows.every(({ cells }) => isBioTag(cells[2] ?? '')) ? 2 : -1 };
 }

@@ -3,7 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isUnspaced } from '@thaw/common/modalities/texts/words-in.ts';
-import type { ListedName, ListedText } from './listed-text.ts';
+import type { ListedEntity, ListedText } from './listed-text.ts';
 
 export interface TaggedWords {
   /** The 1-based line of the first word. */
@@ -15,33 +15,33 @@ export interface TaggedWords {
 /** Tags of words outside any entity. */
 const outside = /^(?:[Oo0_-]|)$/;
 /** Tags with a position prefix: BIO, BIOES, BILOU or BMES. */
-const placed = /^[BIESLUM](?:-(.+))?$/s;
+const prefixed = /^[BIESLUM](?:-(.+))?$/s;
 /** The prefixes that start an entity, and those that end one. */
 const [first, last] = ['BSU', 'ELSU'];
 /** The class of entities whose tags consist of a prefix only. */
 const unnamed = 'NAME';
 
 /** Whether a string is unmistakably a tag. */
-export function isPlainlyTag(tag: string): boolean {
+export function isBioTag(tag: string): boolean {
   return tag === 'O' || /^[BIESLUM]-./.test(tag);
 }
 
 /** Joins tagged words into texts. Throws DataInvalid. */
 export function* textsOfTags(all: readonly TaggedWords[], file: string): Generator<ListedText> {
-  const arePlaced = requireOneForm(all, file);
+  const arePrefixed = requireOneScheme(all, file);
   for (const { line, words, tags } of all) {
-    const names: (ListedName & { end: number })[] = [];
+    const names: (ListedEntity & { end: number })[] = [];
     let text = '';
     let open: string | null = null;
     for (const [i, word] of words.entries()) {
       if (i > 0 && !(isUnspaced(text.at(-1)) && isUnspaced(word[0]))) text += ' ';
       const tag = tags[i] as string;
-      const name = outside.test(tag) ? null : arePlaced ? (placed.exec(tag)?.[1] ?? unnamed) : tag;
+      const name = outside.test(tag) ? null : arePrefixed ? (prefixed.exec(tag)?.[1] ?? unnamed) : tag;
       const [start, end] = [text.length, text.length + word.length];
       const own = names.at(-1);
-      if (name !== null && own && name === open && !(arePlaced && first.includes(tag.charAt(0)))) own.end = end;
+      if (name !== null && own && name === open && !(arePrefixed && first.includes(tag.charAt(0)))) own.end = end;
       else if (name !== null) names.push({ classes: [name], start, end });
-      open = arePlaced && last.includes(tag.charAt(0)) ? null : name;
+      open = arePrefixed && last.includes(tag.charAt(0)) ? null : name;
       text += word;
     }
     yield { line, text, names, counting: 'units' };
@@ -49,12 +49,12 @@ export function* textsOfTags(all: readonly TaggedWords[], file: string): Generat
 }
 
 /** Returns whether the tags have position prefixes. Throws DataInvalid if only some do. */
-function requireOneForm(all: readonly TaggedWords[], file: string): boolean {
+function requireOneScheme(all: readonly TaggedWords[], file: string): boolean {
   let known: { readonly tag: string; readonly isPrefixed: boolean } | null = null;
   for (const { line, tags } of all) {
     for (const tag of tags) {
       if (outside.test(tag)) continue;
-      const isPrefixed = placed.test(tag);
+      const isPrefixed = prefixed.test(tag);
       known ??= { tag, isPrefixed };
       if (known.isPrefixed === isPrefixed) continue;
       const expected = 'expected B- or I- before the class in all tags, or in none';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelWriter } from '../label-writer.ts';
-import { nameLines, tagLines } from './write-entities.ts';
+import { conllWriter, doccanoWriter } from './write-entities.ts';
 
 const text = '🙂 Ada Lovelace Rome';
 
@@ -18,14 +18,14 @@ function written(writer: LabelWriter, classes: readonly [string, string]): unkno
 }
 
 test('tags mark the start and the continuation of an entity', () => {
-  assert.equal(written(tagLines, ['PER', 'LOC']), '🙂\tO\nAda\tB-PER\nLovelace\tI-PER\nRome\tB-LOC\n\n');
+  assert.equal(written(conllWriter, ['PER', 'LOC']), '🙂\tO\nAda\tB-PER\nLovelace\tI-PER\nRome\tB-LOC\n\n');
 });
 
 test('CoNLL rejects a class with a space; Doccano accepts it, with UTF-16 offsets', () => {
   const classes = ['PER', 'old town'] as const;
-  assert.throws(() => written(tagLines, classes), {
+  assert.throws(() => written(conllWriter, classes), {
     code: 'NotSupported',
     message: /^--as conll: .*"old town"/,
   });
-  assert.equal(written(nameLines, classes), `{"text":"${text}","label":[[3,15,"PER"],[16,20,"old town"]]}\n`);
+  assert.equal(written(doccanoWriter, classes), `{"text":"${text}","label":[[3,15,"PER"],[16,20,"old town"]]}\n`);
 });

@@ -2,23 +2,23 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
-import { placeReader } from '@thaw/common/text/characters.ts';
+import { offsetConverter } from '@thaw/common/text/characters.ts';
 import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 
-export const nameLines: LabelWriter = {
+export const doccanoWriter: LabelWriter = {
   name: 'doccano',
   of: 'entities',
   extension: '.jsonl',
   write: (samples) => {
     const lines = samples.map((sample) => {
-      const { text, names } = namesIn(sample);
+      const { text, names } = entitiesIn(sample);
       return `${JSON.stringify({ text, label: names.map(({ name, start, end }) => [start, end, name]) })}\n`;
     });
     return [{ path: 'labels.jsonl', content: lines.join('') }];
   },
 };
 
-export const tagLines: LabelWriter = {
+export const conllWriter: LabelWriter = {
   name: 'conll',
   of: 'entities',
   extension: '.conll',
@@ -35,7 +35,7 @@ export const tagLines: LabelWriter = {
 
 /** Returns one line per word, with its BIO tag. */
 function taggedWords(sample: SuggestedSample): string[] {
-  const { text, names } = namesIn(sample);
+  const { text, names } = entitiesIn(sample);
   return wordsIn(text).map(({ start, end }) => {
     const own = names.find((name) => start < name.end && end > name.start);
     const tag = own ? `${own.start >= start ? 'B' : 'I'}-${own.name}` : 'O';
@@ -43,15 +43,15 @@ function taggedWords(sample: SuggestedSample): string[] {
   });
 }
 
-interface NamedText {
+interface TextWithEntities {
   readonly text: string;
   /** Offsets count UTF-16 code units, as in Doccano. */
   readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
 }
 
-function namesIn(sample: SuggestedSample): NamedText {
+function entitiesIn(sample: SuggestedSample): TextWithEntities {
   const [text] = sample.texts ?? [''];
-  const indexOf = placeReader(text, 'characters');
+  const indexOf = offsetConverter(text, 'characters');
   const names = labelOf(sample, 'entities').entities.map(({ class: name, start, end }) => {
     return { name, start: indexOf(start) ?? text.length, end: indexOf(end) ?? text.length };
   });

@@ -4,18 +4,18 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { listPlace } from '../../list-samples.ts';
+import { listSamplesAt } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { type FolderListing, ListedPlace } from '../listed-place.ts';
+import { DataPath, type FolderListing } from '../listed-place.ts';
 import { classFolder } from './class-folder.ts';
 
 const field = 'spec.data.source';
 
 async function listed(root: string, named = field): Promise<readonly ListedSample[]> {
-  return (await listPlace(root, named, { of: pictures })).samples;
+  return (await listSamplesAt(root, named, { of: imageModality })).samples;
 }
 
 test('a sample’s id is its path below the root, its label the first folder', async (context) => {
@@ -106,7 +106,7 @@ test('a folder that is not a dataset is rejected with its contents', async (cont
 });
 
 /** An in-memory folder listing with these files. */
-class MadeUpFolder extends ListedPlace {
+class MadeUpFolder extends DataPath {
   readonly #files: readonly string[];
 
   constructor(files: readonly string[]) {
@@ -122,7 +122,7 @@ class MadeUpFolder extends ListedPlace {
 
 test('a class may have very many files next to its samples', async () => {
   const notes = Array.from({ length: 150_000 }, (_, i) => `a/${i}.doc`);
-  const found = await classFolder.find(new MadeUpFolder(['a/1.png', ...notes]), { of: pictures });
+  const found = await classFolder.find(new MadeUpFolder(['a/1.png', ...notes]), { of: imageModality });
   const { samples, warnings } = (await found?.read()) ?? assert.fail();
   assert.equal(samples.length, 1);
   assert.match(warnings.join(), /^skipped 150000 of 150001 files in up .*: 150000 \.doc$/);
@@ -162,7 +162,7 @@ test('a split folder next to the classes is a split if it contains them, or else
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'cat/1.png': '', 'dog/1.png': '', 'test/cat/2.png': '', 'test/dog/2.png': '' });
   const read = async (dataRules?: EarlierRules) => {
-    const { samples, warnings } = await listPlace(root, field, { of: pictures, dataRules });
+    const { samples, warnings } = await listSamplesAt(root, field, { of: imageModality, dataRules });
     return { found: samples.map(({ id, label, set }) => `${id} ${label} ${set}`), warnings: warnings.join() };
   };
   const { found, warnings } = await read();
@@ -225,7 +225,7 @@ test('a folder that may not be read is rejected', async (context) => {
 test('five empty classes are named with their contents, and only samples outside classes are reported', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
-  const { warnings } = await listPlace(root, field, { of: pictures });
+  const { warnings } = await listSamplesAt(root, field, { of: imageModality });
   assert.match(warnings.join(), /^skipped 1 image .*outside.*: z\.png$/);
   await writeFiles(root, { 'b/1.tga': '' });
   for (const name of 'cdefg') await mkdir(path.join(root, name));
@@ -235,7 +235,7 @@ test('five empty classes are named with their contents, and only samples outside
 test('warnings name the split folders, the skipped folders and the skipped files', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
-  const warned = async () => (await listPlace(root, field, { of: pictures })).warnings;
+  const warned = async () => (await listSamplesAt(root, field, { of: imageModality })).warnings;
   assertMessages(await warned(), [/folders test, train\/all as splits$/]);
   await writeFiles(root, { 'old/1.png': '', 'test/a/2.tga': '' });
   assertMessages(await warned(), [

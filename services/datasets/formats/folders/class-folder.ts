@@ -5,27 +5,34 @@ import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { type Listed, SampleList } from '../../sample-list.ts';
-import { type FolderListing, isFileOf, listingBelow } from '../listed-place.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { type FolderListing, isSampleFile, listingBelow } from '../listed-place.ts';
 import type { SampleFormat } from '../sample-format.ts';
-import { fileKinds, noClasses, passedOverWarnings } from './passed-over.ts';
-import { requireNoSets, setNameWarnings, setsAmong, setsBeside, takenAsSets } from './set-folders.ts';
+import { fileKinds, noClassesError, skippedFileWarnings } from './passed-over.ts';
+import {
+  findSplitFolders,
+  rejectSplitFolders,
+  siblingSplits,
+  splitFoldersNotice,
+  splitNameWarnings,
+} from './set-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
   writers: [folderWriter],
-  async find(place, { of, dataRules }) {
-    if (place.isFile) return null;
-    const { location: root, field } = place;
-    const read = async (): Promise<Listed> => readClasses(await place.listing(), { root, field, of, dataRules });
+  async find(options, { of, dataRules }) {
+    if (options.isFile) return null;
+    const { location: root, field } = options;
+    const read = async (): Promise<SampleListing> =>
+      readClasses(await options.listing(), { root, field, of, dataRules });
     return { read, files: async () => (await read()).samples.files };
   },
 };
 
 const sourceField = 'spec.data.source';
 
-interface Classes {
+interface FolderOptions {
   readonly root: string;
   /** The job field to name in errors. */
   readonly field: string;
@@ -34,18 +41,18 @@ interface Classes {
 }
 
 /** The samples of a listing, in its order. Throws DataInvalid. */
-export function readClasses(listing: FolderListing, { root, field, of, dataRules }: Classes): Listed {
+export function readClasses(listing: FolderListing, { root, field, of, dataRules }: FolderOptions): SampleListing {
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
   const left = new Map(classes.map((label) => [label, [] as string[]]));
   const filled = new Set<string>();
-  const beside: string[] = [];
+  const topLevel: string[] = [];
   const below = withSeparator(root);
   for (const id of listing.files) {
     const label = id.slice(0, Math.max(0, id.indexOf('/')));
-    const others = (id.includes('/') && left.get(label)) || beside;
-    if (others === beside || !isFileOf(of, id)) others.push(id);
+    const others = (id.includes('/') && left.get(label)) || topLevel;
+    if (others === topLevel || !isSampleFile(of, id)) others.push(id);
     else {
       samples.push({ id, file: below + id, label });
       filled.add(label);
@@ -54,24 +61,24 @@ export function readClasses(listing: FolderListing, { root, field, of, dataRules
   const empty = [...left]
     .filter(([label]) => !filled.has(label))
     .map(([label, others]) => (others.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(others)})`));
-  const sets = field === sourceField ? setsAmong(classes, samples.ids) : null;
-  if (sets?.has('train')) return readSets(sets, listing, { folders: classes, root, field, of, dataRules });
-  requireNoSets(classes, samples.ids, { root, field });
+  const sets = field === sourceField ? findSplitFolders(classes, samples.ids) : null;
+  if (sets?.has('train')) return readSplits(sets, listing, { folders: classes, root, field, of, dataRules });
+  rejectSplitFolders(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
-    const lone = beside.filter((file) => isFileOf(of, file));
+    const lone = topLevel.filter((file) => isSampleFile(of, file));
     const others = [...left.values()].flat();
-    const warnings = passedOverWarnings({ root, of, read: samples.length, others, beside: lone });
+    const warnings = skippedFileWarnings({ root, of, read: samples.length, others, topLevel: lone });
     // Under data rules 3 and earlier, split folders next to the class folders count as classes.
-    const setsThere = field === sourceField && !isReadBy(3, dataRules) ? setsBeside(classes, samples.ids) : new Map();
-    if (setsThere.size > 0) return withSets(samples, { warnings, sets: setsThere, root });
-    return { samples, warnings: [...warnings, ...setNameWarnings(classes)] };
+    const siblings = field === sourceField && !isReadBy(3, dataRules) ? siblingSplits(classes, samples.ids) : new Map();
+    if (siblings.size > 0) return withSplits(samples, { warnings, sets: siblings, root });
+    return { samples, warnings: [...warnings, ...splitNameWarnings(classes)] };
   }
   const found =
-    empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : `${beside.length} entries and no folder`;
-  throw noClasses(found, { root, field, of });
+    empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : `${topLevel.length} entries and no folder`;
+  throw noClassesError(found, { root, field, of });
 }
 
-interface SetsBeside {
+interface SiblingSplits {
   readonly root: string;
   /** Splits by folder name. */
   readonly sets: ReadonlyMap<string, SplitName>;
@@ -79,7 +86,7 @@ interface SetsBeside {
 }
 
 /** Labels the samples in split folders by their subfolder, and assigns all other samples to the training set. */
-function withSets(samples: SampleList, { root, sets, warnings }: SetsBeside): Listed {
+function withSplits(samples: SampleList, { root, sets, warnings }: SiblingSplits): SampleListing {
   const divided = new SampleList(root);
   for (const sample of samples) {
     const set = sets.get(sample.label);
@@ -90,22 +97,22 @@ function withSets(samples: SampleList, { root, sets, warnings }: SetsBeside): Li
   return { samples: divided, warnings: [...warnings, taken] };
 }
 
-interface SetFolders extends Classes {
+interface SplitFolders extends FolderOptions {
   /** Names of all folders in the source. */
   readonly folders: readonly string[];
 }
 
 /** Reads the layout ROOT/SPLIT/CLASS/…/FILE. */
-function readSets(
+function readSplits(
   sets: ReadonlyMap<SplitName, string>,
   listing: FolderListing,
-  { folders, root, field, of, dataRules }: SetFolders,
-): Listed {
+  { folders, root, field, of, dataRules }: SplitFolders,
+): SampleListing {
   const samples = new SampleList(root);
-  const warnings = [takenAsSets(sets, folders)];
+  const warnings = [splitFoldersNotice(sets, folders)];
   for (const [set, folder] of sets) {
-    const place = { root: withSeparator(root) + folder, field: `${field} (${folder})`, of, dataRules };
-    const found = readClasses(listingBelow(listing, folder), place);
+    const options = { root: withSeparator(root) + folder, field: `${field} (${folder})`, of, dataRules };
+    const found = readClasses(listingBelow(listing, folder), options);
     for (const sample of found.samples) samples.push({ ...sample, id: `${folder}/${sample.id}`, set });
     warnings.push(...found.warnings);
   }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nameWarnings } from './class-names.ts';
+import { classNameWarnings } from './class-names.ts';
 
-const column = { placeOf: () => 'list.csv:2' };
+const column = { locationOf: () => 'list.csv:2' };
 
 for (const [joined, ...others] of [
   ['weather#urgent', 'weather', 'cooking'],
@@ -10,19 +10,19 @@ for (const [joined, ...others] of [
   ["['weather', 'urgent']", 'weather'],
 ] as const) {
   test(`several labels in one name are a warning: ${joined}`, () => {
-    const [found, ...more] = nameWarnings(column, [joined, ...others]);
+    const [found, ...more] = classNameWarnings(column, [joined, ...others]);
     assert.ok(found?.startsWith(`"${joined}" (list.csv:2): `) && found.includes('several labels'));
     assert.deepEqual(more, []);
   });
 }
 
 test('names that merely contain commas cause no warning', () => {
-  assert.deepEqual(nameWarnings(column, ['tench, Tinca tinca', 'goldfish, Carassius auratus', 'C#', 'C']), []);
+  assert.deepEqual(classNameWarnings(column, ['tench, Tinca tinca', 'goldfish, Carassius auratus', 'C#', 'C']), []);
 });
 
 test('a warning lists three names and counts the rest', () => {
   const named = (...names: string[]) =>
-    nameWarnings(
+    classNameWarnings(
       column,
       names.map((name) => `${name}\uFFFD`),
     )
@@ -33,6 +33,6 @@ test('a warning lists three names and counts the rest', () => {
 });
 
 test('a final period or full-width letters make similar names, and non-Latin-1 text is not mojibake', () => {
-  assert.match(nameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
-  assert.deepEqual(nameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
+  assert.match(classNameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
+  assert.deepEqual(classNameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
 });

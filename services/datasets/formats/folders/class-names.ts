@@ -3,30 +3,34 @@
 import { isUtf8 } from 'node:buffer';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { LabelColumn } from '../../sample-list.ts';
-import { isPossibleGap } from '../tables/gap-words.ts';
+import { mayBeMissingValue } from '../tables/gap-words.ts';
 
 const namedMax = 3;
 
 /** Returns the warnings, in the order of `classes`. */
-export function nameWarnings(column: Pick<LabelColumn, 'placeOf'>, classes: readonly string[]): string[] {
+export function classNameWarnings(column: Pick<LabelColumn, 'locationOf'>, classes: readonly string[]): string[] {
   const warnings: string[] = [];
-  const say = (names: readonly string[], what: string): void => {
+  const warn = (names: readonly string[], what: string): void => {
     const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
     if (names.length > 0) warnings.push(`${names.slice(0, namedMax).join(', ')}${more}: ${what}`);
   };
-  say(
-    twins(classes),
+  warn(
+    similarPairs(classes),
     'treated as two classes, but differing only in case, a final period, character width, or like 1 and 1.0',
   );
-  const gaps = classes.filter(isPossibleGap).map((name) => `"${name}" (${column.placeOf(name)})`);
-  say(gaps, 'treated as a class, but often means a missing label; if so, delete the row');
+  const gaps = classes.filter(mayBeMissingValue).map((name) => `"${name}" (${column.locationOf(name)})`);
+  warn(gaps, 'treated as a class, but often means a missing label; if so, delete the row');
   const lost = classes.filter((name) => name.includes('\uFFFD')).map((name) => `"${name}"`);
-  say(lost, 'the class name lost characters when it was decoded with the wrong encoding');
-  const garbled = classes.filter((name) => misread(name) !== null).map((name) => `"${name}" for "${misread(name)}"`);
-  say(garbled, 'the class name was saved in one encoding and read in another');
+  warn(lost, 'the class name lost characters when it was decoded with the wrong encoding');
+  const garbled = classes
+    .filter((name) => repairMojibake(name) !== null)
+    .map((name) => `"${name}" for "${repairMojibake(name)}"`);
+  warn(garbled, 'the class name was saved in one encoding and read in another');
   const known = new Set(classes);
-  const joined = classes.filter((name) => isJoined(name, known)).map((name) => `"${name}" (${column.placeOf(name)})`);
-  say(
+  const joined = classes
+    .filter((name) => isJoined(name, known))
+    .map((name) => `"${name}" (${column.locationOf(name)})`);
+  warn(
     joined,
     'treated as one class, but looks like several labels; for multi-label data, use imageTagging, ' +
       'videoTagging or textTagging',
@@ -41,7 +45,7 @@ function isJoined(name: string, classes: ReadonlySet<string>): boolean {
   return labels.length > 1 && !labels.includes('') && labels.some((label) => classes.has(label));
 }
 
-function twins(classes: readonly string[]): string[] {
+function similarPairs(classes: readonly string[]): string[] {
   const firsts = new Map<string, string>();
   return classes.flatMap((name) => {
     // Single letters such as "a" and "A" are intentionally distinct.
@@ -58,7 +62,7 @@ function twins(classes: readonly string[]): string[] {
 }
 
 /** Repairs mojibake such as "CafÃ©", which is UTF-8 decoded as Latin-1. Returns null for other names. */
-function misread(name: string): string | null {
+function repairMojibake(name: string): string | null {
   const bytes = Buffer.from(name, 'latin1');
   const isGarbled = /[\u0080-\u00FF]/.test(name) && bytes.toString('latin1') === name && isUtf8(bytes);
   return isGarbled ? bytes.toString() : null;

@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { nameWarnings } from './class-names.ts';
-import { fileKinds, passedOverWarnings } from './passed-over.ts';
-import { requireNoSets, setNameWarnings, setsAmong, setsBeside } from './set-folders.ts';
-import { setNamed } from './set-words.ts';
+import { classNameWarnings } from './class-names.ts';
+import { fileKinds, skippedFileWarnings } from './passed-over.ts';
+import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './set-folders.ts';
+import { splitNamed } from './set-words.ts';
 
 test('suspicious class names are reported, three of each kind', () => {
-  const warned = (...classes: readonly string[]) => nameWarnings({ placeOf: (name) => `line of ${name}` }, classes);
+  const warned = (...classes: readonly string[]) =>
+    classNameWarnings({ locationOf: (name) => `line of ${name}` }, classes);
   assert.deepEqual(warned('a', 'A', 'cat', 'dog', '1', '2'), []);
   assert.match(warned('Cat', 'cat')[0] ?? '', /^"Cat" and "cat": .*case/);
   assert.match(warned('1', '1.0', 'b1', 'B1', 'b2', 'B2', 'b3', 'B3')[0] ?? '', /^"1" and "1\.0", .* and 1 more: /);
@@ -31,19 +32,22 @@ test('files are counted by kind, the most frequent first', () => {
 });
 
 test('skipped files are reported, except sidecar files', () => {
-  const warned = (of: typeof pictures | typeof texts, others: readonly string[], beside: readonly string[] = []) =>
-    passedOverWarnings({ root: '/data/set', of: of as never, read: 8, others, beside });
-  assert.deepEqual(warned(pictures, ['a/notes.txt', 'a/Thumbs.db', 'labels.csv']), []);
-  assertMessages(warned(pictures, ['a/b.tga', 'a/c.tga', 'a/notes.txt']), [
+  const warned = (
+    of: typeof imageModality | typeof textModality,
+    others: readonly string[],
+    beside: readonly string[] = [],
+  ) => skippedFileWarnings({ root: '/data/set', of: of as never, read: 8, others, topLevel: beside });
+  assert.deepEqual(warned(imageModality, ['a/notes.txt', 'a/Thumbs.db', 'labels.csv']), []);
+  assertMessages(warned(imageModality, ['a/b.tga', 'a/c.tga', 'a/notes.txt']), [
     /^skipped 2 of 10 files in set .*: 2 \.tga$/,
   ]);
   // In a text dataset, a table may be intended as data.
-  assert.equal(warned(texts, ['a/page.html', 'a/desktop.ini']).length, 1);
-  assert.match(warned(pictures, [], ['x.png'])[0] ?? '', /^skipped 1 image in set .*: x\.png$/);
-  assert.match(warned(pictures, [], ['x.png', 'y.png'])[0] ?? '', /^skipped 2 images in set .*such as x\.png$/);
+  assert.equal(warned(textModality, ['a/page.html', 'a/desktop.ini']).length, 1);
+  assert.match(warned(imageModality, [], ['x.png'])[0] ?? '', /^skipped 1 image in set .*: x\.png$/);
+  assert.match(warned(imageModality, [], ['x.png', 'y.png'])[0] ?? '', /^skipped 2 images in set .*such as x\.png$/);
   const notes = 'md json jsonl tsv xml yml yaml htm html log py ipynb'.split(' ').map((ending) => `a/notes.${ending}`);
   assert.deepEqual(
-    [warned(pictures, [...notes, 'a/desktop.ini']), warned(texts, ['a/desktop.ini', 'a/Thumbs.db'])],
+    [warned(imageModality, [...notes, 'a/desktop.ini']), warned(textModality, ['a/desktop.ini', 'a/Thumbs.db'])],
     [[], []],
   );
 });
@@ -51,7 +55,7 @@ test('skipped files are reported, except sidecar files', () => {
 test('split folders are detected by name and content, and a class may be named test', () => {
   const among = (...ids: readonly string[]) => {
     const folders = [...new Set(ids.map((id) => id.split('/')[0] as string))];
-    const sets = setsAmong(folders, {
+    const sets = findSplitFolders(folders, {
       length: ids.length,
       at: (i: number) => ids[i],
       [Symbol.iterator]: () => ids.values(),
@@ -76,7 +80,7 @@ test('split folders are detected by name and content, and a class may be named t
     ['train/a/x/1 old/train/b/1 test/1', 'train/a'],
   ] as const)
     assert.equal(among(...ids.split(' '))?.train, train, ids);
-  assert.deepEqual(['Train', 'VAL', 'valid', 'testing', 'dev', 'trains'].map(setNamed), [
+  assert.deepEqual(['Train', 'VAL', 'valid', 'testing', 'dev', 'trains'].map(splitNamed), [
     'train',
     'validation',
     'validation',
@@ -90,7 +94,7 @@ test('unusable split folders are rejected with the job setting to use', () => {
   const refuse =
     (...folders: readonly string[]) =>
     () =>
-      requireNoSets(
+      rejectSplitFolders(
         folders,
         folders.map((folder) => `${folder}/cat/1.png`),
         { root: '/d', field: 'spec.data.source' },
@@ -105,7 +109,7 @@ test('unusable split folders are rejected with the job setting to use', () => {
 
 test('a folder next to the classes is a split if all its subfolders are classes', () => {
   const beside = (...ids: readonly string[]) =>
-    [...setsBeside(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
+    [...siblingSplits(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
   assert.equal(beside('test_images/cat/1'), 'test_images,test val,validation');
   for (const id of ['test_images/bird/1', 'test_images/val/1', 'test_images/cat'])
     assert.equal(beside(id), 'val,validation');
@@ -113,6 +117,6 @@ test('a folder next to the classes is a split if all its subfolders are classes'
 
 test('a class named like a split causes a warning, except train', () => {
   const sets = ['testset', 'test-data', 'val image', 'val_imgs', 'TestPictures', 'validation_photos'];
-  const warned = [...sets, 'train', 'test_tube'].filter((name) => setNameWarnings([name]).length > 0);
+  const warned = [...sets, 'train', 'test_tube'].filter((name) => splitNameWarnings([name]).length > 0);
   assert.deepEqual(warned, sets);
 });

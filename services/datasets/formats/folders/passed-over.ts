@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 
-export interface PassedOver {
+export interface SkippedFiles {
   readonly root: string;
   readonly of: SampleFiles;
   /** Number of samples that are read. */
@@ -13,20 +13,21 @@ export interface PassedOver {
   /** Paths of the files in class folders that are not samples. */
   readonly others: readonly string[];
   /** Sample files outside any class folder. */
-  readonly beside: readonly string[];
+  readonly topLevel: readonly string[];
 }
 
 /** Sidecar and desktop metadata files, which are skipped silently. */
-const companions = /(^|\/)(thumbs\.db|desktop\.ini|[^/]*\.(txt|md|json|jsonl|csv|tsv|xml|ya?ml|html?|log|py|ipynb))$/i;
+const sidecarFiles =
+  /(^|\/)(thumbs\.db|desktop\.ini|[^/]*\.(txt|md|json|jsonl|csv|tsv|xml|ya?ml|html?|log|py|ipynb))$/i;
 /**
  * Desktop metadata files. In a text dataset, files in other text formats may be intended as samples, so they get a
  * warning.
  */
-const companionsOfTexts = /(^|\/)(thumbs\.db|desktop\.ini)$/i;
+const desktopFiles = /(^|\/)(thumbs\.db|desktop\.ini)$/i;
 const kindsShownMax = 5;
 
-export function passedOverWarnings({ root, of, read, others, beside }: PassedOver): string[] {
-  const passed = of.standsInLists ? companionsOfTexts : companions;
+export function skippedFileWarnings({ root, of, read, others, topLevel }: SkippedFiles): string[] {
+  const passed = of.canBeInline ? desktopFiles : sidecarFiles;
   const left = others.filter((file) => !passed.test(file));
   const name = path.basename(root);
   const warnings: string[] = [];
@@ -34,9 +35,11 @@ export function passedOverWarnings({ root, of, read, others, beside }: PassedOve
     const all = plural(read + left.length, 'file');
     warnings.push(`skipped ${left.length} of ${all} in ${name} because of their file type: ${fileKinds(left)}`);
   }
-  if (beside.length > 0) {
-    const lead = beside.length === 1 ? ':' : ', such as';
-    warnings.push(`skipped ${plural(beside.length, of.noun)} in ${name} outside any class folder${lead} ${beside[0]}`);
+  if (topLevel.length > 0) {
+    const lead = topLevel.length === 1 ? ':' : ', such as';
+    warnings.push(
+      `skipped ${plural(topLevel.length, of.noun)} in ${name} outside any class folder${lead} ${topLevel[0]}`,
+    );
   }
   return warnings;
 }
@@ -56,9 +59,9 @@ export function fileKinds(files: Iterable<string>): string {
 }
 
 /** Returns the error for a dataset or class folder without samples. */
-export function noClasses(
+export function noClassesError(
   found: string,
-  { root, field, of }: Pick<PassedOver, 'root' | 'of'> & { readonly field: string },
+  { root, field, of }: Pick<SkippedFiles, 'root' | 'of'> & { readonly field: string },
 ): ThawError {
   const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files`;
   return new ThawError('DataInvalid', `${field}: ${root}: found ${found}; ${expected}`);

@@ -14,6 +14,6 @@ const sets: ReadonlyMap<string, SplitName> = new Map([
 ]);
 
 /** Returns the split that a name such as "Train" or "val" refers to. */
-export function setNamed(name: string): SplitName | undefined {
+export function splitNamed(name: string): SplitName | undefined {
   return sets.get(nameKey(name).toLowerCase());
 }

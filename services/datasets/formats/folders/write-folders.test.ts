@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { folderWriter } from './write-folders.ts';
 
-const placeOf = (name: string) =>
+const locationOf = (name: string) =>
   folderWriter.copyTo?.({ name: 'x/1.png', doubt: 0, label: { kind: 'classes', name, score: 1 } });
 
 test('a file is copied into the folder of its class, unless no folder can have that name', () => {
-  assert.deepEqual(['cat', '...', '.22'].map(placeOf), ['cat/x/1.png', '.../x/1.png', '.22/x/1.png']);
+  assert.deepEqual(['cat', '...', '.22'].map(locationOf), ['cat/x/1.png', '.../x/1.png', '.22/x/1.png']);
   for (const name of ['a/b', 'a\\b', 'a\0', '', '.', '..'])
-    assert.throws(() => placeOf(name), {
+    assert.throws(() => locationOf(name), {
       code: 'NotSupported',
       message: /^--as folders: .*folder name/,
     });

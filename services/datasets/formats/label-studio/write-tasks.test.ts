@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelWriter, SuggestedSample } from '../label-writer.ts';
-import { boxTasks, nameTasks, textClassTasks } from './write-tasks.ts';
+import { boxTasks, entityTasks, textClassTasks } from './write-tasks.ts';
 
 function written(writer: LabelWriter, sample: SuggestedSample) {
   const [tasks, config] = writer.write([sample], { model: 'pets', classes: ['cat & dog'] });
@@ -27,7 +27,7 @@ test('a box is in percent of its image, which is served from a copy', () => {
 
 test('an entity has its offsets, text and score', () => {
   const entities = [{ class: 'PER', text: 'Ada', score: 0.5, start: 3, end: 6 }];
-  const { tasks, config } = written(nameTasks, {
+  const { tasks, config } = written(entityTasks, {
     name: 'a',
     doubt: 0,
     texts: ['Hi Ada'],

@@ -2,11 +2,11 @@
 // Label Studio can sort by. label_config.xml defines the project's controls, whose names the predictions refer to.
 
 import { escaped } from '@thaw/common/text/escaped.ts';
-import type { KnownOfModel, LabelWriter, SuggestedSample, WrittenFile } from '../label-writer.ts';
+import type { LabelWriter, ModelLabelInfo, SuggestedSample, WrittenFile } from '../label-writer.ts';
 import { labelOf } from '../label-writer.ts';
 
 /** The control-specific part of a Label Studio result. */
-interface Answer {
+interface ControlResult {
   readonly value: Readonly<Record<string, unknown>>;
   readonly score: number;
   readonly original_width?: number;
@@ -19,7 +19,7 @@ interface Controls {
   readonly shows: readonly [tag: string, name: string];
   /** The control tag, its child tag for a class, and its result type. */
   readonly takes: readonly [tag: string, label: string, type: string];
-  readonly answersOf: (sample: SuggestedSample) => readonly Answer[];
+  readonly resultsOf: (sample: SuggestedSample) => readonly ControlResult[];
   readonly dataOf: (sample: SuggestedSample) => Readonly<Record<string, string>>;
 }
 
@@ -32,7 +32,7 @@ export const textClassTasks: LabelWriter = {
   ...tasksWriter('classes', {
     shows: ['Text', 'text'],
     takes: ['Choices', 'Choice', 'choices'],
-    answersOf(sample) {
+    resultsOf(sample) {
       const { name, score } = labelOf(sample, 'classes');
       return [{ value: { choices: [name] }, score }];
     },
@@ -41,12 +41,12 @@ export const textClassTasks: LabelWriter = {
   isForTexts: true,
 };
 
-export const nameTasks = tasksWriter('entities', {
+export const entityTasks = tasksWriter('entities', {
   shows: ['Text', 'text'],
   takes: ['Labels', 'Label', 'labels'],
-  answersOf: (sample) =>
-    labelOf(sample, 'entities').entities.map(({ class: name, score, ...place }) => {
-      return { value: { ...place, labels: [name] }, score };
+  resultsOf: (sample) =>
+    labelOf(sample, 'entities').entities.map(({ class: name, score, ...span }) => {
+      return { value: { ...span, labels: [name] }, score };
     }),
   dataOf: textOf,
 });
@@ -55,7 +55,7 @@ export const boxTasks: LabelWriter = {
   ...tasksWriter('boxes', {
     shows: ['Image', 'image'],
     takes: ['RectangleLabels', 'Label', 'rectanglelabels'],
-    answersOf(sample) {
+    resultsOf(sample) {
       const { boxes, width, height } = labelOf(sample, 'boxes');
       return boxes.map(({ name, score, edges: [left, top, right, bottom] }) => {
         const [x, y] = [(100 * left) / width, (100 * top) / height];
@@ -77,10 +77,10 @@ function tasksWriter(of: LabelWriter['of'], controls: Controls): LabelWriter {
     name: 'labelstudio',
     of,
     write(samples, known): WrittenFile[] {
-      const { shows, takes, answersOf, dataOf } = controls;
+      const { shows, takes, resultsOf, dataOf } = controls;
       const tasks = samples.map((sample) => {
-        const result = answersOf(sample).map((answer, i) => {
-          return { id: String(i + 1), from_name: 'label', to_name: shows[1], type: takes[2], ...answer };
+        const result = resultsOf(sample).map((controlResult, i) => {
+          return { id: String(i + 1), from_name: 'label', to_name: shows[1], type: takes[2], ...controlResult };
         });
         return { data: dataOf(sample), predictions: [{ model_version: known.model, score: 1 - sample.doubt, result }] };
       });
@@ -95,7 +95,7 @@ function tasksWriter(of: LabelWriter['of'], controls: Controls): LabelWriter {
 
 function configOf(
   { shows: [shown, name], takes: [control, label] }: Controls,
-  { classes }: KnownOfModel,
+  { classes }: ModelLabelInfo,
   arePairs: boolean,
 ) {
   const names = arePairs ? [name, `${name}_pair`] : [name];

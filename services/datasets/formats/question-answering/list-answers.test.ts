@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { listPlace } from '../../list-samples.ts';
+import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { answers as format } from './list-answers.ts';
 
@@ -14,9 +14,9 @@ async function listed(context: TestContext, files: Readonly<Record<string, strin
   await writeFiles(folder, files);
   const written: string[] = [];
   const add = (text: string) => ({ file: path.join(folder, 'texts'), offset: written.push(text), bytes: text.length });
-  const found = await listPlace(folder, 'data', { of: texts, labels: 'answers', written: { add }, isAsked });
+  const found = await listSamplesAt(folder, 'data', { of: textModality, labels: 'answers', written: { add }, isAsked });
   const lines = found.samples.map(({ id, regions }, i) => {
-    const labels = unpackRegions(regions as Uint8Array);
+    const labels = unpackAnnotations(regions as Uint8Array);
     const boxes = labels.kind === 'boxes' ? labels.boxes.filter(({ isIgnored }) => !isIgnored) : [];
     return [id, ...boxes.map(({ label, edges }) => (label === 0 ? written[i]?.slice(edges[0], edges[2]) : '-'))].join(
       ' ',
@@ -86,5 +86,5 @@ test('the format is detected by a question or SQuAD data, and only inference may
   const files = { 'a.csv': 'question,context\nWho?,Ada' };
   await assert.rejects(listed(context, files), /a\.csv:2: found a question without answers/);
   const { lines, column } = await listed(context, files, true);
-  assert.deepEqual([lines, column.regionNames], [['a.csv:2 -'], ['answer', 'no answer']]);
+  assert.deepEqual([lines, column.annotationClasses], [['a.csv:2 -'], ['answer', 'no answer']]);
 });

@@ -3,18 +3,18 @@
 // splits.
 
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { packRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
 import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
-import type { LabelledBox } from '@thaw/common/objectives/label.ts';
+import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { SampleList } from '../../sample-list.ts';
-import type { SampleFormat, SampleWishes } from '../sample-format.ts';
+import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows } from '../tables/list-rows.ts';
-import { type TextList, textListFormat } from '../texts/text-lists.ts';
-import { type ListedQuestion, questionOf, type Reading, readQuestions } from './read-answers.ts';
+import { type TextFile, textFileFormat } from '../texts/text-lists.ts';
+import { type ListedQuestion, type QuestionOptions, questionOf, readQuestions } from './read-answers.ts';
 
-export const answers: SampleFormat = textListFormat({
+export const answers: SampleFormat = textFileFormat({
   title: 'questions: SQuAD JSON, or JSONL with question, context and answers',
   names: /\.(jsonl?|ndjson|csv|tsv)$/i,
   begins: ({ question, data }) => typeof question === 'string' || Array.isArray(data),
@@ -27,13 +27,13 @@ export const answers: SampleFormat = textListFormat({
         : readQuestions(list.text, list.file, reading);
       for (const one of questions) add(samples, one, { list, written });
     }
-    samples.regionNames = [answer, noAnswer];
+    samples.annotationClasses = [answer, noAnswer];
     return { samples, warnings: [] };
   },
 });
 
 /** Reads questions from the rows of a table. */
-function* questionRows({ header, rows }: CsvRows, file: string, reading: Reading): Generator<ListedQuestion> {
+function* questionRows({ header, rows }: CsvRows, file: string, reading: QuestionOptions): Generator<ListedQuestion> {
   const names = header.map((name) => nameKey(name).toLowerCase());
   for (const { values, line } of rows) {
     const fields = Object.fromEntries(names.map((name, i) => [name, values[i]]));
@@ -42,8 +42,8 @@ function* questionRows({ header, rows }: CsvRows, file: string, reading: Reading
 }
 
 interface From {
-  readonly list: TextList;
-  readonly written: SampleWishes['written'];
+  readonly list: TextFile;
+  readonly written: SampleReadOptions['written'];
 }
 
 function add(samples: SampleList, { place, text, context, answers, misplaced }: ListedQuestion, from: From): void {
@@ -54,10 +54,10 @@ function add(samples: SampleList, { place, text, context, answers, misplaced }: 
   // An answer with a wrong offset is a data error, and does not make the question unanswerable.
   if (reason !== undefined && answers.length === 0) return;
   const boxes = answers.map(
-    ({ start, end }): LabelledBox => ({ label: 0, edges: [start, 0, end, 1], isIgnored: false }),
+    ({ start, end }): LabeledBox => ({ label: 0, edges: [start, 0, end, 1], isIgnored: false }),
   );
-  const none: LabelledBox = { label: 1, edges: [0, 0, 0, 1], isIgnored: false };
-  const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes: boxes.length > 0 ? boxes : [none] });
+  const none: LabeledBox = { label: 1, edges: [0, 0, 0, 1], isIgnored: false };
+  const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes: boxes.length > 0 ? boxes : [none] });
   const group = digestOf(context).slice(-16);
   samples.push({ id, label: '', group, regions, file, ...from.written?.add(text), ...(set && { set }) });
 }

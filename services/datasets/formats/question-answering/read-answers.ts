@@ -4,8 +4,8 @@
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
-import { plainLines } from '@thaw/common/modalities/texts/read-text.ts';
-import { countings, placeReader } from '@thaw/common/text/characters.ts';
+import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
+import { offsetConventions, offsetConverter } from '@thaw/common/text/characters.ts';
 import { objectsOf } from '../tables/json-objects.ts';
 
 export interface ListedQuestion {
@@ -22,7 +22,7 @@ export interface ListedQuestion {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-interface Place {
+interface QuestionLocation {
   readonly file: string;
   readonly place: string;
 }
@@ -31,7 +31,7 @@ const expected =
   'expected "question", "context" and "answers", such as {"text": ["Rome"], "answer_start": [13]}, a SQuAD file, ' +
   'or a CSV file with the columns question, context, answer and answer_start';
 
-export interface Reading {
+export interface QuestionOptions {
   /** False for inference, where questions have no answers. */
   readonly needsAnswers: boolean;
   /** The data rules that a resumed run started with. */
@@ -39,7 +39,7 @@ export interface Reading {
 }
 
 /** Reads the questions of a JSON or JSONL file. Throws DataInvalid. */
-export function* readQuestions(text: string, file: string, reading: Reading): Generator<ListedQuestion> {
+export function* readQuestions(text: string, file: string, reading: QuestionOptions): Generator<ListedQuestion> {
   const squad = squadIn(text);
   if (squad) {
     for (const [i, fields] of squad.entries()) {
@@ -69,7 +69,11 @@ function squadIn(text: string): Fields[] | null {
 const headCharacters = 1000;
 
 /** Parses a question from a JSON object or a table row. Throws DataInvalid. */
-export function questionOf(fields: Fields, { file, place }: Place, reading: Reading): ListedQuestion {
+export function questionOf(
+  fields: Fields,
+  { file, place }: QuestionLocation,
+  reading: QuestionOptions,
+): ListedQuestion {
   const { needsAnswers, dataRules } = reading;
   const { question, context = fields.text } = fields;
   const refuse = (found: string): never => {
@@ -80,12 +84,12 @@ export function questionOf(fields: Fields, { file, place }: Place, reading: Read
   const listed = fields.is_impossible === true ? [] : answersIn(fields);
   if (needsAnswers && listed === null) return refuse('a question without answers');
   // Datasets normalize line endings to \n. Inference does not, because returned offsets refer to the caller's context.
-  const linesOf = needsAnswers ? plainLines : (given: string): string => given;
+  const linesOf = needsAnswers ? normalizeNewlines : (given: string): string => given;
   const shown = linesOf(context);
   const text = joinQuestion(question, shown);
   const offset = text.length - shown.length;
-  const ways = isReadBy(3, dataRules) ? countings.slice(0, 2) : countings;
-  const indicesOf = ways.map((counting) => placeReader(context, counting));
+  const units = isReadBy(3, dataRules) ? offsetConventions.slice(0, 2) : offsetConventions;
+  const indicesOf = units.map((counting) => offsetConverter(context, counting));
   const startsOf = (start: number): number[] => indicesOf.flatMap((indexOf) => indexOf(start) ?? []);
   const found = (listed ?? []).map((one) => findAnswer(one, context, { linesOf, startsOf }));
   const answers = found.flatMap((one) => (typeof one === 'string' ? [] : [one]));
@@ -122,7 +126,7 @@ function answerOf(text: unknown, start?: unknown): Answer {
 
 const shownMax = 40;
 
-interface Finding {
+interface AnswerSearch {
   readonly linesOf: (text: string) => string;
   /** Returns the candidate string indices for an offset, one per offset unit. */
   readonly startsOf: (start: number) => readonly number[];
@@ -132,7 +136,7 @@ interface Finding {
 function findAnswer(
   { text, start }: Answer,
   context: string,
-  { linesOf, startsOf }: Finding,
+  { linesOf, startsOf }: AnswerSearch,
 ): { start: number; end: number } | string {
   const shown = JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
   if (text.trim() === '') return 'has an empty answer';
@@ -150,7 +154,7 @@ function findAnswer(
 }
 
 function occurrences(text: string, context: string): number[] {
-  const places: number[] = [];
-  for (let at = context.indexOf(text); at >= 0; at = context.indexOf(text, at + 1)) places.push(at);
-  return places;
+  const offsets: number[] = [];
+  for (let at = context.indexOf(text); at >= 0; at = context.indexOf(text, at + 1)) offsets.push(at);
+  return offsets;
 }

@@ -6,7 +6,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const controls = ['choices', 'rating', 'number'];
 
 /** Sentinel label of an unannotated task. An annotation without labels is a different empty array. */
-export const unanswered: readonly never[] = [];
+export const unannotated: readonly never[] = [];
 
 /**
  * Returns a task's columns: its data fields, one column per control, and "label" for the only result (an empty array if
@@ -16,14 +16,14 @@ export function taskColumns(task: Fields): Fields {
   const { data, annotations } = task;
   if (!isFields(data) || !Array.isArray(annotations)) return task;
   const done = annotations.find((one: unknown) => isFields(one) && one.was_cancelled !== true);
-  if (!isFields(done)) return { ...data, label: unanswered };
+  if (!isFields(done)) return { ...data, label: unannotated };
   const results: unknown = done.result;
-  const answers = (Array.isArray(results) ? results : []).flatMap((result: unknown) => {
+  const labels = (Array.isArray(results) ? results : []).flatMap((result: unknown) => {
     const { from_name: name, type, value } = isFields(result) ? result : {};
     const isLabel = typeof type === 'string' && controls.includes(type) && isFields(value);
     return isLabel ? [[String(name), value[type]] as const] : [];
   });
-  const byName = Object.fromEntries(answers);
+  const byName = Object.fromEntries(labels);
   const [only = [], ...others] = Object.values(byName);
   return { ...data, ...byName, label: others.length === 0 ? only : byName };
 }

@@ -4,7 +4,7 @@ import type { NamedColumn } from '@thaw/common/job/resolved-job.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 
 /** Indices of the columns in a row. */
-export interface ListColumns {
+export interface TableColumns {
   /** Column of the file's path, or of the sample itself. */
   readonly path: number;
   readonly holdsSamples: boolean;
@@ -18,12 +18,12 @@ export interface ListColumns {
   readonly group?: number | undefined;
   /** A column with a common group name, if the job specifies none. */
   readonly likelyGroup?: number | undefined;
-  readonly stretch?: StretchColumns | undefined;
+  readonly stretch?: TimeRangeColumns | undefined;
   /** Warnings for the user, as sentences. */
   readonly warnings: readonly string[];
 }
 
-export interface StretchColumns {
+export interface TimeRangeColumns {
   readonly start: number;
   readonly end: number;
   /** False if the times may refer to a longer video from which the files were already trimmed. */
@@ -65,7 +65,7 @@ export function usualNames(column: UsualColumn): readonly (readonly string[])[] 
 }
 
 /** Column names that identify a group, however few distinct values they have. */
-export const commonThings: ReadonlySet<string> = new Set(
+export const groupColumnNames: ReadonlySet<string> = new Set(
   (
     'patient patientid subject subjectid person personid participant participantid speaker speakerid session sessionid ' +
     'recording recordingid match matchid game gameid athlete athleteid player playerid ' +
@@ -74,7 +74,7 @@ export const commonThings: ReadonlySet<string> = new Set(
 );
 
 /** Names of columns with times that are not in seconds. */
-export const otherTimes = /^(start|begin|end|stop)(time)?(frame|ms|msec|millisecond)s?$/;
+export const nonSecondTimeColumns = /^(start|begin|end|stop)(time)?(frame|ms|msec|millisecond)s?$/;
 
 export function columnKey(name: string): string {
   return nameKey(name)

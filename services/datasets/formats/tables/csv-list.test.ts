@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { ListedSample } from '../../sample-list.ts';
-import { type CsvReading, readCsvList } from './csv-list.ts';
+import { readSampleTable, type TableReadOptions } from './csv-list.ts';
 
 async function listed(
   context: TestContext,
   text: string,
   group?: string,
-  of: SampleFiles = pictures,
+  of: SampleFiles = imageModality,
 ): Promise<{ folder: string; samples: ListedSample[] }> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'set.csv': text });
-  const list = await readCsvList(path.join(folder, 'set.csv'), 'spec.data.source', { of, group });
+  const list = await readSampleTable(path.join(folder, 'set.csv'), 'spec.data.source', { of, group });
   return { folder, samples: [...list.samples] };
 }
 
@@ -65,7 +65,7 @@ test('remarks below a table do not change what its columns are for', async (cont
   );
   // Times in the source video of a trimmed clip are not time ranges, unless a file is listed twice.
   const times = 'path,label,begin_time,end_time,a,note\n1.mp4,run,5,9,,\n2.mp4,jump,2,4,,\n';
-  const cut = await listed(context, `${times},,3,4,,checked\n,,5,6,,twice\n`, undefined, clips);
+  const cut = await listed(context, `${times},,3,4,,checked\n,,5,6,,twice\n`, undefined, clipModality);
   assert.deepEqual(
     cut.samples.map(({ stretch }) => stretch),
     [undefined, undefined],
@@ -113,8 +113,8 @@ test('a listed name may lack its extension, if one file has it', async (context)
   const folder = await temporaryFolder(context);
   const files = { 'in/a.png': 'a', 'in/a.txt': 'notes', 'in/b.png': 'b', 'in/b.jpg': 'b', 'in/c.1.png': 'c' };
   await writeFiles(folder, { ...files, 'set.csv': 'path,label\nin/a,cat\nin/b,dog\nin/c.1,cat\n' });
-  const { samples } = await readCsvList(path.join(folder, 'set.csv'), 'spec.data.source', {
-    of: pictures,
+  const { samples } = await readSampleTable(path.join(folder, 'set.csv'), 'spec.data.source', {
+    of: imageModality,
     mayMiss: true,
   });
   assert.deepEqual(
@@ -125,13 +125,17 @@ test('a listed name may lack its extension, if one file has it', async (context)
     ],
   );
   assert.deepEqual(samples.missing, ['in/b']);
-  const before = await readCsvList(path.join(folder, 'set.csv'), 'data', { of: pictures, mayMiss: true, dataRules: 3 });
+  const before = await readSampleTable(path.join(folder, 'set.csv'), 'data', {
+    of: imageModality,
+    mayMiss: true,
+    dataRules: 3,
+  });
   assert.deepEqual(before.samples.missing, ['in/a', 'in/b', 'in/c.1']);
 });
 
 test('a CSV that is missing is rejected', async (context) => {
   const folder = await temporaryFolder(context);
-  await assert.rejects(readCsvList(path.join(folder, 'no.csv'), 'spec.data.source', { of: pictures }), {
+  await assert.rejects(readSampleTable(path.join(folder, 'no.csv'), 'spec.data.source', { of: imageModality }), {
     code: 'SourceNotFound',
     message: /^spec\.data\.source: .*no\.csv cannot be read$/,
   });
@@ -148,7 +152,7 @@ test('a hundred thousand rows take a few seconds of a core at most', async (cont
 
 test('a table of videos may name time ranges, which stay together', async (context) => {
   const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
-  const { samples } = await listed(context, text, undefined, clips);
+  const { samples } = await listed(context, text, undefined, clipModality);
   assert.deepEqual(
     samples.map(({ id, group, stretch }) => [id, group, stretch]),
     [
@@ -157,8 +161,8 @@ test('a table of videos may name time ranges, which stay together', async (conte
       ['c.mp4 1-2', 'c.mp4', { start: 1, end: 2 }],
     ],
   );
-  const { samples: ofPictures } = await listed(context, 'path,label,start,end\na.png,cat,monday,friday\n');
-  assert.equal(ofPictures[0]?.stretch, undefined);
+  const { samples: ofImages } = await listed(context, 'path,label,start,end\na.png,cat,monday,friday\n');
+  assert.equal(ofImages[0]?.stretch, undefined);
 });
 
 for (const [what, text, message] of [
@@ -176,7 +180,7 @@ for (const [what, text, message] of [
   ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: the id "a.mp4 1-2" is also on line 2/],
 ] as const) {
   test(`rejected: ${what}`, async (context) => {
-    await assert.rejects(listed(context, text, undefined, clips), { code: 'DataInvalid', message });
+    await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });
   });
 }
 
@@ -194,7 +198,7 @@ for (const [what, text] of [
   ],
 ] as const) {
   test(`reads ${what}`, async (context) => {
-    const { samples } = await listed(context, text, undefined, clips);
+    const { samples } = await listed(context, text, undefined, clipModality);
     assert.deepEqual(
       samples.map(({ id, label }) => [id, label]),
       [
@@ -206,10 +210,10 @@ for (const [what, text] of [
 }
 
 test('rejects a line without a label, and one without an object', async (context) => {
-  await assert.rejects(listed(context, 'a.mp4 1\nb.mp4\n', undefined, clips), {
+  await assert.rejects(listed(context, 'a.mp4 1\nb.mp4\n', undefined, clipModality), {
     message: /set\.csv:2: found "b\.mp4"; .*label$/,
   });
-  await assert.rejects(listed(context, '{"path": "a.mp4", "label": 1}\n{"path"\n', undefined, clips), {
+  await assert.rejects(listed(context, '{"path": "a.mp4", "label": 1}\n{"path"\n', undefined, clipModality), {
     message: /set\.csv:2: found \{"path", .*not a sample \(.*\)/,
   });
 });
@@ -226,18 +230,18 @@ for (const [what, text, message] of [
   ['without paths', '[{"id": "1", "label": "cutting a fish"}]', /found columns id, label; expected a column "path"/],
 ] as const) {
   test(`rejected: an array of JSON ${what}`, async (context) => {
-    await assert.rejects(listed(context, text, undefined, clips), { code: 'DataInvalid', message });
+    await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });
   });
 }
 
 test('files and time ranges that share an id are identified by their paths, with the id as their likely group', async (context) => {
   const named = async (text: string, of: SampleFiles) =>
     (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
-  assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', pictures), [
+  assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', imageModality), [
     'in/a.png of 7',
     'b.png of 7',
   ]);
-  assert.deepEqual(await named('id,path,label,start,end\n7,a.mp4,run,0,2\n7,a.mp4,run,2,\n', clips), [
+  assert.deepEqual(await named('id,path,label,start,end\n7,a.mp4,run,0,2\n7,a.mp4,run,2,\n', clipModality), [
     'a.mp4 0-2 of 7',
     'a.mp4 2- of 7',
   ]);
@@ -247,7 +251,7 @@ test('a table with shared ids still names the rows that it cannot use', async (c
   const folder = await temporaryFolder(context);
   const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
   await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
-  const { samples } = await readCsvList(path.join(folder, 'set.csv'), 'data', { of: pictures, mayMiss: true });
+  const { samples } = await readSampleTable(path.join(folder, 'set.csv'), 'data', { of: imageModality, mayMiss: true });
   assert.deepEqual(
     [samples.groupColumn, samples.missing, samples.lacking],
     ['id', ['8'], [{ id: '9', column: 'label', line: 5 }]],
@@ -265,7 +269,7 @@ test('an entirely unlabeled table is rejected, and errors list at most twenty co
 
 test('an end without a start is rejected, and a line names the mistake in an array of JSON', async (context) => {
   await assert.rejects(
-    listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clips),
+    listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clipModality),
     /found a column "end" without "start"/,
   );
   await assert.rejects(
@@ -281,7 +285,7 @@ test('earlier data rules read a JSON array as empty, and accept only documented 
     'a.csv': 'file,class\na.png,cat',
   });
   const read = (name: string, dataRules: 2 | 3) =>
-    readCsvList(path.join(folder, name), 'data', { of: pictures, dataRules });
+    readSampleTable(path.join(folder, name), 'data', { of: imageModality, dataRules });
   await assert.rejects(read('a.jsonl', 3), /a\.jsonl:2: column "label" is empty/);
   await assert.rejects(read('a.csv', 2), /found columns file, class; expected a column "path"/);
   assert.deepEqual((await read('a.csv', 3)).samples.labels, ['cat']);
@@ -291,12 +295,12 @@ test('earlier data rules read a JSON array as empty, and accept only documented 
 async function readBeside(
   context: TestContext,
   files: Readonly<Record<string, string | Buffer>>,
-  options: Partial<CsvReading> = {},
+  options: Partial<TableReadOptions> = {},
   field = 'spec.data.source',
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  return readCsvList(path.join(folder, 'set.csv'), field, { of: pictures, ...options });
+  return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
 }
 
 test('a table of which no row can be used is read, and a row without a path is identified by its line', async (context) => {
@@ -324,7 +328,7 @@ test('multi-label tasks are suggested only for an array of labels', async (conte
 test("a video's duration is read from its path on disk, and not at all for a remote table", async (context) => {
   const list = 'path,label,time_start,time_end\na.mp4,run,1,2\n';
   const asked: string[] = [];
-  const of = { ...clips, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
+  const of = { ...clipModality, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
   await readBeside(context, { 'set.csv': list, 'A.MP4': '' }, { of });
   await readBeside(context, {}, { of, remote: { bytes: Buffer.from(list), root: 'there' } });
   assert.deepEqual(asked, ['A.MP4']);
@@ -348,7 +352,7 @@ test('a note above a table is not a header, though it has the word label', async
   const { samples } = await readBeside(
     context,
     { 'set.csv': 'Pets\nlabel,what it is\ntext|label\nHi|ham' },
-    { of: texts },
+    { of: textModality },
   );
   assert.deepEqual(
     Array.from(samples, ({ id, label }) => [id, label]),
@@ -358,8 +362,8 @@ test('a note above a table is not a header, though it has the word label', async
 
 test('rows between two quotation marks are one text under earlier rules', async (context) => {
   const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
-  assert.deepEqual((await readBeside(context, files, { of: texts })).samples.labels, ['ham', 'spam']);
-  assert.deepEqual((await readBeside(context, files, { of: texts, dataRules: 3 })).samples.labels, ['spam']);
+  assert.deepEqual((await readBeside(context, files, { of: textModality })).samples.labels, ['ham', 'spam']);
+  assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);
 });
 
 test('a line is rejected for several labels only if all are numbers, and is quoted without its whitespace', async (context) => {
@@ -368,5 +372,5 @@ test('a line is rejected for several labels only if all are numbers, and is quot
     [' run/a 60 0 ', /found "run\/a 60 0", .*folder of frames; .* a\.mp4 run/],
     ['a.mp4 1 run', /found columns a\.mp4 1 run; expected a column "path"/],
   ] as const)
-    await assert.rejects(listed(context, line, undefined, clips), { message });
+    await assert.rejects(listed(context, line, undefined, clipModality), { message });
 });

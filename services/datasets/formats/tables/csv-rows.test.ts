@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { readRows } from './csv-rows.ts';
 
 /** The header, then each row prefixed by its line. Values are separated by slashes. */
 async function read(text: string | Buffer, more: Partial<Parameters<typeof readRows>[0]> = {}): Promise<string[]> {
-  const source = { file: 'a.csv', field: 'spec.data.source', encoding: undefined, of: pictures };
+  const source = { file: 'a.csv', field: 'spec.data.source', encoding: undefined, of: imageModality };
   const { header, rows } = await readRows({ ...source, bytes: Buffer.from(text), ...more });
   return [header.join('/'), ...Array.from(rows, ({ line, values }) => `${line}: ${values.join('/')}`)];
 }

@@ -8,13 +8,13 @@ import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts'
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
-import { decodeText, type NoText } from '@thaw/common/text/decode-text.ts';
+import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows } from './json-rows.ts';
-import { type CsvRows, listedRows, type Row } from './list-rows.ts';
+import { type CsvRows, pathLabelRows, type Row } from './list-rows.ts';
 import { separatedRows } from './separated-rows.ts';
 
 interface CsvSource {
@@ -40,7 +40,7 @@ export async function readRows(source: CsvSource): Promise<CsvRows> {
       throw new ThawError('SourceNotFound', `${field}: ${file} cannot be read`, { cause });
     });
   const bytes = source.bytes ?? (await read());
-  requireList(bytes, file);
+  requireTable(bytes, file);
   if (bytes.length > constants.MAX_STRING_LENGTH) {
     const expected = `expected at most ${bytesText(constants.MAX_STRING_LENGTH)}: split it, or store samples as files`;
     throw new ThawError('DataInvalid', `${file}: the file has ${bytesText(bytes.length)}; ${expected}`);
@@ -48,9 +48,9 @@ export async function readRows(source: CsvSource): Promise<CsvRows> {
   const warnings: string[] = [];
   const warn = (warning: string) => warnings.push(`${file}: ${warning}`);
   const decoded = decodeText(bytes, encoding, { areRows: !isByEarlierRules, warn });
-  if (typeof decoded !== 'string') throw new ThawError('DataInvalid', noList(decoded, source));
+  if (typeof decoded !== 'string') throw new ThawError('DataInvalid', encodingMessage(decoded, source));
   const text = decoded.includes('\r') ? decoded.replace(/\r\n?/g, '\n') : decoded;
-  const other = /^\s*[{[]/.test(text) ? objectRows(text, source) : listedRows(text, source);
+  const other = /^\s*[{[]/.test(text) ? objectRows(text, source) : pathLabelRows(text, source);
   if (other) return { ...other, warnings };
   const { body, separator } = tableIn(text, !isByEarlierRules);
   const written = { [Symbol.iterator]: () => separatedRows(body, separator) };
@@ -58,11 +58,11 @@ export async function readRows(source: CsvSource): Promise<CsvRows> {
   const all = mayEnclose ? withEnclosedRows(written, separator) : written;
   const [header] = all;
   const hasEscapes = !isByEarlierRules && /'[=+\-@\t]/.test(body);
-  const rows = { [Symbol.iterator]: () => fittedRows(all, { file, hasEscapes, mayRepeat: isByEarlierRules }) };
+  const rows = { [Symbol.iterator]: () => dataRows(all, { file, hasEscapes, mayRepeat: isByEarlierRules }) };
   return { separator, header: header?.values ?? [], rows, warnings };
 }
 
-interface Fitting {
+interface RowOptions {
   readonly file: string;
   /** Whether a row that equals the header counts as a sample. */
   readonly mayRepeat: boolean;
@@ -71,12 +71,12 @@ interface Fitting {
 }
 
 /** Yields the data rows. Skips repeated headers, which occur in concatenated files. */
-function* fittedRows(all: Iterable<Row>, { file, mayRepeat, hasEscapes }: Fitting): Generator<Row> {
+function* dataRows(all: Iterable<Row>, { file, mayRepeat, hasEscapes }: RowOptions): Generator<Row> {
   let header: Row | null = null;
   for (const row of all) {
     if (!header) header = row;
     else if (mayRepeat || !isHeader(row, header)) {
-      const { values, line } = fitted(row, header, file);
+      const { values, line } = matchHeaderWidth(row, header, file);
       yield { values: hasEscapes ? values.map(textOfCell) : values, line };
     }
   }
@@ -87,7 +87,7 @@ function isHeader({ values }: Row, { values: header }: Row): boolean {
 }
 
 /** Throws DataInvalid for an empty file or a known binary format. */
-function requireList(bytes: Uint8Array, file: string): void {
+function requireTable(bytes: Uint8Array, file: string): void {
   const other = knownFile(bytes);
   const expected = other?.remedy ?? 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
   if (other) throw new ThawError('DataInvalid', `${file}: found ${other.what}; ${expected}`);
@@ -100,7 +100,7 @@ function requireList(bytes: Uint8Array, file: string): void {
 /** Highest byte that counts as blank: spaces, line endings and the zero bytes of UTF-16. */
 const blankMax = 0x20;
 
-function noList({ line, found }: NoText, { file, field, encoding }: CsvSource): string {
+function encodingMessage({ line, found }: DecodeFailure, { file, field, encoding }: CsvSource): string {
   const location = line === undefined ? file : `${file}:${line}`;
   const saved = 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
   if (!field.startsWith('spec.')) return `${location}: found ${found}; ${saved}`;
@@ -161,7 +161,7 @@ function namesIn(line: string, separator: string): string[] {
 }
 
 /** Requires as many values as the header has. A mismatch means a missing value or an unquoted delimiter. */
-function fitted({ values, line }: Row, { values: header }: Row, file: string): Row {
+function matchHeaderWidth({ values, line }: Row, { values: header }: Row, file: string): Row {
   const extra = values.slice(header.length);
   if (values.length >= header.length && extra.every((value) => value === ''))
     return { values: values.slice(0, header.length), line };

@@ -3,20 +3,20 @@
 /** Minimum number of distinct values for a meaningful median. */
 const valuesMin = 10;
 /** Maximum number of outliers; more than that are part of the distribution. */
-const farMax = 3;
+const outliersMax = 3;
 /** An outlier is at least this many times as far from the median as the next value. */
 const distanceMin = 10;
 /** How many times larger than the next number a code of nines must be. */
 const codeRatioMin = 2;
 
 /** Returns the distinct outliers. */
-export function farNumbers(labels: Float64Array): number[] {
+export function findOutliers(labels: Float64Array): number[] {
   const values = labels.toSorted().filter((value, i, sorted) => i === 0 || value !== sorted[i - 1]);
   if (values.length < valuesMin) return [];
-  const middle = values[values.length >> 1] as number;
-  const ends = [...values.slice(0, farMax + 1), ...values.slice(-farMax - 1)];
-  const distanceOf = (value: number): number => Math.abs(value - middle);
-  const outermost = ends.sort((a, b) => distanceOf(a) - distanceOf(b)).slice(-farMax - 1);
+  const median = values[values.length >> 1] as number;
+  const ends = [...values.slice(0, outliersMax + 1), ...values.slice(-outliersMax - 1)];
+  const distanceOf = (value: number): number => Math.abs(value - median);
+  const outermost = ends.sort((a, b) => distanceOf(a) - distanceOf(b)).slice(-outliersMax - 1);
   const first = outermost.findIndex((value, i) => {
     const next = i === 0 ? 0 : distanceOf(outermost[i - 1] as number);
     return next > 0 && distanceOf(value) >= distanceMin * next;

@@ -8,9 +8,9 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 interface Folder {
   readonly names: ReadonlySet<string>;
   /** File names by normalized key; null if the key is ambiguous. */
-  alike(): ReadonlyMap<string, string | null>;
+  byLooseName(): ReadonlyMap<string, string | null>;
   /** File names by normalized key without the extension. */
-  unended(): ReadonlyMap<string, string | null>;
+  byStem(): ReadonlyMap<string, string | null>;
 }
 
 /**
@@ -34,8 +34,8 @@ export class FilesOnDisk {
     if (folder?.names.has(name)) return file;
     if (folder) {
       const key = looseKey(name);
-      const alike = folder.alike().get(key);
-      return inFolder(above, alike === undefined ? folder.unended().get(key) : alike);
+      const alike = folder.byLooseName().get(key);
+      return inFolder(above, alike === undefined ? folder.byStem().get(key) : alike);
     }
     const found = this.find(above);
     return found === null || found === above ? null : this.find(path.join(found, name));
@@ -56,8 +56,8 @@ function listed(location: string, extensions: ReadonlySet<string>): Folder | nul
     const names = readdirSync(location);
     return {
       names: new Set(names),
-      alike: once(() => byKey(names, looseKey)),
-      unended: once(() => {
+      byLooseName: once(() => byKey(names, looseKey)),
+      byStem: once(() => {
         const ended = names.filter((name) => extensions.has(path.extname(name).toLowerCase()));
         return byKey(ended, (name) => looseKey(path.parse(name).name));
       }),
@@ -68,10 +68,10 @@ function listed(location: string, extensions: ReadonlySet<string>): Folder | nul
 }
 
 function once<Made>(make: () => Made): () => Made {
-  let made: Made | undefined;
+  let value: Made | undefined;
   return () => {
-    made ??= make();
-    return made;
+    value ??= make();
+    return value;
   };
 }
 

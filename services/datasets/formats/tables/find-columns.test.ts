@@ -2,30 +2,30 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import type { ListColumns } from './column-names.ts';
-import { type ColumnWishes, findColumns } from './list-columns.ts';
+import type { TableColumns } from './column-names.ts';
+import { type ColumnOptions, findColumns } from './list-columns.ts';
 
 const golden = goldenFile(import.meta.url);
 
 /** `table`: a header and rows, with a line end between them and a bar between their values. */
-function columnsOf(table: string, options: Partial<ColumnWishes> = {}): ListColumns {
+function columnsOf(table: string, options: Partial<ColumnOptions> = {}): TableColumns {
   const [header = [], ...rows] = table.split('\n').map((line) => line.split('|'));
   const list = { header, rows: rows.map((values, i) => ({ values, line: i + 2 })) };
-  return findColumns(list, { file: 'a.csv', field: 'spec.data.source', of: clips, ...options });
+  return findColumns(list, { file: 'a.csv', field: 'spec.data.source', of: clipModality, ...options });
 }
 
-const ofTexts = { of: texts };
-const unlabelled = { of: texts, hasLabels: false };
+const ofTexts = { of: textModality };
+const unlabeled = { of: textModality, hasLabels: false };
 const sentences = 'It is raining today|The sun has gone';
 
 const taken: readonly (readonly [
   what: string,
   table: string,
-  wishes: Partial<ColumnWishes>,
-  found: Partial<ListColumns>,
+  wishes: Partial<ColumnOptions>,
+  found: Partial<TableColumns>,
 ])[] = [
   ['the group "path" is the column of files', 'label|file', { group: 'path' }, { group: 1 }],
   ['a named split column is used', 'path|label|split|Part', { named: { split: 'PART' } }, { split: 3 }],
@@ -40,7 +40,7 @@ const taken: readonly (readonly [
   [
     'texts without labels come alone',
     `question|sentence\n${sentences}`,
-    unlabelled,
+    unlabeled,
     { path: 1, textPair: undefined, warnings: [] },
   ],
   [

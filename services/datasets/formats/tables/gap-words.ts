@@ -7,13 +7,13 @@ const errorForms = [/^#[¡¿]?\p{Lu}[\p{Lu}\d/_ ]*[!?]$/u, /^#\p{Lu}\/\p{Lu}$/u,
 const errorWords = new Set(['#NV', '#NA', '#N/A N/A', '#YOK', '#HIÁNYZIK', '#PUUTTUU', '#PUUDUB', '#NENÍ_K_DISPOZICI']);
 
 /** Unambiguous missing-value markers of pandas and database dumps. */
-const gaps = new Set(['<NA>', 'NaT', '\\N']);
+const missingMarkers = new Set(['<NA>', 'NaT', '\\N']);
 
 /**
  * Words that may mark a missing value but may also be a class: "None" (nothing found), "nan" (grandmother), "NA"
  * (Namibia).
  */
-const possibleGaps = new Set([
+const ambiguousMarkers = new Set([
   ...['nan', 'NaN', 'NAN', '-nan', 'None', 'null', 'Null', 'NULL', '(null)', 'nil', 'undefined'],
   ...['NA', 'N/A', 'n/a', 'N.A.', 'n.a.'],
 ]);
@@ -21,10 +21,10 @@ const possibleGaps = new Set([
 /** Describes an invalid value, as an apposition for a message; null if the string may be a real value. */
 export function whyNoValue(text: string): string | null {
   if (errorWords.has(text) || errorForms.some((form) => form.test(text))) return 'a spreadsheet error';
-  return gaps.has(text) ? 'a missing-value marker' : null;
+  return missingMarkers.has(text) ? 'a missing-value marker' : null;
 }
 
 /** Whether a string may mark a missing value. */
-export function isPossibleGap(text: string): boolean {
-  return possibleGaps.has(text) || whyNoValue(text) !== null;
+export function mayBeMissingValue(text: string): boolean {
+  return ambiguousMarkers.has(text) || whyNoValue(text) !== null;
 }

@@ -4,7 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { linesOf, type TextLine } from './text-lines.ts';
 
 /** Matches JSON and JSONL file names. */
-export const objectLists = /\.(jsonl?|ndjson)$/i;
+export const jsonFileNames = /\.(jsonl?|ndjson)$/i;
 
 export interface ListedObject {
   readonly object: Readonly<Record<string, unknown>>;
@@ -14,11 +14,11 @@ export interface ListedObject {
   readonly place?: string;
 }
 
-const usual = 'expected an array of objects, or one object per line, such as {"path": "a.mp4", "label": "run"}';
+const defaultRemedy = 'expected an array of objects, or one object per line, such as {"path": "a.mp4", "label": "run"}';
 const shownMax = 40;
 
 /** Yields the objects of a file. `expected` is the remedy to show in errors. Throws DataInvalid. */
-export function* objectsOf(text: string, file: string, expected = usual): Generator<ListedObject> {
+export function* objectsOf(text: string, file: string, expected = defaultRemedy): Generator<ListedObject> {
   let [last, count] = [0, 0];
   for (const { content, line } of hasObjectInLine(text) ? linesOf(text) : valuesOf(text, file)) {
     [last, count] = [line, line === last ? count + 1 : 1];
@@ -55,28 +55,28 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 /** The tokens needed to find objects: strings, brackets, line endings, and numbers or keywords. */
-const signs = /"(?:[^"\\\n]|\\.)*"|[{}[\]\n]|[^\s{}[\]",:]+/g;
+const tokens = /"(?:[^"\\\n]|\\.)*"|[{}[\]\n]|[^\s{}[\]",:]+/g;
 
 /** Yields the elements of a top-level array, or consecutive top-level values, without validating them. */
 function* valuesOf(text: string, file: string): Generator<TextLine> {
   const outside = text.trimStart().startsWith('[') ? 1 : 0;
   let [depth, line] = [0, 1];
-  let begun: { readonly at: number; readonly line: number } | null = null;
-  for (const { 0: sign, index } of text.matchAll(signs)) {
-    if (sign === '\n') {
+  let start: { readonly at: number; readonly line: number } | null = null;
+  for (const { 0: token, index } of text.matchAll(tokens)) {
+    if (token === '\n') {
       line += 1;
       continue;
     }
-    if (sign === '}' || sign === ']') depth -= 1;
-    else if (depth === outside) begun ??= { at: index, line };
-    if (sign === '{' || sign === '[') depth += 1;
-    if (depth !== outside || !begun) continue;
-    yield { content: text.slice(begun.at, index + sign.length), line: begun.line };
-    begun = null;
+    if (token === '}' || token === ']') depth -= 1;
+    else if (depth === outside) start ??= { at: index, line };
+    if (token === '{' || token === '[') depth += 1;
+    if (depth !== outside || !start) continue;
+    yield { content: text.slice(start.at, index + token.length), line: start.line };
+    start = null;
   }
   if (depth === 0) return;
   const found = 'the file is truncated: it ends inside an object or array';
-  throw new ThawError('DataInvalid', `${file}:${begun?.line ?? line}: ${found}`);
+  throw new ThawError('DataInvalid', `${file}:${start?.line ?? line}: ${found}`);
 }
 
 /** Whether the file has one object per line, and so can be split without tokenizing. */

@@ -2,28 +2,28 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import type { Listed } from '../../sample-list.ts';
-import { readCsvList } from './csv-list.ts';
+import type { SampleListing } from '../../sample-list.ts';
+import { readSampleTable } from './csv-list.ts';
 
-interface Wishes {
+interface Options {
   readonly columns?: ColumnNames;
   readonly mayLackNamed?: boolean;
   /** Duration of every file; unknown by default. */
   readonly seconds?: number;
 }
 
-async function read(context: TestContext, text: string, { seconds, ...wishes }: Wishes = {}): Promise<Listed> {
+async function read(context: TestContext, text: string, { seconds, ...wishes }: Options = {}): Promise<SampleListing> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': text });
-  const of: SampleFiles = { ...clips, secondsOf: async () => seconds ?? null };
-  return readCsvList(path.join(folder, 'list.csv'), 'spec.data.source', { of, ...wishes });
+  const of: SampleFiles = { ...clipModality, secondsOf: async () => seconds ?? null };
+  return readSampleTable(path.join(folder, 'list.csv'), 'spec.data.source', { of, ...wishes });
 }
 
-const listed = ({ samples }: Listed): unknown[] => Array.from(samples, ({ id, label }) => [id, label]);
-const timeRanges = ({ samples }: Listed): unknown[] => Array.from(samples, ({ stretch }) => stretch);
+const listed = ({ samples }: SampleListing): unknown[] => Array.from(samples, ({ id, label }) => [id, label]);
+const timeRanges = ({ samples }: SampleListing): unknown[] => Array.from(samples, ({ stretch }) => stretch);
 
 for (const header of [
   'Path,LABEL',

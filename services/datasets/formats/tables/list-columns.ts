@@ -10,18 +10,18 @@ import { nearest } from '@thaw/common/text/nearest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import {
   columnKey,
-  type ListColumns,
-  type StretchColumns,
+  type TableColumns,
+  type TimeRangeColumns,
   timeKey,
   type UsualColumn,
   usualNames,
 } from './column-names.ts';
 import type { CsvRows, Row } from './list-rows.ts';
-import { wholeRows } from './missing.ts';
-import { otherTexts, type PairPlaces, usualPair } from './text-pairs.ts';
-import { notSeconds, otherSets, setsPlace, unusedTimes } from './unused-columns.ts';
+import { completeRows } from './missing.ts';
+import { otherTexts, type PairColumns, usualPair } from './text-pairs.ts';
+import { asSplitColumn, notSeconds, unusedSplitWarnings, unusedTimeWarnings } from './unused-columns.ts';
 
-export interface ColumnWishes {
+export interface ColumnOptions {
   readonly file: string;
   /** The job field to name in errors. */
   readonly field: string;
@@ -44,10 +44,10 @@ export interface ColumnWishes {
 
 const namesShownMax = 20;
 /** A longer header cell is probably a sample instead of a column name. */
-const nameLettersMax = 60;
+const nameLengthMax = 60;
 
 /** Finds the columns of a table. Throws DataInvalid. */
-export function findColumns({ header, rows }: CsvRows, options: ColumnWishes): ListColumns {
+export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): TableColumns {
   const { file, field, group, dataRules } = options;
   const hasOwnNamesOnly = isReadBy(2, dataRules);
   const twice = header.find((name, index) => name !== '' && header.indexOf(name) !== index);
@@ -55,42 +55,43 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnWishes): L
     throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; expected unique names`);
   const list = { header, rows };
   const required = (column: 'path' | 'label'): number =>
-    namedPlace(column, header, options) ??
+    namedColumn(column, header, options) ??
     columnOf(column, header) ??
-    (hasOwnNamesOnly ? undefined : usualPlace(column, list, options)) ??
+    (hasOwnNamesOnly ? undefined : aliasedColumn(column, list, options)) ??
     refuse(column, header, options);
-  const pair = pairPlaces(list, options);
-  const sample = pair?.[0] ?? samplePlace(list, options);
-  const places = {
+  const pair = pairColumns(list, options);
+  const sample = pair?.[0] ?? inlineTextColumn(list, options);
+  const indices = {
     path: sample ?? required('path'),
     holdsSamples: sample !== undefined,
     textPair: pair?.[1],
     label: options.hasLabels === false ? undefined : required('label'),
   };
-  const whole = { header, rows: wholeRows(rows, places) };
+  const whole = { header, rows: completeRows(rows, indices) };
   // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
   const isLoose = !header.includes('path') || !header.includes('label');
   const own = (column: string): number | undefined =>
     isLoose || header.includes(column) ? columnOf(column, header) : undefined;
-  const groupPlace =
-    group === undefined ? undefined : (columnOf(group, header) ?? (group === 'path' ? places.path : undefined));
-  if (group !== undefined && groupPlace === undefined) refuse(group, header, options);
-  const split = namedPlace('split', header, options) ?? own('split') ?? setsPlace(whole, columnOf('split', header));
-  const likelyGroup = group === undefined && !hasOwnNamesOnly ? usualPlace('group', whole, options) : undefined;
-  const stretch = options.of.hasStretches ? stretchPlaces(whole, options) : undefined;
-  const isDivided = split !== undefined || field !== 'spec.data.source';
+  const groupColumn =
+    group === undefined ? undefined : (columnOf(group, header) ?? (group === 'path' ? indices.path : undefined));
+  if (group !== undefined && groupColumn === undefined) refuse(group, header, options);
+  const split =
+    namedColumn('split', header, options) ?? own('split') ?? asSplitColumn(whole, columnOf('split', header));
+  const likelyGroup = group === undefined && !hasOwnNamesOnly ? aliasedColumn('group', whole, options) : undefined;
+  const stretch = options.of.hasTimeRanges ? timeRangeColumns(whole, options) : undefined;
+  const isPresplit = split !== undefined || field !== 'spec.data.source';
   const warnings = [
-    ...(isDivided ? [] : otherSets(whole)),
-    ...(stretch || !options.of.hasStretches ? [] : unusedTimes(whole)),
-    ...(places.holdsSamples && places.label !== undefined
-      ? textWarnings(whole, { ...places, others: [own('id'), split, groupPlace, likelyGroup] }, options)
+    ...(isPresplit ? [] : unusedSplitWarnings(whole)),
+    ...(stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(whole)),
+    ...(indices.holdsSamples && indices.label !== undefined
+      ? textWarnings(whole, { ...indices, others: [own('id'), split, groupColumn, likelyGroup] }, options)
       : []),
   ];
   return {
-    ...places,
+    ...indices,
     id: own('id'),
     split,
-    group: groupPlace,
+    group: groupColumn,
     likelyGroup,
     stretch,
     warnings: hasOwnNamesOnly ? [] : warnings,
@@ -101,33 +102,34 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnWishes): L
  * Returns the columns of a text pair; undefined for single texts or files. A job that names only `text` uses single
  * texts.
  */
-function pairPlaces(list: CsvRows, options: ColumnWishes): PairPlaces | undefined {
+function pairColumns(list: CsvRows, options: ColumnOptions): PairColumns | undefined {
   const { header, rows } = list;
   const { of, hasLabels, dataRules, hasPairs = hasLabels !== false && !isReadBy(3, dataRules) } = options;
-  if (!hasPairs || of.standsInLists !== true) return undefined;
-  const [first, second] = [namedPlace('text', header, options), namedPlace('textPair', header, options)];
+  if (!hasPairs || of.canBeInline !== true) return undefined;
+  const [first, second] = [namedColumn('text', header, options), namedColumn('textPair', header, options)];
   const usual = usualPair(header);
   if (second !== undefined)
     return [
-      first ?? (usual?.[1] === second ? usual[0] : (samplePlace(list, options) ?? refuse('text', header, options))),
+      first ??
+        (usual?.[1] === second ? usual[0] : (inlineTextColumn(list, options) ?? refuse('text', header, options))),
       second,
     ];
   if (options.hasPairs) return usual ?? refuse('text_pair', header, options);
   const hasOther = columnOf('text', header) !== undefined && columnOf('text', header) !== usual?.[0];
   const areFiles =
-    namedPlace('path', header, options) !== undefined || header.some((_, index) => holdsFiles(rows, index, of));
+    namedColumn('path', header, options) !== undefined || header.some((_, index) => holdsFiles(rows, index, of));
   return first !== undefined || hasOther || areFiles ? undefined : usual;
 }
 
-interface TextPlaces extends Pick<ListColumns, 'path' | 'textPair' | 'label'> {
+interface TextColumns extends Pick<TableColumns, 'path' | 'textPair' | 'label'> {
   readonly others: readonly (number | undefined)[];
 }
 
 /** Warns about an inferred text pair, or about an ignored text column. */
 function textWarnings(
   list: CsvRows,
-  { path: first, textPair, label, others }: TextPlaces,
-  options: ColumnWishes,
+  { path: first, textPair, label, others }: TextColumns,
+  options: ColumnOptions,
 ): string[] {
   const { header } = list;
   const { field, named } = options;
@@ -148,39 +150,40 @@ function textWarnings(
 }
 
 /** Returns the column of inline texts; undefined if the table lists files. */
-function samplePlace(list: CsvRows, options: ColumnWishes): number | undefined {
+function inlineTextColumn(list: CsvRows, options: ColumnOptions): number | undefined {
   const { header, rows } = list;
   const { of } = options;
-  if (of.standsInLists !== true) return undefined;
-  const said = namedPlace('text', header, options);
-  if (said !== undefined || namedPlace('path', header, options) !== undefined) return said;
+  if (of.canBeInline !== true) return undefined;
+  const explicit = namedColumn('text', header, options);
+  if (explicit !== undefined || namedColumn('path', header, options) !== undefined) return explicit;
   const own = columnOf('text', header);
   if (own !== undefined) return own;
   if (header.some((_, index) => holdsFiles(rows, index, of))) return undefined;
-  return usualPlace('text', list, options) ?? refuse('text', header, options);
+  return aliasedColumn('text', list, options) ?? refuse('text', header, options);
 }
 
-function refuse(column: string, header: readonly string[], options: ColumnWishes): never {
+function refuse(column: string, header: readonly string[], options: ColumnOptions): never {
   const { file, field, named, of, areConversations } = options;
   const [near] = nearest(column, header);
   const hint = near ? `; the closest name is "${near}"` : '';
   const shown = header.slice(0, namesShownMax).map((name) => (/[,;]/.test(name) ? `"${name}"` : name));
   const more = header.length > namesShownMax ? ` and ${header.length - namesShownMax} more` : '';
   const isSample = (name: string): boolean =>
-    name.length > nameLettersMax || of.extensions.has(path.extname(name).toLowerCase());
+    name.length > nameLengthMax || of.extensions.has(path.extname(name).toLowerCase());
   const remark = areConversations
     ? ', which look like conversations (use task: chat)'
     : header.some(isSample)
       ? ' in the first line, which looks like a sample instead of a header'
       : '';
   const found = `found columns ${shown.join(', ')}${more}${remark}`;
-  const isOfJob = field.startsWith('spec.') && (column === 'text' || column === 'path' || column === 'label') && !near;
-  const remedy = isOfJob && named?.[column] === undefined ? `, or its name in data.columns: {${column}: NAME}` : '';
+  const isJobField =
+    field.startsWith('spec.') && (column === 'text' || column === 'path' || column === 'label') && !near;
+  const remedy = isJobField && named?.[column] === undefined ? `, or its name in data.columns: {${column}: NAME}` : '';
   throw new ThawError('DataInvalid', `${file}: ${found}; expected a column "${column}"${hint}${remedy}`);
 }
 
 /** Returns the column that the job names. Throws if it is required and missing. */
-function namedPlace(column: NamedColumn, header: readonly string[], options: ColumnWishes): number | undefined {
+function namedColumn(column: NamedColumn, header: readonly string[], options: ColumnOptions): number | undefined {
   const name = options.named?.[column];
   if (name === undefined) return undefined;
   return columnOf(name, header) ?? (options.mayLackNamed ? undefined : refuse(name, header, options));
@@ -191,15 +194,15 @@ function columnOf(column: string, header: readonly string[]): number | undefined
   const exact = header.indexOf(column);
   if (exact >= 0) return exact;
   const key = nameKey(column).toLowerCase();
-  const places = [...header.keys()].filter((index) => nameKey(header[index] as string).toLowerCase() === key);
-  return places.length === 1 ? places[0] : undefined;
+  const indices = [...header.keys()].filter((index) => nameKey(header[index] as string).toLowerCase() === key);
+  return indices.length === 1 ? indices[0] : undefined;
 }
 
 /** Returns a column with another common name. Throws if two columns match. */
-function usualPlace(
+function aliasedColumn(
   column: UsualColumn,
   { header, rows }: CsvRows,
-  { file, field, of }: Pick<ColumnWishes, 'file' | 'field' | 'of'>,
+  { file, field, of }: Pick<ColumnOptions, 'file' | 'field' | 'of'>,
   isFit: (index: number) => boolean = () => true,
 ): number | undefined {
   const keys = header.map(column === 'start' || column === 'end' ? timeKey : columnKey);
@@ -210,9 +213,9 @@ function usualPlace(
     const [index, other] = files.length === 1 ? files : all;
     if (other === undefined && index === undefined) continue;
     if (other === undefined) return index;
-    const isOfJob = field.startsWith('spec.');
+    const isJobField = field.startsWith('spec.');
     const jobField = column === 'group' ? 'spec.data.split.group' : `spec.data.columns.${column}`;
-    const remedy = isOfJob ? `set ${jobField} to choose one` : `expected one column called "${column}"`;
+    const remedy = isJobField ? `set ${jobField} to choose one` : `expected one column called "${column}"`;
     const found = `found the columns "${header[index as number]}" and "${header[other]}", either of which may be the ${column}`;
     throw new ThawError('DataInvalid', `${file}: ${found}; ${remedy}`);
   }
@@ -225,17 +228,17 @@ function holdsFiles(rows: Iterable<Row>, index: number, { extensions }: SampleFi
 }
 
 /** Returns the time range columns. Without them, each file is one sample. */
-function stretchPlaces(list: CsvRows, options: ColumnWishes): StretchColumns | undefined {
+function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColumns | undefined {
   const { header } = list;
   const { file, dataRules } = options;
-  const sure = (['start', 'end'] as const).map(
-    (column) => namedPlace(column, header, options) ?? columnOf(column, header),
+  const explicit = (['start', 'end'] as const).map(
+    (column) => namedColumn(column, header, options) ?? columnOf(column, header),
   );
-  const isCertain = sure.some((index) => index !== undefined);
-  const isOfSeconds = (index: number): boolean => isCertain || notSeconds(list, index) === undefined;
+  const isCertain = explicit.some((index) => index !== undefined);
+  const isInSeconds = (index: number): boolean => isCertain || notSeconds(list, index) === undefined;
   const usual = (column: 'start' | 'end'): number | undefined =>
-    isReadBy(2, dataRules) ? undefined : usualPlace(column, list, options, isOfSeconds);
-  const [start, end] = [sure[0] ?? usual('start'), sure[1] ?? usual('end')];
+    isReadBy(2, dataRules) ? undefined : aliasedColumn(column, list, options, isInSeconds);
+  const [start, end] = [explicit[0] ?? usual('start'), explicit[1] ?? usual('end')];
   if (start !== undefined && end !== undefined) return { start, end, isCertain };
   if (isCertain) {
     const [found, lacking] = start === undefined ? [end, 'start'] : [start, 'end'];

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { columnKey, timeKey } from './column-names.ts';
-import { farNumbers } from './far-numbers.ts';
+import { findOutliers } from './far-numbers.ts';
 import { FilesOnDisk } from './files-on-disk.ts';
-import { isPossibleGap, whyNoValue } from './gap-words.ts';
+import { mayBeMissingValue, whyNoValue } from './gap-words.ts';
 import { misplacedWarnings, missingWarnings, requireFewMissing } from './missing.ts';
-import { areStretches, secondsFrom, stretchFrom } from './stretch-times.ts';
+import { areRangesInFiles, parseTimeRange, secondsFrom } from './stretch-times.ts';
 import { linesOf } from './text-lines.ts';
-import { writtenNumber } from './written-number.ts';
+import { parseNumber } from './written-number.ts';
 
 test('column names ignore case, spaces, punctuation and time units', () => {
   assert.deepEqual(['File Name', 'file_name', 'FILE-NAME'].map(columnKey), ['filename', 'filename', 'filename']);
@@ -41,12 +41,12 @@ test('spreadsheet errors are invalid, and ambiguous missing-value words are allo
   }
   assert.equal(whyNoValue('<NA>'), 'a missing-value marker');
   for (const text of ['nan', 'None', 'NULL', 'N/A'])
-    assert.deepEqual([whyNoValue(text), isPossibleGap(text)], [null, true]);
-  for (const text of ['#1', '##', 'cat', 'none', 'Err:5', '']) assert.equal(isPossibleGap(text), false, text);
+    assert.deepEqual([whyNoValue(text), mayBeMissingValue(text)], [null, true]);
+  for (const text of ['#1', '##', 'cat', 'none', 'Err:5', '']) assert.equal(mayBeMissingValue(text), false, text);
   for (const text of '#NA #YOK #HIÁNYZIK #PUUTTUU #PUUDUB #NENÍ_K_DISPOZICI'.split(' '))
     assert.ok(whyNoValue(text), text);
   for (const text of 'NAN -nan Null (null) nil undefined n/a N.A. n.a.'.split(' '))
-    assert.ok(isPossibleGap(text), text);
+    assert.ok(mayBeMissingValue(text), text);
 });
 
 test('missing samples are skipped up to the allowed fraction', () => {
@@ -87,7 +87,7 @@ test('times are seconds, or hours, minutes and seconds', () => {
   ] as const) {
     assert.equal(secondsFrom(text), seconds, text);
   }
-  assert.deepEqual([stretchFrom('0', '1'), stretchFrom('3', '')], [{ start: 0, end: 1 }, { start: 3 }]);
+  assert.deepEqual([parseTimeRange('0', '1'), parseTimeRange('3', '')], [{ start: 0, end: 1 }, { start: 3 }]);
   for (const [start, end] of [
     ['1', '1'],
     ['2', '1'],
@@ -96,14 +96,14 @@ test('times are seconds, or hours, minutes and seconds', () => {
     ['0', '4000000'],
     ['x', ''],
   ] as const) {
-    assert.equal(stretchFrom(start, end), null, `${start} to ${end}`);
+    assert.equal(parseTimeRange(start, end), null, `${start} to ${end}`);
   }
 });
 
 test('a file that ends before the middle of its time range was cut out of a longer one', async () => {
   const columns = { path: 0, stretch: { start: 1, end: 2, isCertain: false } } as never;
   const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
-    areStretches(
+    areRangesInFiles(
       rows.map((values, i) => ({ values, line: i + 2 })),
       columns,
       async () => seconds,
@@ -141,25 +141,25 @@ test('a number is read in each notation that allows it', () => {
     ['50%', 50, 50, '%'],
     ['1e3', 1000, 1000, ''],
   ] as const) {
-    assert.deepEqual(writtenNumber(text), { english, european, unit }, text);
+    assert.deepEqual(parseNumber(text), { english, european, unit }, text);
   }
-  for (const unit of ['kr', 'kr.', 'Kč', 'Ft', 'Fr.', 'US$']) assert.equal(writtenNumber(`5 ${unit}`)?.unit, unit);
-  for (const text of ['', ' ', 'many', '1,2,3', '1 2', '12 kg']) assert.equal(writtenNumber(text), null, text);
+  for (const unit of ['kr', 'kr.', 'Kč', 'Ft', 'Fr.', 'US$']) assert.equal(parseNumber(`5 ${unit}`)?.unit, unit);
+  for (const text of ['', ' ', 'many', '1,2,3', '1 2', '12 kg']) assert.equal(parseNumber(text), null, text);
 });
 
 test('an outlier is ten times as far from the median as the next value', () => {
   const near = Array.from({ length: 11 }, (_, i) => 100 + i);
-  const far = (...others: readonly number[]) => farNumbers(Float64Array.from([...near, ...others]));
+  const far = (...others: readonly number[]) => findOutliers(Float64Array.from([...near, ...others]));
   // The median is 105 or 106, and the others are within 6 of it.
   assert.deepEqual([far(150), far(170)], [[], [170]]);
   assert.deepEqual(far(100_000, 200_000, 300_000), [100_000, 200_000, 300_000]);
   assert.deepEqual(far(100_000, 200_000, 300_000, 400_000), []);
-  assert.deepEqual(farNumbers(Float64Array.of(1, 2, 3, 4, 5, 6, 7, 8, 1e6)), []);
+  assert.deepEqual(findOutliers(Float64Array.of(1, 2, 3, 4, 5, 6, 7, 8, 1e6)), []);
 });
 
 test('outliers are found on both sides, and reported once each', () => {
   const far = (...others: readonly number[]) =>
-    farNumbers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 100 + i), ...others));
+    findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 100 + i), ...others));
   assert.deepEqual(far(-1e5, -2e5, -3e5), [-1e5, -2e5, -3e5]);
   assert.deepEqual(far(170, 170, 170, 170, 170), [170]);
   assert.deepEqual(far(156), [], 'the middle is 106, and 100 is 6 away from it');
@@ -168,7 +168,7 @@ test('outliers are found on both sides, and reported once each', () => {
 
 test('nines are a missing-value code above twice the next value, and -1 if nothing else is negative', () => {
   const far = (...others: readonly number[]) =>
-    farNumbers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
+    findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
   assert.deepEqual([far(9999), far(-1), far(9999, -99)], [[9999], [-1], [9999, -99]]);
   assert.deepEqual([far(9998), far(5000, 9999), far(4999.5, 9999), far(-2), far(-9, -1)], [[], [], [], [], []]);
 });
@@ -177,6 +177,6 @@ test('eight evenly spaced files are probed for their duration, and invalid times
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
   const columns = { path: 2, stretch: { start: 0, end: 1, isCertain: false } } as never;
-  assert.equal(await areStretches(rows, columns, async (file) => asked.push(file)), null);
+  assert.equal(await areRangesInFiles(rows, columns, async (file) => asked.push(file)), null);
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });

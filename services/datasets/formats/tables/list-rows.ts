@@ -38,14 +38,14 @@ interface ListSource {
 }
 
 /** Returns the rows of a `PATH LABEL` file; null if the file has a header. Iterating the rows can throw DataInvalid. */
-export function listedRows(text: string, source: ListSource): CsvRows | null {
+export function pathLabelRows(text: string, source: ListSource): CsvRows | null {
   const [first = ''] = text.trimStart().split('\n', 1);
-  const [location = ''] = labelled(first) ?? [];
+  const [location = ''] = splitPathAndLabel(first) ?? [];
   if (!source.of.extensions.has(path.extname(location).toLowerCase())) {
     refuseOther(first, source);
     return null;
   }
-  return { header: ['path', 'label'], rows: { [Symbol.iterator]: () => labelledRows(text, source.file) } };
+  return { header: ['path', 'label'], rows: { [Symbol.iterator]: () => labeledRows(text, source.file) } };
 }
 
 /** Rejects formats of other frameworks that resemble `PATH LABEL`. Throws DataInvalid. */
@@ -54,25 +54,25 @@ function refuseOther(first: string, { file, of }: ListSource): void {
   const isFile = (word: string): boolean => of.extensions.has(path.extname(word).toLowerCase());
   const index = words.findIndex(isFile);
   const labels = words.slice(index + 1);
-  const expected = `expected a path and one label in each line, such as a.${of.hasStretches ? 'mp4' : 'png'} run`;
+  const expected = `expected a path and one label in each line, such as a.${of.hasTimeRanges ? 'mp4' : 'png'} run`;
   const refuse = (found: string): never => {
     throw new ThawError('DataInvalid', `${file}:1: found "${first.trim()}", ${found}`);
   };
   if (index >= 0 && labels.length > 1 && labels.every((word) => /^\d+$/.test(word)))
     refuse(`a path with ${labels.length} labels; ${expected}`);
-  if (of.hasStretches && /^[^,;\t|]*[^\d\s,;\t|][^,;\t|]*(\s+\d+){2,3}$/.test(first.trim()))
+  if (of.hasTimeRanges && /^[^,;\t|]*[^\d\s,;\t|][^,;\t|]*(\s+\d+){2,3}$/.test(first.trim()))
     refuse(`which looks like a folder of frames; ${expected}; convert frame folders to videos with ffmpeg`);
 }
 
 /** Splits a line into path and label at the last separator. Paths may contain spaces and commas, but labels may not. */
-function labelled(line: string): readonly [location: string, label: string] | null {
+function splitPathAndLabel(line: string): readonly [location: string, label: string] | null {
   const [, location, label] = /^\s*(.*\S)(?:\s+|\s*[,;]\s*)([^\s,;]+)\s*$/.exec(line) ?? [];
   return location === undefined || label === undefined ? null : [location.replace(/[,;]$/, ''), label];
 }
 
-function* labelledRows(text: string, file: string): Generator<Row> {
+function* labeledRows(text: string, file: string): Generator<Row> {
   for (const { content, line } of linesOf(text)) {
-    const values = labelled(content);
+    const values = splitPathAndLabel(content);
     if (!values) throw new ThawError('DataInvalid', `${file}:${line}: found "${content}"; expected a path and a label`);
     yield { values, line };
   }

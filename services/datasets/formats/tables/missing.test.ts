@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  allowing,
-  isNothing,
-  lackText,
+  completeRows,
+  incompleteRowText,
+  isBlankRow,
+  maxBadSamplesSetting,
   misplacedWarnings,
   missingText,
   missingWarnings,
-  requireNoGaps,
-  wholeRows,
+  requireCompleteRows,
 } from './missing.ts';
 
 const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
@@ -18,7 +18,7 @@ test('an empty row is ignored, except as a text in an unlabeled table', () => {
   const row = { values: ['\u00A0', ' ', ''], line: 2 };
   const kinds = [{}, { label: undefined }, { holdsSamples: true }, { label: undefined, holdsSamples: true }];
   assert.deepEqual(
-    kinds.map((kind) => isNothing(row, { ...columns, ...kind })),
+    kinds.map((kind) => isBlankRow(row, { ...columns, ...kind })),
     [true, true, true, false],
   );
 });
@@ -30,7 +30,7 @@ test('complete rows have a sample and a label', () => {
     ['', 'x'],
   ].map((values, line) => ({ values, line }));
   const unanswered = { values: ['c', ''], line: 3, structures: new Map([[1, []]]) };
-  assert.deepEqual([...wholeRows([...rows, unanswered], columns)], [rows[0]]);
+  assert.deepEqual([...completeRows([...rows, unanswered], columns)], [rows[0]]);
 });
 
 test('skipped samples are counted by kind, and a missing value is reported with its details', () => {
@@ -39,21 +39,21 @@ test('skipped samples are counted by kind, and a missing value is reported with 
     /^3 of 10 .*1 is missing \(a\), .*2 lack .*\(r2 .*"label" in line 2, r3 .*"label" in line 3\)$/,
   );
   assert.match(missingText({ length: 7, missing: [], lacking: [gap(2)] }), /cannot be used: 1 lacks a value/);
-  assert.equal(lackText({ id: 'a', column: 'cls', why: 'which tars need' }), 'has no "cls", which tars need');
-  assert.throws(() => requireNoGaps({ lacking: [gap(2)] }, 'a.csv'), {
+  assert.equal(incompleteRowText({ id: 'a', column: 'cls', why: 'which tars need' }), 'has no "cls", which tars need');
+  assert.throws(() => requireCompleteRows({ lacking: [gap(2)] }, 'a.csv'), {
     message: /^a\.csv:2: column "label" is empty; \D*$/,
   });
 });
 
 test('the suggested limit has two digits, and is never below the actual fraction', () => {
   assert.deepEqual(
-    [0.07, 1 / 3, 0.999].map(allowing),
+    [0.07, 1 / 3, 0.999].map(maxBadSamplesSetting),
     ['0.07', '0.34', '1'].map((limit) => `data.maxBadSamples=${limit}`),
   );
 });
 
 test('misaligned labels count against all of their kind, whether or not the sample stays', () => {
-  const samples = { length: 8, momentCount: 40, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
+  const samples = { length: 8, segmentCount: 40, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
   for (const [labels, found, limit] of [
     ['entities', '2 of 10 texts have an entity .*: a is off, b is off', 0.2],
     ['answers', '2 of 8 questions have an answer .*: a is off, b is off', 0.25],

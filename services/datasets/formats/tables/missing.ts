@@ -6,8 +6,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import type { LackingRow, SampleList } from '../../sample-list.ts';
-import type { ListColumns } from './column-names.ts';
+import type { IncompleteRow, SampleList } from '../../sample-list.ts';
+import type { TableColumns } from './column-names.ts';
 import type { Row } from './list-rows.ts';
 
 const namedMax = 3;
@@ -17,14 +17,14 @@ interface Limit {
   readonly missingMax?: number | undefined;
 }
 
-type LeftOut = Pick<SampleList, 'length' | 'missing' | 'lacking'>;
-type SampleColumns = Pick<ListColumns, 'path' | 'label' | 'holdsSamples'>;
+type SkippedSamples = Pick<SampleList, 'length' | 'missing' | 'lacking'>;
+type SampleColumns = Pick<TableColumns, 'path' | 'label' | 'holdsSamples'>;
 
 /**
  * Whether a row has neither a file nor a label. Spreadsheets save such rows below a table if another column is longer,
  * and users put headings and notes in them.
  */
-export function isNothing(row: Row, { path, label, holdsSamples }: ListColumns): boolean {
+export function isBlankRow(row: Row, { path, label, holdsSamples }: TableColumns): boolean {
   return isEmpty(row, path) && (label === undefined ? !holdsSamples : isEmpty(row, label));
 }
 
@@ -32,23 +32,23 @@ export function isNothing(row: Row, { path, label, holdsSamples }: ListColumns):
  * Returns the first required column that is empty in this row; undefined for a complete row. A row cannot fall back to
  * a default that the other rows do not use. An empty text is reported later as a bad sample, like an empty file.
  */
-export function lackingColumn(row: Row, columns: SampleColumns & Partial<ListColumns>): number | undefined {
+export function lackingColumn(row: Row, columns: SampleColumns & Partial<TableColumns>): number | undefined {
   const { path, label, id, split, group, stretch, holdsSamples } = columns;
   const needed = [holdsSamples ? undefined : path, label, id, split, group, stretch?.start];
   return needed.find((index) => index !== undefined && isEmpty(row, index));
 }
 
 /** Whether a row is not labeled yet, for which annotation tools write an empty array. */
-export function isUnlabelled({ structures }: Row, { label }: Pick<ListColumns, 'label'>): boolean {
+export function isUnlabeled({ structures }: Row, { label }: Pick<TableColumns, 'label'>): boolean {
   const found = label === undefined ? undefined : structures?.get(label);
   return Array.isArray(found) && found.length === 0;
 }
 
 /** Returns the rows with a sample and a label. Skipped rows must not influence column detection. */
-export function wholeRows(rows: Iterable<Row>, { path, label, holdsSamples }: SampleColumns): Iterable<Row> {
+export function completeRows(rows: Iterable<Row>, { path, label, holdsSamples }: SampleColumns): Iterable<Row> {
   const columns = { path, label, holdsSamples };
   const whole = function* (): Generator<Row> {
-    for (const row of rows) if (lackingColumn(row, columns) === undefined && !isUnlabelled(row, columns)) yield row;
+    for (const row of rows) if (lackingColumn(row, columns) === undefined && !isUnlabeled(row, columns)) yield row;
   };
   return { [Symbol.iterator]: whole };
 }
@@ -64,7 +64,7 @@ function isBlank(value = ''): boolean {
 }
 
 /** Rejects incomplete rows, for callers that may not skip any. Throws DataInvalid. */
-export function requireNoGaps({ lacking }: Pick<SampleList, 'lacking'>, file: string): void {
+export function requireCompleteRows({ lacking }: Pick<SampleList, 'lacking'>, file: string): void {
   const [first, ...others] = lacking;
   if (!first) return;
   const lines = others.length > 0 ? ` (also empty in line ${firstOf(others.map(({ line }) => String(line)))})` : '';
@@ -75,36 +75,36 @@ export function requireNoGaps({ lacking }: Pick<SampleList, 'lacking'>, file: st
 /**
  * Checks the total of missing files and incomplete rows against the job's limit. Throws SourceNotFound or DataInvalid.
  */
-export function requireFewMissing(samples: LeftOut, { missingMax = 0 }: Limit): void {
+export function requireFewMissing(samples: SkippedSamples, { missingMax = 0 }: Limit): void {
   const left = samples.missing.length + samples.lacking.length;
   const all = samples.length + left;
   if (left <= badSamplesAllowed(missingMax, all)) return;
   const code = samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid';
-  throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${atMost(missingMax, left / all)}`);
+  throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${limitText(missingMax, left / all)}`);
 }
 
 /** Warnings about missing files and rows that lack a value. */
-export function missingWarnings(samples: LeftOut): string[] {
+export function missingWarnings(samples: SkippedSamples): string[] {
   const left = samples.missing.length + samples.lacking.length;
   return left === 0 ? [] : [`${missingText(samples)}; skipping ${left === 1 ? 'it' : 'them'}`];
 }
 
 /** Describes an incomplete row, as a predicate to follow its id. */
-export function lackText({ column, line, why }: LackingRow): string {
+export function incompleteRowText({ column, line, why }: IncompleteRow): string {
   return `has no "${column}"${line === undefined ? '' : ` in line ${line}`}${why === undefined ? '' : `, ${why}`}`;
 }
 
 /** Returns the `--set` argument that allows this fraction of bad samples. */
-export function allowing(part: number): string {
+export function maxBadSamplesSetting(fraction: number): string {
   // Round up to two significant digits, so that the limit is never below the fraction.
-  const digit = 10 ** (Math.floor(Math.log10(part)) - 1);
-  const limit = Math.min(1, Number((Math.ceil(part / digit - 1e-9) * digit).toPrecision(2)));
+  const digit = 10 ** (Math.floor(Math.log10(fraction)) - 1);
+  const limit = Math.min(1, Number((Math.ceil(fraction / digit - 1e-9) * digit).toPrecision(2)));
   return `data.maxBadSamples=${limit}`;
 }
 
-function atMost(part: number, found: number): string {
-  const limit = `data.maxBadSamples allows at most ${allowedText(part)}`;
-  return `${limit}; skip them with \`--set ${allowing(found)}\`, or list them with \`thaw data check\``;
+function limitText(fraction: number, found: number): string {
+  const limit = `data.maxBadSamples allows at most ${allowedText(fraction)}`;
+  return `${limit}; skip them with \`--set ${maxBadSamplesSetting(found)}\`, or list them with \`thaw data check\``;
 }
 
 /** Message parts per label type: the noun after "3 of 40", the problem, and the items that are skipped. */
@@ -120,10 +120,10 @@ const misplacedWords = {
  * if there are more than the job allows.
  */
 export function misplacedWarnings(
-  samples: Pick<SampleList, 'length' | 'misplaced'> & Partial<Pick<SampleList, 'momentCount'>>,
+  samples: Pick<SampleList, 'length' | 'misplaced'> & Partial<Pick<SampleList, 'segmentCount'>>,
   { missingMax = 0, labels }: Limit & { readonly labels?: Objective['labels'] | undefined },
 ): string[] {
-  const { length, misplaced, momentCount = 0 } = samples;
+  const { length, misplaced, segmentCount = 0 } = samples;
   if (misplaced.length === 0) return [];
   const kind = labels === 'entities' || labels === 'moments' || labels === 'replies' ? labels : 'answers';
   const [noun, what, left] = misplacedWords[kind];
@@ -131,7 +131,7 @@ export function misplacedWarnings(
   const all = {
     entities: length + misplaced.length,
     replies: length + misplaced.length,
-    moments: momentCount,
+    moments: segmentCount,
     answers: Math.max(length, misplaced.length),
   };
   const named = firstOf(misplaced.map(({ id, reason }) => (kind === 'replies' ? id : `${id} ${reason}`)));
@@ -139,17 +139,17 @@ export function misplacedWarnings(
   const found = `${misplaced.length} of ${plural(all[kind], noun)} ${wrong}`;
   if (misplaced.length <= badSamplesAllowed(missingMax, all[kind]))
     return [`${found}; skipping these ${left}: ${named}`];
-  const part = misplaced.length / all[kind];
-  throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${atMost(missingMax, part)}`);
+  const fraction = misplaced.length / all[kind];
+  throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${limitText(missingMax, fraction)}`);
 }
 
 /** Returns a clause that counts the unusable samples and names the first few. */
-export function missingText({ length, missing, lacking }: LeftOut): string {
+export function missingText({ length, missing, lacking }: SkippedSamples): string {
   const left = missing.length + lacking.length;
   const are = missing.length === 1 ? 'is' : 'are';
   const absent = missing.length === 0 ? [] : [`${missing.length} ${are} missing (${firstOf(missing)})`];
   const have = lacking.length === 1 ? 'lacks' : 'lack';
-  const rows = lacking.map((row) => `${row.id} ${lackText(row)}`);
+  const rows = lacking.map((row) => `${row.id} ${incompleteRowText(row)}`);
   const gaps = lacking.length === 0 ? [] : [`${lacking.length} ${have} a value (${firstOf(rows)})`];
   return `${left} of ${length + left} listed samples cannot be used: ${[...absent, ...gaps].join(', and ')}`;
 }

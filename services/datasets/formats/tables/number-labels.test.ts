@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelColumn } from '../../sample-list.ts';
-import { numberByItself, readNumbers } from './number-labels.ts';
+import { parsePlainNumber, readNumbers } from './number-labels.ts';
 
 function column(labels: readonly string[], separator?: string): LabelColumn {
-  return { labels, separator, placeOf: (label) => `list.csv:${labels.indexOf(label) + 2}` };
+  return { labels, separator, locationOf: (label) => `list.csv:${labels.indexOf(label) + 2}` };
 }
 
 const prices = ['90', '450', '720', '990'];
@@ -115,9 +115,9 @@ test('the ends of a long tail, and of both signs, are not outliers', () => {
 });
 
 test('a label by itself has a decimal point, and is a finite number', () => {
-  assert.deepEqual(['1.250', ' -3e2 '].map(numberByItself), [1.25, -300]);
+  assert.deepEqual(['1.250', ' -3e2 '].map(parsePlainNumber), [1.25, -300]);
   for (const label of [' ', '1,5', 'Infinity'])
-    assert.throws(() => numberByItself(label), {
+    assert.throws(() => parsePlainNumber(label), {
       code: 'DataInvalid',
       message: `found the label "${label}"; expected a number`,
     });
@@ -128,7 +128,7 @@ test('a dot and a comma that could both be either are rejected', () => {
 });
 
 test('the other labels and the delimiter decide whether three digits are thousands, and whether to warn', () => {
-  for (const [labels, separator, last, isSaid] of [
+  for (const [labels, separator, last, isReported] of [
     ['1,250 2,375', ';', 2.375, false],
     ['1,250 2,375', ',', 2375, false],
     ['5 1,250', ',', 1250, true],
@@ -143,6 +143,6 @@ test('the other labels and the delimiter decide whether three digits are thousan
   ] as const) {
     const all = labels.split(' ');
     const { numberOf, warnings } = readNumbers(column(all, separator), 'x');
-    assert.deepEqual([numberOf(all.at(-1) ?? ''), warnings.length > 0], [last, isSaid], labels);
+    assert.deepEqual([numberOf(all.at(-1) ?? ''), warnings.length > 0], [last, isReported], labels);
   }
 });

@@ -3,10 +3,10 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelColumn } from '../../sample-list.ts';
-import { farNumbers } from './far-numbers.ts';
-import { isPossibleGap, whyNoValue } from './gap-words.ts';
-import { notationOf, surveyed, type TwoReadings } from './number-notation.ts';
-import { type Notation, type WrittenNumber, writtenNumber } from './written-number.ts';
+import { findOutliers } from './far-numbers.ts';
+import { mayBeMissingValue, whyNoValue } from './gap-words.ts';
+import { type AmbiguousLabel, notationOf, surveyLabels } from './number-notation.ts';
+import { type Notation, type ParsedNumber, parseNumber } from './written-number.ts';
 
 export interface NumberLabels {
   readonly numberOf: (label: string) => number;
@@ -21,21 +21,24 @@ export interface NumberLabels {
 export function readNumbers(column: LabelColumn, field: string): NumberLabels {
   const { labels, separator } = column;
   const refuse = (label: string, problem: string): never => {
-    throw new ThawError('DataInvalid', `${field}: ${column.placeOf(label)}: found the label "${label}"${problem}`);
+    throw new ThawError('DataInvalid', `${field}: ${column.locationOf(label)}: found the label "${label}"${problem}`);
   };
-  const survey = surveyed(labels);
-  if (survey.wrong !== undefined) refuse(survey.wrong, noNumber(survey.wrong));
+  const survey = surveyLabels(labels);
+  if (survey.wrong !== undefined) refuse(survey.wrong, notANumberText(survey.wrong));
   requireOneUnit(survey.units, refuse);
   const { notation, doubt, ...found } = notationOf(survey, separator);
   if (notation === null)
-    return refuse(doubt.label, twoReadings(doubt, 'evidence' in found ? found.evidence : undefined));
-  const numberOf = (label: string): number => valueIn(notation, writtenNumber(label));
-  const warnings = doubt ? [`${column.placeOf(doubt.label)}: ${readAs(doubt, notation)}`] : [];
-  return { numberOf, warnings: [...warnings, ...percentWarnings(labels, numberOf), ...farWarnings(column, numberOf)] };
+    return refuse(doubt.label, ambiguityText(doubt, 'evidence' in found ? found.evidence : undefined));
+  const numberOf = (label: string): number => valueIn(notation, parseNumber(label));
+  const warnings = doubt ? [`${column.locationOf(doubt.label)}: ${readAs(doubt, notation)}`] : [];
+  return {
+    numberOf,
+    warnings: [...warnings, ...percentWarnings(labels, numberOf), ...outlierWarnings(column, numberOf)],
+  };
 }
 
 /** Legacy data rules: parses each label independently, with a decimal point. */
-export function numberByItself(label: string): number {
+export function parsePlainNumber(label: string): number {
   const value = label.trim() === '' ? Number.NaN : Number(label);
   if (Number.isFinite(value)) return value;
   throw new ThawError('DataInvalid', `found the label "${label}"; expected a number`);
@@ -44,24 +47,24 @@ export function numberByItself(label: string): number {
 /**
  * Returns a label's value. A label that is valid in only one notation uses that one, whatever the column's notation.
  */
-function valueIn(notation: Notation, written: WrittenNumber | null): number {
+function valueIn(notation: Notation, written: ParsedNumber | null): number {
   const { english = null, european = null } = written ?? {};
   return (notation === 'english' ? (english ?? european) : (european ?? english)) ?? Number.NaN;
 }
 
-function noNumber(label: string): string {
-  if (!isPossibleGap(label)) return '; expected a number';
+function notANumberText(label: string): string {
+  if (!mayBeMissingValue(label)) return '; expected a number';
   const why = whyNoValue(label) ?? 'a missing value';
   return `, ${why}; expected a number in every row: fix or delete the row`;
 }
 
-function twoReadings({ label, english, european }: TwoReadings, evidence: readonly string[] = []): string {
+function ambiguityText({ label, english, european }: AmbiguousLabel, evidence: readonly string[] = []): string {
   const others = evidence.length > 0 ? `, in a column with "${evidence.join('" and "')}"` : '';
   const [less, more] = [english, european].sort((a, b) => Math.abs(a) - Math.abs(b));
   return `, which could be ${less} or ${more}${others}; write ${more} without a separator, or ${less} as "${asDecimal(label)}"`;
 }
 
-function readAs({ label, ...readings }: TwoReadings, notation: Notation): string {
+function readAs({ label, ...readings }: AmbiguousLabel, notation: Notation): string {
   const other = readings[notation === 'english' ? 'european' : 'english'];
   const isThousand = Math.abs(readings[notation]) > Math.abs(other);
   const remedy = isThousand ? `write "${asDecimal(label)}"` : 'write it without a separator';
@@ -88,16 +91,16 @@ function requireOneUnit(units: ReadonlyMap<string, string>, refuse: Refuse): voi
 }
 
 function percentWarnings([label = '']: readonly string[], numberOf: (label: string) => number): string[] {
-  if (writtenNumber(label)?.unit !== '%') return [];
+  if (parseNumber(label)?.unit !== '%') return [];
   return [`percent labels are not divided by 100: "${label}" is read as ${numberOf(label)}`];
 }
 
-function farWarnings(column: LabelColumn, numberOf: (label: string) => number): string[] {
-  const far = farNumbers(Float64Array.from(column.labels, numberOf));
+function outlierWarnings(column: LabelColumn, numberOf: (label: string) => number): string[] {
+  const far = findOutliers(Float64Array.from(column.labels, numberOf));
   if (far.length === 0) return [];
   const named = far.map((value) => {
     const label = column.labels.find((one) => numberOf(one) === value) as string;
-    return `${label} (${column.placeOf(label)})`;
+    return `${label} (${column.locationOf(label)})`;
   });
   return [
     `${named.join(', ')}: outlier among the labels, but used for training; if it marks a missing value, delete the row`,

@@ -1,10 +1,10 @@
 // Infers the decimal notation of a label column. "1.080" alone could be 1080 or 1.08, but other labels disambiguate it:
 // 3,5 or 1.250.000 are valid in only one notation, and prices up to 990 suggest 1080 rather than 1.08.
 
-import { type Notation, writtenNumber } from './written-number.ts';
+import { type Notation, parseNumber } from './written-number.ts';
 
 /** A label that is a different number in each notation. */
-export interface TwoReadings {
+export interface AmbiguousLabel {
   readonly label: string;
   readonly english: number;
   readonly european: number;
@@ -12,8 +12,8 @@ export interface TwoReadings {
 
 export type ColumnNotation =
   /** `doubt` is the first ambiguous label, for the user to verify. */
-  | { readonly notation: Notation; readonly doubt?: TwoReadings }
-  | { readonly notation: null; readonly doubt: TwoReadings; readonly evidence?: readonly string[] };
+  | { readonly notation: Notation; readonly doubt?: AmbiguousLabel }
+  | { readonly notation: null; readonly doubt: AmbiguousLabel; readonly evidence?: readonly string[] };
 
 /** Statistics of a label column. */
 export interface NumberColumn {
@@ -21,20 +21,20 @@ export interface NumberColumn {
   readonly wrong: string | undefined;
   /** The first label with each unit. */
   readonly units: ReadonlyMap<string, string>;
-  readonly ambiguous: readonly TwoReadings[];
+  readonly ambiguous: readonly AmbiguousLabel[];
   /** Absolute values of the labels that are equal in both notations. */
   readonly integers: readonly number[];
   /** For each notation, the first label that is valid only in that notation. */
   readonly evidence: { readonly [notation in Notation]?: string };
 }
 
-export function surveyed(labels: readonly string[]): NumberColumn {
-  const ambiguous: TwoReadings[] = [];
+export function surveyLabels(labels: readonly string[]): NumberColumn {
+  const ambiguous: AmbiguousLabel[] = [];
   const integers: number[] = [];
   const units = new Map<string, string>();
   const evidence: { -readonly [notation in Notation]?: string } = {};
   for (const label of labels) {
-    const written = writtenNumber(label);
+    const written = parseNumber(label);
     if (!written) return { wrong: label, units, ambiguous, integers, evidence };
     const { english, european, unit } = written;
     if (!units.has(unit)) units.set(unit, label);
@@ -57,11 +57,11 @@ export function notationOf(
   }
   if (evidence.european !== undefined) return { notation: 'european' };
   if (evidence.english !== undefined || !doubt) return { notation: 'english' };
-  return likely(ambiguous, { doubt, integers, separator });
+  return likelyNotation(ambiguous, { doubt, integers, separator });
 }
 
-interface Around {
-  readonly doubt: TwoReadings;
+interface NotationHints {
+  readonly doubt: AmbiguousLabel;
   readonly integers: readonly number[];
   readonly separator: string | undefined;
 }
@@ -70,22 +70,25 @@ interface Around {
  * Returns the most likely notation if no label decides it. A dot is a decimal point unless the column suggests
  * otherwise.
  */
-function likely(ambiguous: readonly TwoReadings[], { doubt, integers, separator }: Around): ColumnNotation {
+function likelyNotation(
+  ambiguous: readonly AmbiguousLabel[],
+  { doubt, integers, separator }: NotationHints,
+): ColumnNotation {
   const hasDots = isDotted(doubt);
   if (ambiguous.some((one) => isDotted(one) !== hasDots)) return { notation: null, doubt };
   const [decimal, thousands]: readonly Notation[] = hasDots ? ['english', 'european'] : ['european', 'english'];
-  const ofColumn = goesOnInThousands(ambiguous, integers);
+  const ofColumn = areThousands(ambiguous, integers);
   const byColumn = ofColumn === null ? null : ofColumn ? thousands : decimal;
   // In locales with a decimal comma, spreadsheets use the semicolon as delimiter.
   const usual = separator === ';' ? 'european' : separator === ',' || hasDots ? 'english' : null;
   const notation = byColumn ?? (hasDots ? 'english' : usual);
   if (!notation) return { notation: null, doubt };
   const isCorrected = hasDots && notation === 'european';
-  const isSure = notation === usual && !isCorrected && (notation === byColumn || integers.length === 0);
-  return isSure ? { notation } : { notation, doubt };
+  const isCertain = notation === usual && !isCorrected && (notation === byColumn || integers.length === 0);
+  return isCertain ? { notation } : { notation, doubt };
 }
 
-function isDotted({ english, european }: TwoReadings): boolean {
+function isDotted({ english, european }: AmbiguousLabel): boolean {
   return Math.abs(english) < Math.abs(european);
 }
 
@@ -97,14 +100,14 @@ const distanceMin = 10;
  * Whether the ambiguous labels are thousands; null if undecidable. Programs omit trailing decimal zeros, so a label
  * that ends in 0 was either typed or has a thousands separator.
  */
-function goesOnInThousands(ambiguous: readonly TwoReadings[], integers: readonly number[]): boolean | null {
+function areThousands(ambiguous: readonly AmbiguousLabel[], integers: readonly number[]): boolean | null {
   const others = new Set(integers.filter((value) => value !== 0));
   const areGrouped = [...others].every((value) => value < 1000);
   if (others.size < integersMin || !areGrouped || !ambiguous.some(({ label }) => /0\D*$/.test(label))) return null;
   const decimals = ambiguous.map(({ english, european }) => Math.min(Math.abs(english), Math.abs(european)));
-  return middleOf([...others]) >= distanceMin * middleOf(decimals);
+  return medianOf([...others]) >= distanceMin * medianOf(decimals);
 }
 
-function middleOf(values: readonly number[]): number {
+function medianOf(values: readonly number[]): number {
   return Float64Array.from(values).sort()[values.length >> 1] ?? Number.NaN;
 }

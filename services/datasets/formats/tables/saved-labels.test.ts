@@ -5,7 +5,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { anySample } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { type IndexedDataSet, indexDataSet } from '../../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../../index-data-set.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
 
@@ -17,11 +17,11 @@ async function index(
   context: TestContext,
   files: Readonly<Record<string, string>>,
   { dataRules, ...spec }: Indexing = {},
-): Promise<IndexedDataSet> {
+): Promise<IndexedDataset> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-  const found = await indexDataSet({ source: 'file:list.csv', split, of: anySample, ...spec }, directories);
+  const found = await indexDataset({ source: 'file:list.csv', split, of: anySample, ...spec }, directories);
   // With so few samples, some splits lack classes, which causes further warnings.
   return { ...found, warnings: found.warnings.filter((warning) => !warning.includes(' sample has ')) };
 }

@@ -8,7 +8,7 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataSet } from '../../index-data-set.ts';
+import { indexDataset } from '../../index-data-set.ts';
 
 const labels = ['Café noir', 'Tee'];
 const rows = Array.from({ length: 24 }, (_, i) => [`pictures/Löwe ${i}.png`, labels[i % 2], `Zoë ${i >> 2}`]);
@@ -74,12 +74,12 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
   ],
 ];
 
-const pictures = Object.fromEntries(rows.map(([file], i) => [file, `picture ${i}`]));
+const images = Object.fromEntries(rows.map(([file], i) => [file, `picture ${i}`]));
 
 async function read(folder: string, { name = 'list.csv', encoding }: Form): Promise<DataManifest> {
   const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2, group: 'patient' } as const;
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
-  return (await indexDataSet({ source: `file:${name}`, encoding, split, of: anySample }, directories)).manifest;
+  return (await indexDataset({ source: `file:${name}`, encoding, split, of: anySample }, directories)).manifest;
 }
 
 /** The label and split of each image, ordered by the names as typed. */
@@ -93,7 +93,7 @@ function contentsOf({ classes, sets }: DataManifest): string[] {
 for (const [what, saved, form = {}] of forms) {
   test(`a table ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
-    await writeFiles(folder, { ...pictures, 'plain.csv': plain });
+    await writeFiles(folder, { ...images, 'plain.csv': plain });
     await writeFiles(folder, { [form.name ?? 'list.csv']: saved });
     if (form.refused) {
       await assert.rejects(read(folder, form), { code: 'DataInvalid', message: form.refused });

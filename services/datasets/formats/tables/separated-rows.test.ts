@@ -27,7 +27,7 @@ function parsed(text: string, delimiter: string): Row[] | null {
 }
 
 test('a well-formed CSV has the rows that csv-parse finds in it', () => {
-  const signs = [
+  const characters = [
     'a',
     'b',
     'é',
@@ -48,7 +48,7 @@ test('a well-formed CSV has the rows that csv-parse finds in it', () => {
     '",',
     '"\n',
   ];
-  const text = fc.string({ unit: fc.constantFrom(...signs), maxLength: 30 });
+  const text = fc.string({ unit: fc.constantFrom(...characters), maxLength: 30 });
   fc.assert(
     fc.property(text, fc.constantFrom(',', ';', '\t'), (written, separator) => {
       // csv-parse takes a second quotation after an empty one for the value, though that is not a well-formed CSV.

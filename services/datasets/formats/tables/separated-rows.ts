@@ -39,9 +39,9 @@ function rowAt(text: string, start: number, separator: string): Piece<string[]> 
 function valueAt(text: string, start: number, separator: string): Piece<string> {
   const open = afterBlanks(text, start, separator);
   const close = text[open] === '"' ? closingMark(text, open) : -1;
-  const behind = close < 0 ? -1 : afterBlanks(text, close + 1, separator);
-  if (close >= 0 && (behind === text.length || text[behind] === separator || text[behind] === '\n'))
-    return { content: text.slice(open + 1, close).replaceAll('""', '"'), end: behind };
+  const afterQuote = close < 0 ? -1 : afterBlanks(text, close + 1, separator);
+  if (close >= 0 && (afterQuote === text.length || text[afterQuote] === separator || text[afterQuote] === '\n'))
+    return { content: text.slice(open + 1, close).replaceAll('""', '"'), end: afterQuote };
   const lineEnd = lineEndOf(text, start);
   // A quotation at the start of a longer text may hold separators: "Well, no" was the answer
   const from = close >= 0 && close < lineEnd ? close : start;

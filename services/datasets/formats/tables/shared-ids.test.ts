@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CountList, TextList } from '@thaw/common/data/columns.ts';
 import { SampleList } from '../../sample-list.ts';
-import { tellGroupsOfTexts, withOwnIds } from './shared-ids.ts';
+import { describeTextGroups, withUniqueIds } from './shared-ids.ts';
 
 test('inline texts that share an id are identified by line, and keep their groups and class names', () => {
   const written = [0, 5].map((offset) => ({
@@ -16,12 +16,12 @@ test('inline texts that share an id are identified by line, and keep their group
   const samples = Object.assign(new SampleList('/d', written), { groupColumn: 'group', regionNames: ['calm'] });
   const [lines, places] = [new CountList(), new TextList()];
   for (const line of [2, 4]) lines.push(line);
-  const named = withOwnIds(samples, { file: '/d/a.csv', root: '/d', lines, places, column: 'id' });
+  const named = withUniqueIds(samples, { file: '/d/a.csv', root: '/d', lines, locations: places, column: 'id' });
   assert.deepEqual(
     Array.from(named, ({ id, likelyGroup }) => `${id} of ${likelyGroup}`),
     ['a.csv:2 of a', 'a.csv:4 of a'],
   );
-  assert.deepEqual([named.groupColumn, named.regionNames], ['group', ['calm']]);
+  assert.deepEqual([named.groupColumn, named.annotationClasses], ['group', ['calm']]);
 });
 
 test('texts without a group are not grouped together', () => {
@@ -30,6 +30,6 @@ test('texts without a group are not grouped together', () => {
     ['a', 'b'].map((id) => ({ id, file: '/d/a.csv', label: '' })),
   );
   samples.groupColumn = 'group';
-  tellGroupsOfTexts(samples);
+  describeTextGroups(samples);
   assert.equal(samples.alike, undefined);
 });

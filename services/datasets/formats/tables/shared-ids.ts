@@ -6,14 +6,14 @@ import type { CountList, TextList } from '@thaw/common/data/columns.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import { SampleList } from '../../sample-list.ts';
 
-interface From {
+interface IdSource {
   readonly file: string;
   /** The folder that paths are relative to. */
   readonly root: string;
   /** Line number of each sample. */
   readonly lines: CountList;
   /** Location of each sample that is not the first on its line; otherwise empty. */
-  readonly places: TextList;
+  readonly locations: TextList;
   /** Name of the column that the ids come from. */
   readonly column: string;
 }
@@ -21,18 +21,18 @@ interface From {
 /**
  * If ids repeat, returns the samples with unique ids and the original ids as groups. Otherwise returns them unchanged.
  */
-export function withOwnIds(samples: SampleList, { file, root, lines, places, column }: From): SampleList {
+export function withUniqueIds(samples: SampleList, { file, root, lines, locations, column }: IdSource): SampleList {
   if (!mayRepeat(samples.ids) || new Set(samples.ids).size === samples.length) return samples;
   const named = new SampleList(root);
   named.groupColumn = samples.groupColumn ?? column;
-  named.regionNames = samples.regionNames;
+  named.annotationClasses = samples.annotationClasses;
   for (const id of samples.missing) named.missing.push(id);
   for (const row of samples.lacking) named.lacking.push(row);
   let index = 0;
   for (const sample of samples) {
     const { stretch, offset, likelyGroup = sample.id } = sample;
     const isInList = sample.file === file || offset !== undefined;
-    const inList = `${path.basename(file)}:${places.at(index) || lines.at(index)}`;
+    const inList = `${path.basename(file)}:${locations.at(index) || lines.at(index)}`;
     const own = isInList ? inList : path.relative(root, sample.file);
     const id = stretch ? `${own} ${stretch.start}-${stretch.end ?? ''}` : own;
     named.push({ ...sample, id, likelyGroup });
@@ -44,7 +44,7 @@ export function withOwnIds(samples: SampleList, { file, root, lines, places, col
 /**
  * Records that inline texts are grouped by a column, if any value repeats. Such texts have no file names to group by.
  */
-export function tellGroupsOfTexts(samples: SampleList): void {
+export function describeTextGroups(samples: SampleList): void {
   if (samples.groupColumn === undefined) return;
   const known = new Set<string>();
   for (const { likelyGroup } of samples) {

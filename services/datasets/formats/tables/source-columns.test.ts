@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import type { Listed } from '../../sample-list.ts';
-import type { ListColumns } from './column-names.ts';
-import { type CsvReading, readCsvList } from './csv-list.ts';
+import type { SampleListing } from '../../sample-list.ts';
+import type { TableColumns } from './column-names.ts';
+import { readSampleTable, type TableReadOptions } from './csv-list.ts';
 import { withSources } from './source-columns.ts';
 
 const actions = ['run', 'jump', 'stand', 'turn'];
@@ -13,15 +13,21 @@ const actions = ['run', 'jump', 'stand', 'turn'];
 /** A table of 160 clips of four actions, with a further column; of files in order, or in that of their actions. */
 async function listWith(
   columns: Readonly<Record<string, (i: number) => string | number>>,
-  { isByAction = false, ...wishes }: { readonly isByAction?: boolean } & Pick<CsvReading, 'dataRules' | 'labels'> = {},
-): Promise<Listed> {
+  {
+    isByAction = false,
+    ...wishes
+  }: { readonly isByAction?: boolean } & Pick<TableReadOptions, 'dataRules' | 'labels'> = {},
+): Promise<SampleListing> {
   const endings: (() => Promise<void>)[] = [];
   const folder = await temporaryFolder({ after: (ending: () => Promise<void>) => void endings.push(ending) });
   const order = Array.from({ length: 160 }, (_, i) => (isByAction ? (i % 40) * 4 + Math.floor(i / 40) : i));
   const rows = order.map((i) => [`${i}.mp4`, actions[i % 4], ...Object.values(columns).map((value) => value(i))]);
   const lines = [['file', 'action', ...Object.keys(columns)], ...rows].map((row) => row.join(';'));
   await writeFiles(folder, { 'films.csv': lines.join('\n') });
-  const list = await readCsvList(path.join(folder, 'films.csv'), 'spec.data.source', { of: clips, ...wishes });
+  const list = await readSampleTable(path.join(folder, 'films.csv'), 'spec.data.source', {
+    of: clipModality,
+    ...wishes,
+  });
   for (const ending of endings) await ending();
   return list;
 }
@@ -127,13 +133,15 @@ test('the higher-ranked column wins, then the finer one, unless a known column c
 });
 
 /** Whether a column is taken for groups whose value changes with every fourth of 24 rows. `ofFile`: rows of one file. */
-function isGroup(name: string, changes: Partial<ListColumns>, ofFile = 1): boolean {
+function isGroup(name: string, changes: Partial<TableColumns>, ofFile = 1): boolean {
   const rows = Array.from({ length: 24 }, (_, i) => ({
     values: [`${Math.floor(i / ofFile)}.mp4`, `S${i >> 2}`],
     line: i + 2,
   }));
   const columns = { path: 0, label: undefined, holdsSamples: false, warnings: [], ...changes };
-  return withSources(columns, { header: ['path', name], rows }, { of: clips, hasClasses: false }).likelyGroup === 1;
+  return (
+    withSources(columns, { header: ['path', name], rows }, { of: clipModality, hasClasses: false }).likelyGroup === 1
+  );
 }
 
 test('inline texts are grouped only by known column names', () => {

@@ -5,7 +5,14 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
-import { columnKey, commonThings, type ListColumns, otherTimes, timeKey, usualNames } from './column-names.ts';
+import {
+  columnKey,
+  groupColumnNames,
+  nonSecondTimeColumns,
+  type TableColumns,
+  timeKey,
+  usualNames,
+} from './column-names.ts';
 import type { CsvRows } from './list-rows.ts';
 
 /** Minimum number of distinct values in a group column: one per split. */
@@ -17,14 +24,14 @@ const runsMax = 1.5;
 /** Minimum fraction of files that must share their value with another file, if the column name is unknown. */
 const sharedMin = 0.25;
 /** Minimum accuracy of predicting the value from the class, or the reverse, for the column to count as a label. */
-const toldMin = 0.95;
+const predictabilityMin = 0.95;
 /**
  * A column can be a finer-grained label only if it has fewer values per class, or more files per value, than these
  * limits.
  */
 const [valuesOfClassMin, filesOfValueMax] = [5, 50];
 
-export interface SourceWishes {
+export interface SourceOptions {
   readonly of: SampleFiles;
   /** Whether labels are classes. */
   readonly hasClasses: boolean;
@@ -34,14 +41,14 @@ export interface SourceWishes {
  * Uses the best source column for the likely groups, and warns if another one could leak across splits. Inline texts
  * often share attributes, so for them only a known column name counts.
  */
-export function withSources(columns: ListColumns, list: CsvRows, options: SourceWishes): ListColumns {
-  const isDivided = columns.split !== undefined;
+export function withSources(columns: TableColumns, list: CsvRows, options: SourceOptions): TableColumns {
+  const isPresplit = columns.split !== undefined;
   const found = sourceColumns(list, columns, options).filter(({ isKnown }) => isKnown || !columns.holdsSamples);
-  const best = found.find(({ rank }) => rank >= (isDivided ? 2 : 1));
+  const best = found.find(({ rank }) => rank >= (isPresplit ? 2 : 1));
   const other = found.find((one) => one !== best && (!best || (one.rank >= 2 && !isWithin(one.keys, best.keys))));
   const name = other && list.header[other.place];
-  const said = `samples with the same "${name}" may be in several splits; data.split.group: "${name}" keeps them together`;
-  const warnings = other && !isDivided ? [...columns.warnings, said] : columns.warnings;
+  const warning = `samples with the same "${name}" may be in several splits; data.split.group: "${name}" keeps them together`;
+  const warnings = other && !isPresplit ? [...columns.warnings, warning] : columns.warnings;
   return { ...columns, likelyGroup: best?.place, warnings };
 }
 
@@ -57,9 +64,9 @@ interface SourceColumn {
 }
 
 /** The columns that name sources, the best one first. */
-function sourceColumns({ header, rows }: CsvRows, known: ListColumns, { of, hasClasses }: SourceWishes) {
+function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, hasClasses }: SourceOptions) {
   const label = hasClasses ? known.label : undefined;
-  const indices = otherPlaces(header, known);
+  const indices = unassignedColumns(header, known);
   if (indices.length === 0) return [];
   const columns = indices.map((place) => ({ place, keys: new CountList(), areNumbers: true, areFiles: true }));
   const [classes, files] = [new CountList(), new Set<number>()];
@@ -77,23 +84,26 @@ function sourceColumns({ header, rows }: CsvRows, known: ListColumns, { of, hasC
     }
   }
   const found = columns.flatMap(({ place, keys, ...kind }): SourceColumn[] => {
-    const isKnown = commonThings.has(columnKey(header[place] as string));
+    const isKnown = groupColumnNames.has(columnKey(header[place] as string));
     const column = { place, isKnown, keys: keys.packed() };
-    const shape = shapeOf(column.keys);
+    const shape = statsOf(column.keys);
     const rank = rankOf(shape, { ...kind, isKnown });
     if (rank === null || (label !== undefined && isLabel(column, shape.values, classes.packed()))) return [];
     return [{ ...column, rank, values: shape.values }];
   });
-  return widened(found.sort((a, b) => b.rank - a.rank || b.values - a.values));
+  return preferCoarser(found.sort((a, b) => b.rank - a.rank || b.values - a.values));
 }
 
 /** Returns the indices of the columns that have no other role, by use or by name. */
-function otherPlaces(header: readonly string[], { path: file, label, id, split, stretch }: ListColumns): number[] {
+function unassignedColumns(
+  header: readonly string[],
+  { path: file, label, id, split, stretch }: TableColumns,
+): number[] {
   const used = new Set([file, label, id, split, stretch?.start, stretch?.end]);
   const names = new Set([...usualNames('label'), ...usualNames('split')].flat());
   const times = new Set([...usualNames('start'), ...usualNames('end')].flat());
   const isOther = (name: string): boolean =>
-    names.has(columnKey(name)) || times.has(timeKey(name)) || otherTimes.test(columnKey(name));
+    names.has(columnKey(name)) || times.has(timeKey(name)) || nonSecondTimeColumns.test(columnKey(name));
   return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));
 }
 
@@ -109,23 +119,23 @@ function isWithin(inner: Uint32Array, outer: Uint32Array): boolean {
 }
 
 /** Returns the accuracy of predicting the second column from `by`, using the most frequent value for each key. */
-function partTold(by: Uint32Array, told: Uint32Array): number {
+function predictability(by: Uint32Array, target: Uint32Array): number {
   const counts = new Map<number, Map<number, number>>();
   let filled = 0;
   for (const [index, key] of by.entries()) {
     if (key === 0) continue;
     filled += 1;
-    const beside = counts.get(key) ?? new Map<number, number>();
-    const other = told[index] as number;
-    counts.set(key, beside.set(other, (beside.get(other) ?? 0) + 1));
+    const histogram = counts.get(key) ?? new Map<number, number>();
+    const other = target[index] as number;
+    counts.set(key, histogram.set(other, (histogram.get(other) ?? 0) + 1));
   }
   let right = 0;
-  for (const beside of counts.values()) right += Math.max(...beside.values());
+  for (const histogram of counts.values()) right += Math.max(...histogram.values());
   return right / Math.max(1, filled);
 }
 
 /** Prefers a known column that contains the best one hierarchically, such as patients over their sessions. */
-function widened(sources: SourceColumn[]): SourceColumn[] {
+function preferCoarser(sources: SourceColumn[]): SourceColumn[] {
   const [best] = sources;
   if (!best) return [];
   const wider = sources.filter(
@@ -135,7 +145,7 @@ function widened(sources: SourceColumn[]): SourceColumn[] {
   return [widest, ...sources.filter((one) => one !== widest)];
 }
 
-interface Shape {
+interface ColumnStats {
   readonly files: number;
   readonly values: number;
   /** Number of files that share their value with another one. */
@@ -144,7 +154,7 @@ interface Shape {
   readonly runs: number;
 }
 
-function shapeOf(keys: Uint32Array): Shape {
+function statsOf(keys: Uint32Array): ColumnStats {
   const sorted = keys.slice().sort();
   let [filled, values, alone, runs] = [0, 0, 0, 0];
   for (let i = 0; i < keys.length; i++) {
@@ -166,12 +176,12 @@ interface Kind {
   readonly areFiles: boolean;
 }
 
-function rankOf({ files, values, shared, runs }: Shape, kind: Kind): SourceColumn['rank'] | null {
+function rankOf({ files, values, shared, runs }: ColumnStats, kind: Kind): SourceColumn['rank'] | null {
   if (values < valuesMin || shared === 0) return null;
-  const isFollowing = runs <= runsMax;
-  if (kind.isKnown) return isFollowing ? 3 : 2;
+  const isContiguous = runs <= runsMax;
+  if (kind.isKnown) return isContiguous ? 3 : 2;
   if (shared < sharedMin * files || values < unknownMin) return null;
-  if (isFollowing) return values >= manyValues ? 3 : 2;
+  if (isContiguous) return values >= manyValues ? 3 : 2;
   if (kind.areFiles) return 2;
   if (kind.areNumbers) return null;
   return values >= manyValues ? 1 : 0;
@@ -180,7 +190,11 @@ function rankOf({ files, values, shared, runs }: Shape, kind: Kind): SourceColum
 /** Whether a column restates the class, a superclass or a subclass, allowing for a few errors. */
 function isLabel({ keys, isKnown }: Pick<SourceColumn, 'keys' | 'isKnown'>, values: number, classes: Uint32Array) {
   const isFiner = values < valuesOfClassMin * new Set(classes).size || keys.length > filesOfValueMax * values;
-  return isFiner && (partTold(classes, keys) >= toldMin || (!isKnown && partTold(keys, classes) >= toldMin));
+  return (
+    isFiner &&
+    (predictability(classes, keys) >= predictabilityMin ||
+      (!isKnown && predictability(keys, classes) >= predictabilityMin))
+  );
 }
 
 function keyOf(value = ''): number {

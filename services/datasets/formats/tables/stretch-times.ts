@@ -1,8 +1,8 @@
 // Parses time ranges in tables, and decides whether they refer to the listed files.
 
-import type { Stretch } from '@thaw/common/data/manifest.ts';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
-import type { ListColumns, StretchColumns } from './column-names.ts';
+import type { TableColumns, TimeRangeColumns } from './column-names.ts';
 import type { Row } from './list-rows.ts';
 
 /**
@@ -19,21 +19,21 @@ export function secondsFrom(text: string): number {
 const secondsMax = 4_000_000;
 
 /** Parses a time range; null if it is invalid. An empty end means the end of the file. */
-export function stretchFrom(start: string, end: string): Stretch | null {
+export function parseTimeRange(start: string, end: string): TimeRange | null {
   const timeRange = { start: secondsFrom(start), ...(end !== '' && { end: secondsFrom(end) }) };
   const { end: last = secondsMax - 1 } = timeRange;
   return timeRange.start >= 0 && last > timeRange.start && last < secondsMax ? timeRange : null;
 }
 
-const filesLookedAt = 8;
+const probedFilesMax = 8;
 
 /**
  * Whether the times are ranges within the listed files. Public datasets often list where each clip was trimmed from a
  * longer video; a file that ends before the middle of its range is such a clip. Returns null if no duration is known.
  */
-export async function areStretches(
+export async function areRangesInFiles(
   rows: Iterable<Row>,
-  columns: ListColumns & { readonly stretch: StretchColumns },
+  columns: TableColumns & { readonly stretch: TimeRangeColumns },
   secondsOf: (location: string) => Promise<number | null>,
 ): Promise<boolean | null> {
   const listed = Array.from(rows, ({ values }) => values);
@@ -41,10 +41,10 @@ export async function areStretches(
   // A file is listed twice only if the rows are different ranges of it.
   if (mayRepeat(locations) && new Set(locations).size < locations.length) return true;
   let known: boolean | null = null;
-  const count = Math.min(filesLookedAt, listed.length);
+  const count = Math.min(probedFilesMax, listed.length);
   for (let i = 0; i < count; i++) {
     const values = listed[Math.floor((i * listed.length) / count)] as readonly string[];
-    const timeRange = stretchFrom(values[columns.stretch.start] ?? '', values[columns.stretch.end] ?? '');
+    const timeRange = parseTimeRange(values[columns.stretch.start] ?? '', values[columns.stretch.end] ?? '');
     const seconds = await secondsOf(values[columns.path] ?? '');
     if (!timeRange || seconds === null) continue;
     if (seconds <= (timeRange.start + (timeRange.end ?? timeRange.start)) / 2) return false;

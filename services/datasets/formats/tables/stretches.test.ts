@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
+import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { sampleKeys } from '@thaw/trainer/cache/sample-key.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataSet } from '../../index-data-set.ts';
+import { indexDataset } from '../../index-data-set.ts';
 
 const videos = Array.from({ length: 12 }, (_, i) => `${i}.mp4`);
 
@@ -17,12 +17,20 @@ test('time ranges of a video are in one split, and trainers know each by its tim
   await writeFiles(folder, { 'list.csv': ['path,label,start,end', ...rows].join('\n') });
   const split = { kind: 'hash', train: 0.5, validation: 0.25, test: 0.25 } as const;
   const options = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
-  const { manifest: made, warnings } = await indexDataSet({ source: 'file:list.csv', split, of: clips }, options);
+  const { manifest: made, warnings } = await indexDataset(
+    { source: 'file:list.csv', split, of: clipModality },
+    options,
+  );
   assert.deepEqual(warnings, []);
   const manifest = readManifest(writeManifest(made));
   const found = splitNames.flatMap((set) => {
     const columns = manifest.sets[set];
-    return Array.from(columns.ids, (id, row) => ({ set, id, path: columns.paths.at(row), ...stretchOf(columns, row) }));
+    return Array.from(columns.ids, (id, row) => ({
+      set,
+      id,
+      path: columns.paths.at(row),
+      ...timeRangeOf(columns, row),
+    }));
   });
   assert.equal(found.length, 2 * videos.length);
   for (const { id, path: file, start, end } of found) assert.equal(id, `${file} ${start}-${end}`);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { type CsvReading, readCsvList } from './csv-list.ts';
+import { readSampleTable, type TableReadOptions } from './csv-list.ts';
 import { otherTexts } from './text-pairs.ts';
 
 const rows = [
@@ -16,14 +16,18 @@ const rows = [
 async function read(
   context: TestContext,
   header: string,
-  options: Partial<CsvReading> = {},
+  options: Partial<TableReadOptions> = {},
   field = 'spec.data.source',
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': [header, ...rows.map((row) => row.join(','))].join('\n') });
   const written: string[] = [];
   const add = (text: string) => ({ file: 'texts', offset: written.push(text), bytes: text.length });
-  const listed = await readCsvList(path.join(folder, 'list.csv'), field, { of: texts, written: { add }, ...options });
+  const listed = await readSampleTable(path.join(folder, 'list.csv'), field, {
+    of: textModality,
+    written: { add },
+    ...options,
+  });
   return { written, warnings: listed.warnings, arePairs: listed.arePairs === true };
 }
 
@@ -86,7 +90,9 @@ test('an array as the second text is rejected with its column', async (context) 
   await writeFiles(folder, { 'list.jsonl': JSON.stringify(pair) });
   const message =
     /list\.jsonl:1: column "answer" contains a list of 2 values \("It rained\.", "Yes\."\); expected one value/;
-  await assert.rejects(readCsvList(path.join(folder, 'list.jsonl'), 'spec.data.source', { of: texts }), { message });
+  await assert.rejects(readSampleTable(path.join(folder, 'list.jsonl'), 'spec.data.source', { of: textModality }), {
+    message,
+  });
 });
 
 test('a job that names the second text alone has the usual first one', async (context) => {

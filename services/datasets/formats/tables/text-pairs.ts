@@ -19,13 +19,13 @@ const pairs: readonly (readonly [first: string, second: string])[] = [
   ['claim', 'evidence'],
 ];
 
-export type PairPlaces = readonly [first: number, second: number];
+export type PairColumns = readonly [first: number, second: number];
 
 /** Returns the indices of the two columns; undefined if there is no such pair. */
-export function usualPair(header: readonly string[]): PairPlaces | undefined {
+export function usualPair(header: readonly string[]): PairColumns | undefined {
   const keys = header.map(columnKey);
-  const places = pairs.map(([first, second]): PairPlaces => [keys.indexOf(first), keys.indexOf(second)]);
-  return places.find((pair) => !pair.includes(-1));
+  const candidates = pairs.map(([first, second]): PairColumns => [keys.indexOf(first), keys.indexOf(second)]);
+  return candidates.find((pair) => !pair.includes(-1));
 }
 
 /** Number of rows to inspect, and the minimum number of words in a typical text. */

@@ -6,18 +6,18 @@ import { type TestContext, test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataSet } from '../../index-data-set.ts';
-import type { Listed } from '../../sample-list.ts';
-import { readCsvList } from './csv-list.ts';
+import { indexDataset } from '../../index-data-set.ts';
+import type { SampleListing } from '../../sample-list.ts';
+import { readSampleTable } from './csv-list.ts';
 
-async function read(context: TestContext, name: string, text: string, labels?: 'none'): Promise<Listed> {
+async function read(context: TestContext, name: string, text: string, labels?: 'none'): Promise<SampleListing> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [name]: text });
   const options = { of: modalityOf('textClassification'), labels };
-  return readCsvList(path.join(folder, name), 'spec.data.source', options);
+  return readSampleTable(path.join(folder, name), 'spec.data.source', options);
 }
 
-const labelsOf = ({ samples }: Listed): (readonly [id: string, label: string])[] =>
+const labelsOf = ({ samples }: SampleListing): (readonly [id: string, label: string])[] =>
   Array.from(samples, ({ id, label }) => [id, label]);
 const lines = (...objects: readonly object[]): string => objects.map((one) => `${JSON.stringify(one)}\n`).join('');
 
@@ -105,7 +105,7 @@ test('frame folder lists and multi-label lists are recognized and rejected', asy
     ['frames.txt', /found "run\/v0 60 0", .*folder of frames/],
     ['labels.txt', /found "v0\.mp4 1 3", .* 2 labels/],
   ] as const) {
-    await assert.rejects(readCsvList(path.join(folder, name), 'spec.data.source', { of }), { message });
+    await assert.rejects(readSampleTable(path.join(folder, name), 'spec.data.source', { of }), { message });
   }
 });
 
@@ -128,7 +128,7 @@ for (const [what, list, encoding] of [
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
       const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-      return (await indexDataSet(spec, directories)).manifest.digest;
+      return (await indexDataset(spec, directories)).manifest.digest;
     };
     assert.notEqual(await digestBy(), await digestBy(3));
   });

@@ -1,14 +1,14 @@
 // Warns about columns that look meaningful but are not used, and explains how to enable them.
 
-import { setNamed } from '../folders/set-words.ts';
-import { columnKey, otherTimes, timeKey, usualNames } from './column-names.ts';
+import { splitNamed } from '../folders/set-words.ts';
+import { columnKey, nonSecondTimeColumns, timeKey, usualNames } from './column-names.ts';
 import type { CsvRows } from './list-rows.ts';
 import { secondsFrom } from './stretch-times.ts';
 
 /** Returns the column index if the column contains only split names. */
-export function setsPlace({ rows }: CsvRows, index: number | undefined): number | undefined {
+export function asSplitColumn({ rows }: CsvRows, index: number | undefined): number | undefined {
   if (index === undefined) return undefined;
-  for (const { values } of rows) if (!setNamed(values[index] ?? '')) return undefined;
+  for (const { values } of rows) if (!splitNamed(values[index] ?? '')) return undefined;
   return index;
 }
 
@@ -16,10 +16,10 @@ export function setsPlace({ rows }: CsvRows, index: number | undefined): number 
  * Warns about a split column with a non-standard name. It is not used automatically, because existing jobs split such
  * tables by fractions.
  */
-export function otherSets(list: CsvRows): string[] {
+export function unusedSplitWarnings(list: CsvRows): string[] {
   const [, names = []] = usualNames('split');
   const index = list.header.findIndex(
-    (name, at) => names.includes(columnKey(name)) && setsPlace(list, at) !== undefined,
+    (name, at) => names.includes(columnKey(name)) && asSplitColumn(list, at) !== undefined,
   );
   const name = list.header[index];
   if (name === undefined) return [];
@@ -27,10 +27,10 @@ export function otherSets(list: CsvRows): string[] {
 }
 
 /** Warns about time columns that cannot be used, and shows an invalid value. */
-export function unusedTimes(list: CsvRows): string[] {
+export function unusedTimeWarnings(list: CsvRows): string[] {
   const times = [...usualNames('start'), ...usualNames('end')].flat();
   const found = list.header.flatMap((name, index) => {
-    if (otherTimes.test(columnKey(name))) return [`"${name}"`];
+    if (nonSecondTimeColumns.test(columnKey(name))) return [`"${name}"`];
     if (!times.includes(timeKey(name))) return [];
     const wrong = notSeconds(list, index);
     return [wrong === undefined ? `"${name}"` : `"${name}" (with "${wrong}")`];

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KnownOfModel, SuggestedSample } from '../label-writer.ts';
-import { listWriter } from './write-list.ts';
+import type { ModelLabelInfo, SuggestedSample } from '../label-writer.ts';
+import { csvWriter } from './write-list.ts';
 
 test('a table has the columns that the job has named, and no path in it is taken for a formula', () => {
-  const written = (changes: Partial<SuggestedSample>, columns?: KnownOfModel['columns']): string => {
+  const written = (changes: Partial<SuggestedSample>, columns?: ModelLabelInfo['columns']): string => {
     const sample = {
       name: '=1.png',
       doubt: 0,
       label: { kind: 'classes', name: 'cat', score: 0.5 },
       ...changes,
     } as const;
-    const [file] = listWriter.write([sample], { model: 'm', classes: ['cat'], columns });
+    const [file] = csvWriter.write([sample], { model: 'm', classes: ['cat'], columns });
     return String(file?.content).replaceAll('"', '');
   };
   assert.equal(written({}), 'path,label,probability\n./=1.png,cat,0.5\n');

@@ -1,13 +1,13 @@
 // Writes predicted classes as a CSV file (path or text, class and probability) that a job can read like the training
 // table, or writes texts as JSONL.
 
-import { csvText, unlikeFormula } from '@thaw/common/text/csv-text.ts';
+import { csvText, formulaSafePath } from '@thaw/common/text/csv-text.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';
 
 /** Decimals of a probability; more would be harder to compare by eye. */
 const decimals = 4;
 
-export const listWriter: LabelWriter = {
+export const csvWriter: LabelWriter = {
   name: 'csv',
   of: 'classes',
   extension: '.csv',
@@ -19,14 +19,14 @@ export const listWriter: LabelWriter = {
       : [named.path ?? 'path'];
     const rows = samples.map((sample) => {
       const { name, score } = labelOf(sample, 'classes');
-      return [...(sample.texts ?? [unlikeFormula(sample.name)]), name, Number(score.toFixed(decimals))];
+      return [...(sample.texts ?? [formulaSafePath(sample.name)]), name, Number(score.toFixed(decimals))];
     });
     return [{ path: 'labels.csv', content: csvText([...names, named.label ?? 'label', 'probability'], rows) }];
   },
 };
 
 /** Doccano JSONL. Labels are arrays, because Doccano allows several per text. */
-export const classLines: LabelWriter = {
+export const doccanoClassWriter: LabelWriter = {
   name: 'doccano',
   of: 'classes',
   extension: '.jsonl',

@@ -4,7 +4,7 @@
 /** How numbers are written: 1,234.5 is English, 1.234,5 is European. */
 export type Notation = 'english' | 'european';
 
-export interface WrittenNumber {
+export interface ParsedNumber {
   readonly english: number | null;
   readonly european: number | null;
   /** A currency or a percent sign; empty without one. */
@@ -13,7 +13,7 @@ export interface WrittenNumber {
 
 const minus = /[\u2010-\u2013\u2212\uFE63\uFF0D]/g;
 const currency = String.raw`(?:[A-Z]{0,3}\p{Sc}|${Intl.supportedValuesOf('currency').join('|')}|kr\.?|zł|Kč|Ft|Fr\.)`;
-const around = new RegExp(String.raw`^(-?)(${currency}?)\s*(-?)([\d.,'’\s]*[\d.,])\s*(${currency}|%|)$`, 'u');
+const numberWithUnit = new RegExp(String.raw`^(-?)(${currency}?)\s*(-?)([\d.,'’\s]*[\d.,])\s*(${currency}|%|)$`, 'u');
 
 /** Digit grouping in threes, or Indian grouping (pairs before a final three). A grouped number cannot start with 0. */
 const forms = {
@@ -22,7 +22,7 @@ const forms = {
 };
 
 /** Reads a label; null for one that is a number in neither notation. */
-export function writtenNumber(label: string): WrittenNumber | null {
+export function parseNumber(label: string): ParsedNumber | null {
   const plain = numberIn(label);
   if (plain !== null && !/^\s*[-+]?[1-9]\d{0,2}\.\d{3}\s*$/.test(label)) {
     return { english: plain, european: label.includes('.') ? null : plain, unit: '' };
@@ -33,7 +33,7 @@ export function writtenNumber(label: string): WrittenNumber | null {
   }
   const typed = label.trim().replace(/[０-９．，]/g, (wide) => String.fromCharCode(wide.charCodeAt(0) - 0xfee0));
   const [, outer, before = '', inner, digits = '', after = ''] =
-    around.exec(typed.replace(/^\+/, '').replace(minus, '-')) ?? [];
+    numberWithUnit.exec(typed.replace(/^\+/, '').replace(minus, '-')) ?? [];
   const sign = outer || inner ? -1 : 1;
   const read = (notation: Notation): number | null => {
     if (!forms[notation].test(digits)) return null;

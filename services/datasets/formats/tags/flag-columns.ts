@@ -5,7 +5,7 @@ import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { columnKey, timeKey, usualNames } from '../tables/column-names.ts';
 import type { CsvRows, Row } from '../tables/list-rows.ts';
 
-export interface FlagWishes {
+export interface FlagOptions {
   readonly file: string;
   readonly columns?: ColumnNames | undefined;
   /** Whether the job's columns may be missing, because the names were specified for another table. */
@@ -14,7 +14,7 @@ export interface FlagWishes {
   readonly group?: string | undefined;
 }
 
-export interface LabelledList extends CsvRows {
+export interface LabeledTable extends CsvRows {
   /** Notices about inferred label columns; absent if there is a single label column or the job names the columns. */
   readonly notices?: readonly string[];
   /** Updated column names, if the job names no label column and the table has one with a plural name. */
@@ -28,24 +28,24 @@ const no = new Set(['', ...'0 0.0 false no n - falsch nein faux non falso não o
 const oddMax = 0.1;
 
 /** Returns the table with a merged "label" column, or unchanged if it has no multi-hot columns. Throws DataInvalid. */
-export function withLabelColumn(list: CsvRows, options: FlagWishes): LabelledList {
+export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTable {
   const { header, rows } = list;
   const { file, mayLackNamed, columns: { labels, ...columns } = {} } = options;
   const named = mayLackNamed && !labels?.every((name) => header.includes(name)) ? undefined : labels;
-  const indices = named ? namedPlaces(header, named, file) : flagPlaces(list, { ...options, columns });
+  const indices = named ? namedColumns(header, named, file) : flagColumns(list, { ...options, columns });
   if (indices.length === 0) return withPlural(list, columns);
-  const kept = [...header.keys()].filter((index) => !indices.includes(index) && header[index] !== 'label');
+  const remaining = [...header.keys()].filter((index) => !indices.includes(index) && header[index] !== 'label');
   const names = indices.map((index) => header[index] as string);
   const joined = (row: Row): Row => {
-    const told = indices.filter((place) => isTrue(row, { place, header, file }));
+    const positive = indices.filter((place) => isTrue(row, { place, header, file }));
     const isBlank = row.values.every((value) => value === '');
-    const label = isBlank ? '' : JSON.stringify(told.map((index) => header[index]));
-    const values = [...kept.map((index) => row.values[index] ?? ''), label];
-    const structures = new Map([...(row.structures ?? [])].map(([index, value]) => [kept.indexOf(index), value]));
+    const label = isBlank ? '' : JSON.stringify(positive.map((index) => header[index]));
+    const values = [...remaining.map((index) => row.values[index] ?? ''), label];
+    const structures = new Map([...(row.structures ?? [])].map(([index, value]) => [remaining.indexOf(index), value]));
     return { ...row, values, structures };
   };
   const all = { *[Symbol.iterator]() { for (const row of rows) yield joined(row); } }; // biome-ignore format: one thing
-  const others = kept.map((index) => header[index] as string);
+  const others = remaining.map((index) => header[index] as string);
   const notice = `using the columns ${listed(names)} as labels; to choose others, set data.columns: {labels: [NAME, …]}`;
   return { ...list, header: [...others, 'label'], rows: all, ...(!named && { notices: [notice] }) };
 }
@@ -56,7 +56,7 @@ export function hasUsualLabel(header: readonly string[]): boolean {
 }
 
 /** Detects a label column with a common name in the plural, such as "tags". */
-function withPlural(list: CsvRows, columns: ColumnNames): LabelledList {
+function withPlural(list: CsvRows, columns: ColumnNames): LabeledTable {
   if (columns.label !== undefined || hasUsualLabel(list.header)) return list;
   const usual = usualNames('label').flat();
   const keys = list.header.map(columnKey);
@@ -67,7 +67,7 @@ function withPlural(list: CsvRows, columns: ColumnNames): LabelledList {
   return plurals.length === 1 ? { ...list, columns: { ...columns, label: plurals[0] } } : list;
 }
 
-function namedPlaces(header: readonly string[], named: readonly string[], file: string): number[] {
+function namedColumns(header: readonly string[], named: readonly string[], file: string): number[] {
   return named.map((name) => {
     const index = header.indexOf(name);
     if (index >= 0) return index;
@@ -96,7 +96,7 @@ function isTrue({ values, line }: Row, { place, header, file }: Cell): boolean {
 }
 
 /** Returns the multi-hot columns, unless another column contains the labels. */
-function flagPlaces({ header, rows }: CsvRows, { columns = {}, group }: FlagWishes): number[] {
+function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOptions): number[] {
   if (columns.label !== undefined || header.some((name) => /^labels?$/i.test(name.trim()))) return [];
   const used = new Set([...Object.values(columns), group, 'id']);
   const others = (['path', 'text', 'split', 'group'] as const).flatMap((column) => usualNames(column).flat());

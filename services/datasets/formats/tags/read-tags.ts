@@ -27,25 +27,25 @@ export function findSeparator({ rows, place, column }: LabelCells): string | nul
   const [first, second] = found.keys();
   if (first === undefined) return areNumbers && haveSpaces ? ' ' : null;
   if (second === undefined) return first;
-  const said = [...found].map(([one, cell]) => `${JSON.stringify(one)} as in "${cell}"`).join(' and ');
+  const examples = [...found].map(([one, cell]) => `${JSON.stringify(one)} as in "${cell}"`).join(' and ');
   const expected = `expected one label separator; choose it with data.columns: {separator: ${JSON.stringify(first)}}`;
-  throw new ThawError('DataInvalid', `${column}: found ${said}; ${expected}`);
+  throw new ThawError('DataInvalid', `${column}: found ${examples}; ${expected}`);
 }
 
 /** Returns the distinct labels in a cell. */
 export function readTags(cell: string, separator: string | null): readonly string[] {
   const text = cell.trim();
-  return each(listIn(text) ?? (separator === null ? [text] : text.split(separator)));
+  return distinct(listIn(text) ?? (separator === null ? [text] : text.split(separator)));
 }
 
 /** Returns the labels in a JSON array or a Label Studio `choices` object; null for anything else. */
 export function tagsInList(value: object): readonly string[] | null {
   const list: unknown = 'choices' in value ? value.choices : value;
   const isList = Array.isArray(list) && list.every((one) => ['string', 'number', 'boolean'].includes(typeof one));
-  return isList ? each(list.map(String)) : null;
+  return isList ? distinct(list.map(String)) : null;
 }
 
-function each(parts: readonly string[]): readonly string[] {
+function distinct(parts: readonly string[]): readonly string[] {
   return [...new Set(parts.map((part) => part.trim()))].filter((part) => part !== '');
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import type { CsvRows } from '../tables/list-rows.ts';
-import { type FlagWishes, withLabelColumn } from './flag-columns.ts';
+import { type FlagOptions, withLabelColumn } from './flag-columns.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 import { taggedRows } from './tagged-rows.ts';
 
@@ -17,7 +17,7 @@ function listOf(header: string, ...lines: readonly string[]): CsvRows {
 const cellsOf = ({ rows }: Pick<CsvRows, 'rows'>): string[] => Array.from(rows, ({ values }) => values.join(' '));
 const times = (count: number, line: string): string[] => Array(count).fill(line);
 
-const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wishes?: Partial<FlagWishes>])[] = [
+const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wishes?: Partial<FlagOptions>])[] = [
   ['two columns with crosses, and no third without any', listOf('a,b,c', ' X ,Yes,0'), 'a b'],
   ['no single column', listOf('a,b', '1,0'), ''],
   ['no columns with usual names of other things', listOf('a,id,Fold,image,text,group,end (s),,b', '1,1,1,1,1,1,1,1,1'), 'a b'],
@@ -99,10 +99,11 @@ test('a cell is a bracketed list, separated labels, or one label', () => {
 const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
 
 test('unlabeled rows are counted, and a single-label table gets a hint about spaces', () => {
-  const saidOf = (...lines: readonly string[]) => taggedRows(listOf('path,label', ...lines), columns, { file }).notices;
-  assert.deepEqual(saidOf('a.png,run|jump', 'b.png,run'), []);
-  assertMessages(saidOf('a.png,', 'b.png,run|jump', 'c.png,'), [/ 2 rows without a label/]);
-  assert.match(saidOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
+  const warningsOf = (...lines: readonly string[]) =>
+    taggedRows(listOf('path,label', ...lines), columns, { file }).notices;
+  assert.deepEqual(warningsOf('a.png,run|jump', 'b.png,run'), []);
+  assertMessages(warningsOf('a.png,', 'b.png,run|jump', 'c.png,'), [/ 2 rows without a label/]);
+  assert.match(warningsOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
 });
 
 test('rows without a file are not joined, and an empty one gets no labels', () => {

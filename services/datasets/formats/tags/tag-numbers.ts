@@ -1,10 +1,10 @@
 // Assigns class indices to the labels of a multi-label table, and packs them for the manifest.
 
-import { packRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
 import { tagSet } from '@thaw/common/objectives/label.ts';
 import type { ListedSample } from '../../sample-list.ts';
 
-export class TagNumbers {
+export class TagIndices {
   readonly #numbers = new Map<string, number>();
   /** The packed form of each combination of labels, of which there are few. */
   readonly #packed = new Map<string, Uint8Array>();
@@ -25,7 +25,7 @@ export class TagNumbers {
       this.#numbers.set(name, number);
       return number;
     });
-    const packed = packRegions(tagSet(numbers));
+    const packed = packAnnotations(tagSet(numbers));
     this.#packed.set(label, packed);
     return packed;
   }

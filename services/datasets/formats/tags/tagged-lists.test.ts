@@ -3,12 +3,12 @@ import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { classesIn } from '@thaw/common/data/regions.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { readCsvList } from '../tables/csv-list.ts';
+import { readSampleTable } from '../tables/csv-list.ts';
 
 interface Wanted {
   readonly of?: Modality;
@@ -20,9 +20,9 @@ interface Wanted {
 async function read(context: TestContext, text: string, { of, columns, name = 'list.csv' }: Wanted = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [name]: text });
-  const options = { labels: 'tags', of: of ?? (pictures as unknown as Modality), columns } as const;
-  const { samples, warnings } = await readCsvList(path.join(folder, name), 'spec.data.source', options);
-  const { regionNames } = samples;
+  const options = { labels: 'tags', of: of ?? (imageModality as unknown as Modality), columns } as const;
+  const { samples, warnings } = await readSampleTable(path.join(folder, name), 'spec.data.source', options);
+  const { annotationClasses: regionNames } = samples;
   const labels = Array.from(samples, ({ id, regions }) => {
     return [
       id,
@@ -63,14 +63,14 @@ describe('several labels for a sample are read from', () => {
 it('rows of one time range are one sample, and those of other time ranges are others', async (context) => {
   const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run', 'a.mp4,0,4,sit', 'a.mp4,3,4,sit'];
   const { labels, said } = await read(context, ['path,start,end,label', ...rows].join('\n'), {
-    of: clips as unknown as Modality,
+    of: clipModality as unknown as Modality,
   });
   assert.deepEqual(labels, { 'a.mp4 0-2': 'jump run', 'a.mp4 2-4': 'run', 'a.mp4 0-4': 'sit', 'a.mp4 3-4': 'sit' });
   assert.match(said, /merged .* 1 row /);
 });
 
 it('texts with flags, and an id that comes again with the same text', async (context) => {
-  const of = texts as unknown as Modality;
+  const of = textModality as unknown as Modality;
   const flags = await read(context, 'id,text,toxic,insult\n1,you fool,1,1\n2,well done,0,0\n', { of });
   assert.deepEqual(flags.labels, { 1: 'insult toxic', 2: '' });
   assert.match(flags.said, /columns toxic, insult as labels; .*data\.columns/);

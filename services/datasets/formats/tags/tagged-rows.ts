@@ -4,8 +4,8 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
-import { unanswered } from '../tables/answered-tasks.ts';
-import type { ListColumns } from '../tables/column-names.ts';
+import { unannotated } from '../tables/answered-tasks.ts';
+import type { TableColumns } from '../tables/column-names.ts';
 import { whyNoValue } from '../tables/gap-words.ts';
 import { structureText } from '../tables/json-rows.ts';
 import type { CsvRows, Row } from '../tables/list-rows.ts';
@@ -26,7 +26,7 @@ interface ListSource {
 /** Throws DataInvalid, as can iterating the rows. */
 export function taggedRows(
   { header, rows }: CsvRows,
-  columns: ListColumns,
+  columns: TableColumns,
   { file, ...given }: ListSource,
 ): TaggedRows {
   const place = columns.label as number;
@@ -35,19 +35,19 @@ export function taggedRows(
   const read = function* (): Generator<Row> {
     for (const row of rows) yield withTags(row, columns, { file, separator });
   };
-  return joinedRows({ [Symbol.iterator]: read }, columns, file);
+  return mergeRows({ [Symbol.iterator]: read }, columns, file);
 }
 
 /** Normalizes a row's label cell. An empty row stays empty, so that it does not become a sample. */
 function withTags(
   row: Row,
-  { label, path }: ListColumns,
+  { label, path }: TableColumns,
   { file, separator }: { readonly file: string; readonly separator: string | null },
 ): Row {
   const index = label as number;
   const { values, structures, line } = row;
   const [cell = '', structure] = [values[index], structures?.get(index)];
-  if (structure === unanswered || (cell === '' && !structure && (values[path] ?? '') === '')) return row;
+  if (structure === unannotated || (cell === '' && !structure && (values[path] ?? '') === '')) return row;
   const tags = structure ? tagsInList(structure) : readTags(cell, separator);
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; expected ${expected}`);
@@ -66,26 +66,26 @@ interface First {
   readonly tags: Set<string>;
 }
 
-function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): TaggedRows {
+function mergeRows(rows: Iterable<Row>, columns: TableColumns, file: string): TaggedRows {
   const tagsOf = ({ values }: Row): readonly string[] =>
     JSON.parse(values[columns.label as number] || '[]') as string[];
   const [seen, again] = [new Set<number>(), new Set<number>()];
-  let [most, unlabelled, haveSpaces] = [0, 0, false];
+  let [most, unlabeled, haveSpaces] = [0, 0, false];
   for (const row of rows) {
-    const [name, tags] = [nameOf(row, columns), tagsOf(row)];
+    const [name, tags] = [sampleKey(row, columns), tagsOf(row)];
     if (name !== null) (seen.has(textKey(name)) ? again : seen).add(textKey(name));
     most = Math.max(most, tags.length);
     haveSpaces ||= tags.some((tag) => tag.includes(' '));
     // Empty rows and unannotated tasks have no array at all, and are not trained on.
-    if (row.values[columns.label as number] === '[]') unlabelled += 1;
+    if (row.values[columns.label as number] === '[]') unlabeled += 1;
   }
   const notices =
-    unlabelled > 0 ? [`using ${plural(unlabelled, 'row')} without a label as negative for every class`] : [];
-  if (again.size === 0) return { rows, notices: most > 1 ? notices : [...notices, oneEach(haveSpaces)] };
+    unlabeled > 0 ? [`using ${plural(unlabeled, 'row')} without a label as negative for every class`] : [];
+  if (again.size === 0) return { rows, notices: most > 1 ? notices : [...notices, singleLabelNotice(haveSpaces)] };
   const firsts = new Map<string, First>();
   let [number, repeated] = [0, 0];
   for (const row of rows) {
-    const name = nameOf(row, columns);
+    const name = sampleKey(row, columns);
     number += 1;
     if (name === null || !again.has(textKey(name))) continue;
     const set = row.values[columns.split ?? -1] ?? '';
@@ -101,24 +101,24 @@ function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): Ta
     let own = 0;
     for (const row of rows) {
       own += 1;
-      const first = firsts.get(nameOf(row, columns) ?? '');
+      const first = firsts.get(sampleKey(row, columns) ?? '');
       if (!first) yield row;
       else if (first.number === own)
         yield { ...row, values: row.values.with(columns.label as number, JSON.stringify([...first.tags])) };
     }
   };
-  const ofRows = `merged the labels of ${plural(repeated, 'row')} into an earlier row for the same sample`;
-  return { rows: { [Symbol.iterator]: joined }, notices: [...notices, ofRows] };
+  const mergeNotice = `merged the labels of ${plural(repeated, 'row')} into an earlier row for the same sample`;
+  return { rows: { [Symbol.iterator]: joined }, notices: [...notices, mergeNotice] };
 }
 
 /** Returns the key that identifies a row's sample; null if the row cannot be merged, such as a text without an id. */
-function nameOf({ values }: Row, { path, id, stretch, holdsSamples }: ListColumns): string | null {
+function sampleKey({ values }: Row, { path, id, stretch, holdsSamples }: TableColumns): string | null {
   if (!values[path] || (holdsSamples && id === undefined)) return null;
-  const places = holdsSamples ? [path, id] : [path, stretch?.start, stretch?.end];
-  return JSON.stringify(places.map((index) => values[index ?? -1]));
+  const keyColumns = holdsSamples ? [path, id] : [path, stretch?.start, stretch?.end];
+  return JSON.stringify(keyColumns.map((index) => values[index ?? -1]));
 }
 
-function oneEach(haveSpaces: boolean): string {
+function singleLabelNotice(haveSpaces: boolean): string {
   const remedy = haveSpaces ? '; if spaces separate the labels, set data.columns: {separator: " "}' : '';
   return `no sample has more than one label${remedy}`;
 }

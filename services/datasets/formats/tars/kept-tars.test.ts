@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { type TarFiles, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { tarReader } from './kept-tars.ts';
-import type { TarWishes } from './tar-samples.ts';
+import type { TarOptions } from './tar-samples.ts';
 
 function opened(files: TarFiles) {
   const bytes = tarFile(files);
@@ -16,8 +16,8 @@ test('a tar index is cached losslessly until the stamp changes', async (context)
   const cacheDirectory = await temporaryFolder(context);
   const labelIn = async (look: string | null, label: string) => {
     const tar = opened({ 'a.jpg': '', 'a.cls': label });
-    const samplesOf = await tarReader({ of: pictures, hasLabels: true }, { root: '/data', cacheDirectory });
-    return (await samplesOf({ look, use: (work) => work(tar) })).samples[0]?.[3];
+    const samplesOf = await tarReader({ of: imageModality, hasLabels: true }, { root: '/data', cacheDirectory });
+    return (await samplesOf({ stamp: look, use: (work) => work(tar) })).samples[0]?.[3];
   };
   assert.deepEqual([await labelIn('1', 'Löwe 猫'), await labelIn('1', 'dog')], ['Löwe 猫', 'Löwe 猫']);
   assert.deepEqual(
@@ -28,16 +28,16 @@ test('a tar index is cached losslessly until the stamp changes', async (context)
 
 test('a cached index is not used for another dataset or other read options', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  const samplesIn = async (root: string, options: Partial<TarWishes>, name: string) => {
+  const samplesIn = async (root: string, options: Partial<TarOptions>, name: string) => {
     const tar = opened({ [name]: '' });
-    const samplesOf = await tarReader({ of: pictures, hasLabels: true, ...options }, { root, cacheDirectory });
-    return (await samplesOf({ look: '1', use: (work) => work(tar) })).samples.map(([own]) => own);
+    const samplesOf = await tarReader({ of: imageModality, hasLabels: true, ...options }, { root, cacheDirectory });
+    return (await samplesOf({ stamp: '1', use: (work) => work(tar) })).samples.map(([own]) => own);
   };
   const others = [
     {},
     { hasLabels: false },
     { columns: { label: 'kind' } },
-    { of: { ...pictures, extensions: new Set(['.jpg']) } },
+    { of: { ...imageModality, extensions: new Set(['.jpg']) } },
   ];
   for (const [i, options] of others.entries())
     assert.deepEqual(await samplesIn('/data', options, `${i}.jpg`), [`${i}.jpg`]);

@@ -3,25 +3,25 @@
 
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { KeptLines } from '@thaw/common/data/kept-lines.ts';
+import { LineCache } from '@thaw/common/data/kept-lines.ts';
 import type { OpenTar } from './tar-members.ts';
-import { readTarSamples, type TarSamples, type TarWishes } from './tar-samples.ts';
+import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.ts';
 
 /** Cache subfolder for tar indexes. */
 export const tarFolder = 'tars';
 
 /** Version of the cached index format. */
 const version = 1;
-const lookDigits = 32;
+const stampDigits = 32;
 
-export interface TarPlace {
+export interface TarSource {
   /** The tar's file stamp; null if the tar changed too recently for the stamp to be reliable. */
-  readonly look: string | null;
+  readonly stamp: string | null;
   /** Opens the tar for the duration of `work`. */
   use<T>(work: (tar: OpenTar) => Promise<T>): Promise<T>;
 }
 
-interface KeptIn {
+interface CacheOptions {
   /** Folder or URL of the dataset. */
   readonly root: string;
   /** If absent, nothing is cached. */
@@ -30,17 +30,17 @@ interface KeptIn {
 
 /** Returns a function that indexes a tar or returns its cached index. That function throws DataInvalid. */
 export async function tarReader(
-  options: TarWishes,
-  { root, cacheDirectory }: KeptIn,
-): Promise<(place: TarPlace) => Promise<TarSamples>> {
+  options: TarOptions,
+  { root, cacheDirectory }: CacheOptions,
+): Promise<(tar: TarSource) => Promise<TarSamples>> {
   if (cacheDirectory === undefined) return ({ use }) => use((tar) => readTarSamples(tar, options));
   const { of, columns, hasLabels } = options;
   const source = JSON.stringify([version, root, [...of.extensions], columns, hasLabels]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
-  const lines = new KeptLines(path.join(cacheDirectory, tarFolder, name));
-  const known = new Map((await lines.read()).map((line) => [line.slice(0, lookDigits), line]));
-  return async ({ look, use }) => {
-    const key = digestOf(look ?? '').slice(-lookDigits);
+  const lines = new LineCache(path.join(cacheDirectory, tarFolder, name));
+  const known = new Map((await lines.read()).map((line) => [line.slice(0, stampDigits), line]));
+  return async ({ stamp: look, use }) => {
+    const key = digestOf(look ?? '').slice(-stampDigits);
     const found = look === null ? null : samplesIn(known.get(key));
     if (found) return found;
     const samples = await use((tar) => readTarSamples(tar, options));
@@ -52,7 +52,7 @@ export async function tarReader(
 /** Parses a cache line; null if it is missing or truncated. */
 function samplesIn(line: string | undefined): TarSamples | null {
   try {
-    return line === undefined ? null : JSON.parse(line.slice(lookDigits + 1));
+    return line === undefined ? null : JSON.parse(line.slice(stampDigits + 1));
   } catch {
     return null;
   }

@@ -36,14 +36,14 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
   const read = bufferedReader(tar);
   let [position, zeros] = [0, 0];
   /** Metadata from preceding long name and pax entries. */
-  let said: Partial<TarHeader> = {};
+  let overrides: Partial<TarHeader> = {};
   while (position < tar.bytes && zeros < zerosMax) {
     const block = await read(position, blockBytes);
     position += blockBytes;
     // A tar starts with its first member's name, which could match the magic bytes of another format.
     const known = position === blockBytes && !readHeader(block) ? knownFile(block) : null;
-    if (known) throw new ThawError('DataInvalid', `${tar.shown}: found ${known.what}; ${packedRemedy}`);
-    if (block.length < blockBytes) throw cutShort(tar, `its last header, at byte ${position - blockBytes}`);
+    if (known) throw new ThawError('DataInvalid', `${tar.shown}: found ${known.what}; ${compressedRemedy}`);
+    if (block.length < blockBytes) throw truncatedError(tar, `its last header, at byte ${position - blockBytes}`);
     if (block.every((byte) => byte === 0)) {
       zeros += blockBytes;
       continue;
@@ -54,14 +54,14 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
       throw new ThawError('DataInvalid', `${found}; the file is corrupt or not a tar`);
     }
     zeros = 0;
-    const { name, type, bytes } = { ...header, ...said };
+    const { name, type, bytes } = { ...header, ...overrides };
     const offset = position;
     position += Math.ceil(bytes / blockBytes) * blockBytes;
-    if (offset + bytes > tar.bytes) throw cutShort(tar, `${name}, which ends at byte ${offset + bytes}`);
-    if (type === entryTypes.longName) said = { ...said, name: textUntilZero(await read(offset, bytes)) };
-    else if (type === entryTypes.pax) said = { ...said, ...saidByPax(await read(offset, bytes)) };
+    if (offset + bytes > tar.bytes) throw truncatedError(tar, `${name}, which ends at byte ${offset + bytes}`);
+    if (type === entryTypes.longName) overrides = { ...overrides, name: textUntilZero(await read(offset, bytes)) };
+    else if (type === entryTypes.pax) overrides = { ...overrides, ...paxOverrides(await read(offset, bytes)) };
     else {
-      said = {};
+      overrides = {};
       if (type === entryTypes.sparse) {
         const found = `${tar.shown}: ${name} is a sparse file`;
         throw new ThawError('DataInvalid', `${found}; expected a tar created without --sparse`);
@@ -73,7 +73,7 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
   }
 }
 
-function saidByPax(bytes: Buffer): Partial<TarHeader> {
+function paxOverrides(bytes: Buffer): Partial<TarHeader> {
   const records = readPaxRecords(bytes);
   const [name, length] = [records.get('GNU.sparse.name') ?? records.get('path'), records.get('size')];
   return {
@@ -101,10 +101,10 @@ function bufferedReader({ steps, read }: OpenTar): OpenTar['read'] {
   };
 }
 
-function cutShort({ shown, bytes }: OpenTar, what: string): ThawError {
+function truncatedError({ shown, bytes }: OpenTar, what: string): ThawError {
   return new ThawError('DataInvalid', `${shown} is truncated: it has ${bytes} bytes and lacks ${what}; copy it again`);
 }
 
 /** The remedy for a compressed tar, which allows no random access. */
-export const packedRemedy =
+export const compressedRemedy =
   'expected an uncompressed .tar, which allows random access; decompress it, for example with gunzip';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { isPackedTar, namesTars } from './tar-names.ts';
+import { isCompressedTar, namesTars } from './tar-names.ts';
 
 test('compressed tars are identified by their extensions', () => {
   const packed = 'tar.gz TAR.BZ2 tar.xz tar.zst tar.lz tar.lz4 tar.Z tgz tbz tbz2 txz tzst'.split(' ');
-  const found = [...packed, 'tar', 'gz', 'tgz.txt'].filter((ending) => isPackedTar(`a.${ending}`));
+  const found = [...packed, 'tar', 'gz', 'tgz.txt'].filter((ending) => isCompressedTar(`a.${ending}`));
   assert.deepEqual(found, packed);
 });
 

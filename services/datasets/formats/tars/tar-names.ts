@@ -1,18 +1,18 @@
 // Recognizes tar files by name.
 
 import { existsSync } from 'node:fs';
-import { namedFiles } from '../named-files.ts';
+import { expandPath } from '../named-files.ts';
 
 export function isTar(file: string): boolean {
   return /\.tar$/i.test(file);
 }
 
 /** Whether a file is a compressed tar. */
-export function isPackedTar(file: string): boolean {
+export function isCompressedTar(file: string): boolean {
   return /\.(tar\.(gz|bz2|xz|zst|lz4?|z)|tgz|tbz2?|txz|tzst)$/i.test(file);
 }
 
 /** Whether an absolute path is an existing tar or a brace pattern of tars (train-{000..099}.tar). */
 export function namesTars(location: string): boolean {
-  return isTar(location) && (existsSync(location) || namedFiles(location) !== null);
+  return isTar(location) && (existsSync(location) || expandPath(location) !== null);
 }

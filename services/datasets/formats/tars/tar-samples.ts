@@ -9,7 +9,7 @@ import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { columnKey, usualNames } from '../tables/column-names.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 
-export interface TarWishes {
+export interface TarOptions {
   readonly of: Pick<SampleFiles, 'noun' | 'extensions'>;
   /** The file extensions or JSON fields that the job specifies for samples and labels. */
   readonly columns?: ColumnNames | undefined;
@@ -45,9 +45,9 @@ interface Group {
 const labelBytesMax = 2 ** 24;
 
 /** Reads the byte ranges and labels of the samples. Throws DataInvalid. */
-export async function readTarSamples(tar: OpenTar, options: TarWishes): Promise<TarSamples> {
+export async function readTarSamples(tar: OpenTar, options: TarOptions): Promise<TarSamples> {
   const groups = new Map<string, Group>();
-  const places = new LabelPlaces(options);
+  const labelSources = new LabelSources(options);
   const links: string[] = [];
   for await (const member of tarMembers(tar)) {
     const { name } = member;
@@ -56,32 +56,32 @@ export async function readTarSamples(tar: OpenTar, options: TarWishes): Promise<
       links.push(name);
       continue;
     }
-    const [key, ending] = partsOf(name);
+    const [key, extension] = partsOf(name);
     const group = groups.get(key) ?? { names: new Set(), found: [] };
     groups.set(key, group);
     if (group.names.has(name)) throw invalid(tar, `${name} occurs twice, the second time at byte ${member.offset}`);
     group.names.add(name);
-    if (isSample(ending, options)) group.found.push(member);
+    if (isSample(extension, options)) group.found.push(member);
     else if (options.hasLabels && member.bytes <= labelBytesMax) {
-      const label = await places.labelIn(member, ending, tar);
+      const label = await labelSources.labelIn(member, extension, tar);
       if (label && label[0] <= (group.label?.[0] ?? Number.POSITIVE_INFINITY)) group.label = label;
     }
   }
   const samples: TarSample[] = [];
   const others: string[] = [];
-  const best = places.best;
+  const best = labelSources.best;
   for (const { names, found, label } of groups.values()) {
     const [one, second] = chosen(found, options);
     if (second) {
-      const they = `${one?.name} and ${second.name} are one sample, because their names match up to the first dot`;
-      throw invalid(tar, `${they}; expected one ${options.of.noun} per name, or data.columns: {path: EXTENSION}`);
+      const conflict = `${one?.name} and ${second.name} are one sample, because their names match up to the first dot`;
+      throw invalid(tar, `${conflict}; expected one ${options.of.noun} per name, or data.columns: {path: EXTENSION}`);
     }
     if (one) {
       const entry = [one.name, one.offset, one.bytes] as const;
       samples.push(label && label[0] === best ? [...entry, label[1]] : entry);
     } else others.push(...names);
   }
-  if (best !== undefined) return { samples, others, links, labelledBy: places.titleOf(best) };
+  if (best !== undefined) return { samples, others, links, labelledBy: labelSources.titleOf(best) };
   const areInFolders = options.hasLabels && samples.length > 0 && samples.every(([name]) => name.includes('/'));
   if (!areInFolders) return { samples, others, links };
   const inFolders = samples.map(([name, offset, bytes]): TarSample => {
@@ -96,24 +96,24 @@ function partsOf(name: string): readonly [key: string, ending: string] {
   return dot < 0 ? [name, ''] : [name.slice(0, dot), name.slice(dot + 1).toLowerCase()];
 }
 
-function isSample(ending: string, { of, columns }: TarWishes): boolean {
+function isSample(extension: string, { of, columns }: TarOptions): boolean {
   const named = columns?.path?.toLowerCase().replace(/^\./, '');
-  return named === undefined ? of.extensions.has(path.posix.extname(`_.${ending}`)) : named === ending;
+  return named === undefined ? of.extensions.has(path.posix.extname(`_.${extension}`)) : named === extension;
 }
 
 /** Prefers files with a plain extension if a sample has several: 1.jpg over 1.mask.jpg. */
-function chosen(found: readonly TarMember[], { of }: TarWishes): readonly TarMember[] {
+function chosen(found: readonly TarMember[], { of }: TarOptions): readonly TarMember[] {
   const plain = found.filter(({ name }) => of.extensions.has(`.${partsOf(name)[1]}`));
   return plain.length > 0 ? plain : found;
 }
 
 /** The possible label sources in priority order, and the best one found so far. */
-class LabelPlaces {
+class LabelSources {
   readonly #endings: readonly string[];
   readonly #fields: readonly string[];
   best: number | undefined;
 
-  constructor({ columns }: TarWishes) {
+  constructor({ columns }: TarOptions) {
     const named = columns?.label;
     const usual = usualNames('label').flat();
     this.#endings = named === undefined ? ['cls', ...usual, 'txt'] : [named.toLowerCase().replace(/^\./, '')];
@@ -126,10 +126,10 @@ class LabelPlaces {
   }
 
   /** Returns a file's label with the rank of its source; null if it has none, or if a better source has been found. */
-  async labelIn(member: TarMember, ending: string, tar: OpenTar): Promise<readonly [number, string] | null> {
-    const rank = this.#endings.indexOf(ending);
+  async labelIn(member: TarMember, extension: string, tar: OpenTar): Promise<readonly [number, string] | null> {
+    const rank = this.#endings.indexOf(extension);
     if (rank >= 0) return this.#isWorse(rank) ? null : this.#taken(rank, textOf(await member.read(), member, tar));
-    if (ending !== 'json' || this.#isWorse(this.#endings.length)) return null;
+    if (extension !== 'json' || this.#isWorse(this.#endings.length)) return null;
     const fields = fieldsOf(textOf(await member.read(), member, tar), member, tar);
     const known = new Map(Object.entries(fields).map(([name, value]) => [columnKey(name), value]));
     const index = this.#fields.findIndex((field) => isValue(known.get(field)));

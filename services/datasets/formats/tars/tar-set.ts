@@ -3,11 +3,11 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { type Listed, SampleList } from '../../sample-list.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { ClassList } from '../annotations/classes/class-list.ts';
-import { passedOverWarnings } from '../folders/passed-over.ts';
-import { setWithin } from '../folders/set-folders.ts';
-import type { TarSamples, TarWishes } from './tar-samples.ts';
+import { skippedFileWarnings } from '../folders/passed-over.ts';
+import { splitInName } from '../folders/set-folders.ts';
+import type { TarOptions, TarSamples } from './tar-samples.ts';
 
 /** One tar of the dataset, with its samples. */
 export interface ReadTar extends TarSamples {
@@ -15,7 +15,7 @@ export interface ReadTar extends TarSamples {
   readonly name: string;
 }
 
-export interface TarSet extends Pick<TarWishes, 'of' | 'hasLabels'> {
+export interface TarDataset extends Pick<TarOptions, 'of' | 'hasLabels'> {
   /** The job field to name in errors. */
   readonly field: string;
   /** The folder or URL that contains the tars. */
@@ -27,10 +27,10 @@ export interface TarSet extends Pick<TarWishes, 'of' | 'hasLabels'> {
 }
 
 /** Lists the samples of all tars, which must arrive in name order. Throws DataInvalid. */
-export async function listTars(tars: AsyncIterable<ReadTar>, about: TarSet): Promise<Listed> {
+export async function listTars(tars: AsyncIterable<ReadTar>, about: TarDataset): Promise<SampleListing> {
   const { field, root, names, of, hasLabels } = about;
   const samples = new SampleList(root);
-  const sets = setsOf(names, about);
+  const sets = splitsOf(names, about);
   const [others, links]: [string[], string[]] = [[], []];
   let first: ReadTar | undefined;
   for await (const tar of tars) {
@@ -51,7 +51,7 @@ export async function listTars(tars: AsyncIterable<ReadTar>, about: TarSet): Pro
     for (const one of tar.links) links.push(`${name}/${one}`);
   }
   if (samples.length === 0) throw nothingFound(samples, { ...about, others });
-  const warnings = passedOverWarnings({ root, of, read: samples.length, others, beside: [] });
+  const warnings = skippedFileWarnings({ root, of, read: samples.length, others, topLevel: [] });
   if (links.length > 0) {
     const left = `skipped ${plural(links.length, 'link')} in the tars, such as ${links[0]}`;
     warnings.push(`${left}; to store the files themselves, run tar with --dereference --hard-dereference`);
@@ -60,24 +60,27 @@ export async function listTars(tars: AsyncIterable<ReadTar>, about: TarSet): Pro
   return { samples, warnings };
 }
 
-function nothingFound({ lacking: [first] }: SampleList, { field, root, of, others }: TarSet & { others: string[] }) {
+function nothingFound(
+  { lacking: [first] }: SampleList,
+  { field, root, of, others }: TarDataset & { others: string[] },
+) {
   const found = first ? `no labels, for example for ${first.id}` : `no ${of.noun} in its tars`;
-  const beside = others.length > 0 ? `, only files such as ${others[0]}` : '';
+  const otherFiles = others.length > 0 ? `, only files such as ${others[0]}` : '';
   const expected = first
     ? 'expected a .cls, .txt or .json file with the name of each sample, or data.columns: {label: EXTENSION}'
     : `expected ${[...of.extensions].join(' ')} files`;
-  return new ThawError('DataInvalid', `${field}: ${root}: found ${found}${beside}; ${expected}`);
+  return new ThawError('DataInvalid', `${field}: ${root}: found ${found}${otherFiles}; ${expected}`);
 }
 
 /**
  * Infers each tar's split from its name, such as train-000.tar or val/000.tar; empty if fewer than two splits occur.
  */
-function setsOf(names: readonly string[], { field, root }: TarSet): ReadonlyMap<string, SplitName> {
+function splitsOf(names: readonly string[], { field, root }: TarDataset): ReadonlyMap<string, SplitName> {
   const sets = new Map<string, SplitName>();
   for (const name of names) {
     const set = name
       .split('/')
-      .map(setWithin)
+      .map(splitInName)
       .find((found) => found !== undefined);
     if (set) sets.set(name, set);
   }
@@ -94,7 +97,7 @@ function nameClasses(samples: SampleList, { file, names }: ClassList): void {
   samples.rename((label) => {
     const name = names[Number(label)];
     if (name !== undefined && name !== '') return name;
-    const found = `found class ${label} in ${samples.placeOf(label)}, for which ${file} has no name`;
+    const found = `found class ${label} in ${samples.locationOf(label)}, for which ${file} has no name`;
     throw new ThawError('DataInvalid', `${found}; expected ${Number(label) + 1} names or more, the first for class 0`);
   });
 }

@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs';
 import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { listPlace } from '../../list-samples.ts';
-import { ListedPlace } from '../listed-place.ts';
-import type { SampleWishes } from '../sample-format.ts';
+import { listSamplesAt } from '../../list-samples.ts';
+import { DataPath } from '../listed-place.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 import { tarShards } from './tar-shards.ts';
 
 /** Writes tars, and other files next to them, and returns their folder. */
@@ -24,8 +24,8 @@ async function written(context: TestContext, tars: Readonly<Record<string, TarFi
 }
 
 /** The samples as `id label`, with the split if it is known. */
-async function listed(location: string, options: Partial<SampleWishes> = {}) {
-  const { samples, column, warnings } = await listPlace(location, 'data', { of: pictures, ...options });
+async function listed(location: string, options: Partial<SampleReadOptions> = {}) {
+  const { samples, column, warnings } = await listSamplesAt(location, 'data', { of: imageModality, ...options });
   const lines = samples.map(({ id, label, set }) => [id, label, ...(set ? [set] : [])].join(' '));
   return { samples, lines, warnings, lacking: column.lacking.map(({ id }) => id) };
 }
@@ -163,7 +163,7 @@ test('a label that cannot be read is rejected with its tar and its name', async 
 
 test('another machine needs the tars and the names of their classes, and nothing else', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '' }, 'classes.txt': 'cat', 'README.md': 'Pets' });
-  const found = await tarShards.find(await ListedPlace.at(root, 'data'), { of: pictures });
+  const found = await tarShards.find(await DataPath.at(root, 'data'), { of: imageModality });
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
 });
 
@@ -207,7 +207,7 @@ test('a tar without samples or labels does not determine the label source', asyn
 test('texts that accompany tars of texts are not unpacked samples', async (context) => {
   const beside = { 'classes.txt': 'ham', 'README.md': 'Mails', 'license.txt': 'Free' };
   const root = await written(context, { '0.tar': { 'a.txt': 'Hi', 'a.cls': '0' }, ...beside });
-  assert.deepEqual((await listed(root, { of: texts })).lines, ['0.tar/a.txt ham']);
+  assert.deepEqual((await listed(root, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
 test('a tar index is cached only two seconds after the last change, whatever its modification time', async (context) => {
@@ -216,12 +216,12 @@ test('a tar index is cached only two seconds after the last change, whatever its
   await utimes(tar, 1, 1);
   const { ctimeMs } = await stat(tar);
   const wall = context.mock.method(systemClock, 'wall');
-  const isKeptAfter = async (milliseconds: number): Promise<boolean> => {
+  const isCachedAfter = async (milliseconds: number): Promise<boolean> => {
     wall.mock.mockImplementation(() => ctimeMs + milliseconds);
     await listed(tar, { cacheDirectory });
     return existsSync(cacheDirectory);
   };
-  assert.deepEqual([await isKeptAfter(2000), await isKeptAfter(2001)], [false, true]);
+  assert.deepEqual([await isCachedAfter(2000), await isCachedAfter(2001)], [false, true]);
 });
 
 test('a dot in a folder does not end the name of a sample', async (context) => {

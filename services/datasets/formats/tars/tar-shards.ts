@@ -4,16 +4,16 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { reading } from '@thaw/common/modalities/read-content.ts';
+import { withReader } from '@thaw/common/modalities/read-content.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { eachAhead } from '../../each-ahead.ts';
-import type { Listed } from '../../sample-list.ts';
+import { mapConcurrently } from '../../each-ahead.ts';
+import type { SampleListing } from '../../sample-list.ts';
 import { findClassList, isClassList } from '../annotations/classes/class-list.ts';
-import { isFileOf, type ListedPlace } from '../listed-place.ts';
-import type { SampleFormat, SampleWishes } from '../sample-format.ts';
-import { type TarPlace, tarReader } from './kept-tars.ts';
-import { packedRemedy, tarMembers } from './tar-members.ts';
-import { isPackedTar, isTar } from './tar-names.ts';
+import { type DataPath, isSampleFile } from '../listed-place.ts';
+import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import { type TarSource, tarReader } from './kept-tars.ts';
+import { compressedRemedy, tarMembers } from './tar-members.ts';
+import { isCompressedTar, isTar } from './tar-names.ts';
 import { listTars, type ReadTar } from './tar-set.ts';
 
 export const tarShards: SampleFormat = {
@@ -24,7 +24,7 @@ export const tarShards: SampleFormat = {
     return {
       read: () => readTars(found, dataPath, options),
       files: async () =>
-        [...found.tars, ...found.beside.filter(isClassList)].map((file) => path.join(found.root, file)),
+        [...found.tars, ...found.otherFiles.filter(isClassList)].map((file) => path.join(found.root, file)),
     };
   },
 };
@@ -34,34 +34,37 @@ export interface FoundTars {
   /** Paths below the root, in byte order. */
   readonly tars: readonly string[];
   /** The other files under the root. */
-  readonly beside: readonly string[];
+  readonly otherFiles: readonly string[];
 }
 
 /** Whether a text file is dataset metadata instead of a sample. */
-const isBeside = (file: string): boolean => isClassList(file) || /^(readme|license)\b/i.test(path.basename(file));
+const isMetadataFile = (file: string): boolean => isClassList(file) || /^(readme|license)\b/i.test(path.basename(file));
 
 /**
  * Returns the tars at a path; null if there are none, or if extracted samples are next to them. Throws DataInvalid for
  * compressed tars.
  */
-export async function tarsAt(dataPath: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<FoundTars | null> {
+export async function tarsAt(dataPath: DataPath, of: Pick<SampleFiles, 'extensions'>): Promise<FoundTars | null> {
   const { location, isFile, field } = dataPath;
   const root = isFile ? path.dirname(location) : location;
   const files = isFile ? [path.basename(location)] : (await dataPath.listing()).files;
-  const [tars, beside]: [string[], string[]] = [[], []];
+  const [tars, otherFiles]: [string[], string[]] = [[], []];
   for (const file of files) {
-    if (isFileOf(of, file) && !isBeside(file)) return null;
-    (isTar(file) ? tars : beside).push(file);
+    if (isSampleFile(of, file) && !isMetadataFile(file)) return null;
+    (isTar(file) ? tars : otherFiles).push(file);
   }
-  const packed = beside.find(isPackedTar);
-  if (packed !== undefined) {
-    throw new ThawError('DataInvalid', `${field}: found ${path.join(root, packed)}; ${packedRemedy}`);
+  const compressed = otherFiles.find(isCompressedTar);
+  if (compressed !== undefined) {
+    throw new ThawError('DataInvalid', `${field}: found ${path.join(root, compressed)}; ${compressedRemedy}`);
   }
-  return tars.length === 0 ? null : { root, tars, beside };
+  return tars.length === 0 ? null : { root, tars, otherFiles };
 }
 
 /** Returns the member names of the first tar at a path; null if there is no tar. Throws DataInvalid. */
-export async function firstNames(dataPath: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<string[] | null> {
+export async function firstTarMembers(
+  dataPath: DataPath,
+  of: Pick<SampleFiles, 'extensions'>,
+): Promise<string[] | null> {
   const found = await tarsAt(dataPath, of);
   if (!found) return null;
   const names: string[] = [];
@@ -76,10 +79,10 @@ export async function firstNames(dataPath: ListedPlace, of: Pick<SampleFiles, 'e
 const atOnce = 8;
 
 async function readTars(
-  { root, tars, beside }: FoundTars,
-  { field }: ListedPlace,
-  options: SampleWishes,
-): Promise<Listed> {
+  { root, tars, otherFiles }: FoundTars,
+  { field }: DataPath,
+  options: SampleReadOptions,
+): Promise<SampleListing> {
   const { of, columns, labels, cacheDirectory } = options;
   const hasLabels = labels !== 'none';
   const samplesOf = await tarReader({ of, columns, hasLabels }, { root, cacheDirectory });
@@ -87,8 +90,9 @@ async function readTars(
     const tar = await tarAt(path.join(root, name), field);
     return { name, ...(await samplesOf(tar)) };
   };
-  const classes = labels === 'classes' || labels === undefined ? await findClassList({ root, files: beside }) : null;
-  return listTars(eachAhead(tars, read, atOnce), { field, root, names: tars, of, hasLabels, classes });
+  const classes =
+    labels === 'classes' || labels === undefined ? await findClassList({ root, files: otherFiles }) : null;
+  return listTars(mapConcurrently(tars, read, atOnce), { field, root, names: tars, of, hasLabels, classes });
 }
 
 /** Read-ahead sizes for a local disk, where a few kilobytes cost as much as a few bytes. */
@@ -96,13 +100,13 @@ const steps = { long: 2 ** 16, short: 2 ** 12 };
 /** Minimum age of a file for its timestamps to reveal a further change. */
 const settledMilliseconds = 2000;
 
-async function tarAt(file: string, field: string): Promise<TarPlace> {
+async function tarAt(file: string, field: string): Promise<TarSource> {
   const { ino, size, mtimeMs, ctimeMs } = await stat(file).catch((cause: NodeJS.ErrnoException) => {
     throw new ThawError('SourceNotFound', `${field}: ${file} cannot be read (${cause.code})`, { cause });
   });
   const isSettled = systemClock.wall() - Math.max(mtimeMs, ctimeMs) > settledMilliseconds;
   return {
-    look: isSettled ? [file, ino, size, mtimeMs, ctimeMs].join(' ') : null,
-    use: (work) => reading(file, (read) => work({ shown: file, bytes: size, steps, read })),
+    stamp: isSettled ? [file, ino, size, mtimeMs, ctimeMs].join(' ') : null,
+    use: (work) => withReader(file, (read) => work({ shown: file, bytes: size, steps, read })),
   };
 }

@@ -3,19 +3,19 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { endMarks } from '@thaw/common/modalities/texts/end-of-text.ts';
-import { type Listed, SampleList } from '../../sample-list.ts';
-import { fileKinds, passedOverWarnings } from '../folders/passed-over.ts';
-import { requireNoSets } from '../folders/set-folders.ts';
-import { isFileOf, type ListedPlace } from '../listed-place.ts';
-import type { SampleFormat, SampleWishes } from '../sample-format.ts';
+import { documentSeparators } from '@thaw/common/modalities/texts/end-of-text.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { fileKinds, skippedFileWarnings } from '../folders/passed-over.ts';
+import { rejectSplitFolders } from '../folders/set-folders.ts';
+import { type DataPath, isSampleFile } from '../listed-place.ts';
+import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readMarkedFiles, readTextParts } from './text-parts.ts';
 
 export const plainTexts: SampleFormat = {
   title: 'texts',
   async find(dataPath, options) {
     const { location, isFile } = dataPath;
-    if (isFile && !isFileOf(options.of, location)) return null;
+    if (isFile && !isSampleFile(options.of, location)) return null;
     return {
       read: () => (isFile ? partsOf(location, dataPath, options) : readFolder(dataPath, options)),
       files: async () => (isFile ? [location] : (await listFolder(dataPath, options)).samples.files),
@@ -27,7 +27,7 @@ export const plainTexts: SampleFormat = {
  * Reads the texts of a folder. A single file is split into parts, because one sample cannot fill three splits. A small
  * number of files is split at their end-of-text tokens.
  */
-async function readFolder(dataPath: ListedPlace, options: SampleWishes): Promise<Listed> {
+async function readFolder(dataPath: DataPath, options: SampleReadOptions): Promise<SampleListing> {
   const found = await listFolder(dataPath, options);
   const [only] = found.samples;
   if (found.samples.length > 1 || !only) {
@@ -38,26 +38,26 @@ async function readFolder(dataPath: ListedPlace, options: SampleWishes): Promise
   return { ...parts, warnings: [...found.warnings, ...parts.warnings] };
 }
 
-async function partsOf(file: string, { field }: ListedPlace, options: SampleWishes): Promise<Listed> {
+async function partsOf(file: string, { field }: DataPath, options: SampleReadOptions): Promise<SampleListing> {
   const { encoding, written } = options;
   return { ...(await readTextParts({ file, field, encoding, written, marks: marksFor(options) })), areParts: true };
 }
 
-function marksFor({ endMark, dataRules }: SampleWishes): RegExp | null {
-  return isReadBy(3, dataRules) ? null : endMarks(endMark);
+function marksFor({ endMark, dataRules }: SampleReadOptions): RegExp | null {
+  return isReadBy(3, dataRules) ? null : documentSeparators(endMark);
 }
 
-async function listFolder(dataPath: ListedPlace, { of }: SampleWishes): Promise<Listed> {
+async function listFolder(dataPath: DataPath, { of }: SampleReadOptions): Promise<SampleListing> {
   const { location: root, field } = dataPath;
   const found = [...(await dataPath.listing()).files];
-  const files = found.filter((file) => isFileOf(of, file));
+  const files = found.filter((file) => isSampleFile(of, file));
   const samples = new SampleList(root);
   for (const file of files) samples.push({ id: file, file: path.join(root, file), label: '' });
   const folders = new Set(files.flatMap((file) => (file.includes('/') ? [file.slice(0, file.indexOf('/'))] : [])));
-  requireNoSets([...folders], samples.ids, { root, field });
-  const others = found.filter((file) => !isFileOf(of, file));
+  rejectSplitFolders([...folders], samples.ids, { root, field });
+  const others = found.filter((file) => !isSampleFile(of, file));
   if (files.length > 0)
-    return { samples, warnings: passedOverWarnings({ root, of, read: files.length, others, beside: [] }) };
+    return { samples, warnings: skippedFileWarnings({ root, of, read: files.length, others, topLevel: [] }) };
   const what = others.length === 0 ? 'no file' : `no ${of.noun} (${fileKinds(others)})`;
   throw new ThawError(
     'DataInvalid',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { listPlace } from '../../list-samples.ts';
+import { listSamplesAt } from '../../list-samples.ts';
 import { textOf } from './text-lists.ts';
 
 test('a file has one kind of line end, and is rejected in an encoding that the job does not name', async (context) => {
@@ -18,7 +18,7 @@ test('the files of a folder are splits if there are several, and each is named a
   const folder = await temporaryFolder(context);
   const setsWith = async (name: string) => {
     await writeFiles(folder, { [name]: JSON.stringify({ prompt: name, completion: 'Yes' }) });
-    return (await listPlace(folder, 'data', { of: texts, labels: 'replies' })).samples.map(({ set }) => set);
+    return (await listSamplesAt(folder, 'data', { of: textModality, labels: 'replies' })).samples.map(({ set }) => set);
   };
   assert.deepEqual(await setsWith('train-v1.jsonl'), [undefined]);
   assert.deepEqual(await setsWith('chat_dev.jsonl'), ['validation', 'train']);

@@ -6,12 +6,12 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import type { Listed } from '../../sample-list.ts';
-import { setNamed } from '../folders/set-words.ts';
-import { isOfSystem, type ListedPlace } from '../listed-place.ts';
-import type { SampleFormat, SampleWishes } from '../sample-format.ts';
+import type { SampleListing } from '../../sample-list.ts';
+import { splitNamed } from '../folders/set-words.ts';
+import { type DataPath, isSystemEntry } from '../listed-place.ts';
+import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 
-export interface TextList {
+export interface TextFile {
   readonly file: string;
   readonly name: string;
   /** The file's split, if the files of a folder are named after splits. */
@@ -19,18 +19,18 @@ export interface TextList {
   readonly text: string;
 }
 
-export interface TextListFormat extends Pick<SampleFormat, 'title' | 'begins'> {
+export interface TextFileFormat extends Pick<SampleFormat, 'title' | 'begins'> {
   /** Matches the format's files in a folder. A single file may have any name. */
   readonly names: RegExp;
   /** Lists the samples. Throws DataInvalid. */
-  read(lists: AsyncIterable<TextList>, dataPath: ListedPlace, options: SampleWishes): Promise<Listed>;
+  read(lists: AsyncIterable<TextFile>, dataPath: DataPath, options: SampleReadOptions): Promise<SampleListing>;
 }
 
-export function textListFormat({ names, read, ...format }: TextListFormat): SampleFormat {
+export function textFileFormat({ names, read, ...format }: TextFileFormat): SampleFormat {
   return {
     ...format,
     async find(dataPath, options) {
-      const files = await listsAt(dataPath, names);
+      const files = await textFilesAt(dataPath, names);
       if (files.length === 0) return null;
       return { read: () => read(textsOf(files, options), dataPath, options), files: async () => files };
     },
@@ -38,13 +38,13 @@ export function textListFormat({ names, read, ...format }: TextListFormat): Samp
 }
 
 /** Returns the absolute paths of the matching files at a path, without searching subfolders. */
-export async function listsAt({ isFile, location }: ListedPlace, names: RegExp): Promise<string[]> {
+export async function textFilesAt({ isFile, location }: DataPath, names: RegExp): Promise<string[]> {
   if (isFile) return [location];
-  const found = (await readdir(location)).filter((name) => names.test(name) && !isOfSystem(name)).sort();
+  const found = (await readdir(location)).filter((name) => names.test(name) && !isSystemEntry(name)).sort();
   return found.map((name) => path.join(location, name));
 }
 
-async function* textsOf(files: readonly string[], options: SampleWishes): AsyncGenerator<TextList> {
+async function* textsOf(files: readonly string[], options: SampleReadOptions): AsyncGenerator<TextFile> {
   const sets = files.map((file) => setOf(path.basename(file)));
   const areSets = files.length > 1 && sets.every((set) => set !== undefined);
   for (const [i, file] of files.entries()) {
@@ -56,7 +56,7 @@ async function* textsOf(files: readonly string[], options: SampleWishes): AsyncG
 /** Reads a file and normalizes its line endings to \n. Throws DataInvalid. */
 export async function textOf(
   file: string,
-  { encoding, dataRules }: Pick<SampleWishes, 'encoding' | 'dataRules'> = {},
+  { encoding, dataRules }: Pick<SampleReadOptions, 'encoding' | 'dataRules'> = {},
 ): Promise<string> {
   const text = decodeText(await readFile(file), encoding, { areRows: !isReadBy(3, dataRules) });
   if (typeof text === 'string') return text.replace(/\r\n?/g, '\n');
@@ -66,5 +66,5 @@ export async function textOf(
 /** Returns the split that a file is named after. NLP datasets often call the validation set `dev`. */
 function setOf(name: string): SplitName | undefined {
   const words = name.split(/[^A-Za-z]+/);
-  return words.map((word) => (word === 'dev' ? 'validation' : setNamed(word))).find((one) => one !== undefined);
+  return words.map((word) => (word === 'dev' ? 'validation' : splitNamed(word))).find((one) => one !== undefined);
 }

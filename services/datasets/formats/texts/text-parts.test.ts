@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { endMarks, usualEndMark as mark } from '@thaw/common/modalities/texts/end-of-text.ts';
+import { documentSeparators, defaultEosToken as mark } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { SampleList } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
@@ -8,7 +8,7 @@ import { readMarkedFiles, readTextParts } from './text-parts.ts';
 
 const folder = await temporaryFolder({ after });
 
-async function divided(text: string, marks: RegExp | null = endMarks()) {
+async function divided(text: string, marks: RegExp | null = documentSeparators()) {
   await writeFiles(folder, { 'a.txt': text });
   const [file, parts]: [string, string[]] = [`${folder}/a.txt`, []];
   const add = (part: string) => ({ file, offset: parts.push(part), bytes: part.length });
@@ -56,11 +56,11 @@ test('parts are twice as long once a text has 128 of that length', async () => {
 
 test('fewer than 128 files are split at end-of-text tokens, if all are readable', async () => {
   await writeFiles(folder, { marked: `${mark}One.`, plain: 'Two.', latin: Buffer.from('Käfer', 'latin1') });
-  const saidOf = async (...names: readonly string[]) => {
+  const warningsOf = async (...names: readonly string[]) => {
     const files = names.map((name, i) => ({ id: String(i), file: `${folder}/${name}`, label: '' }));
-    return (await readMarkedFiles(new SampleList(folder, files), { marks: endMarks() }))?.warnings;
+    return (await readMarkedFiles(new SampleList(folder, files), { marks: documentSeparators() }))?.warnings;
   };
-  assertMessages(await saidOf('marked', 'plain'), [/^1 of 2 files is .* 2 texts$/]);
-  assert.equal(await saidOf('marked', 'latin'), undefined);
-  assert.equal(await saidOf(...Array(128).fill('marked')), undefined);
+  assertMessages(await warningsOf('marked', 'plain'), [/^1 of 2 files is .* 2 texts$/]);
+  assert.equal(await warningsOf('marked', 'latin'), undefined);
+  assert.equal(await warningsOf(...Array(128).fill('marked')), undefined);
 });

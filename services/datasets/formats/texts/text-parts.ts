@@ -3,11 +3,11 @@
 import { open, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { usualEndMark } from '@thaw/common/modalities/texts/end-of-text.ts';
+import { defaultEosToken } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { type Listed, SampleList } from '../../sample-list.ts';
-import type { SampleWishes } from '../sample-format.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Minimum number of parts, if the text is long enough. */
 const partsWanted = 128;
@@ -20,12 +20,12 @@ const blockBytes = 2 ** 26;
 /** Maximum length in characters of an unsplit text, when a folder's files are split at end-of-text tokens. */
 const wholeMax = 2 ** 28;
 
-interface Reading extends Pick<SampleWishes, 'written' | 'encoding'> {
+interface TextOptions extends Pick<SampleReadOptions, 'written' | 'encoding'> {
   /** Matches end-of-text tokens; null to ignore them. */
   readonly marks: RegExp | null;
 }
 
-interface Large extends Reading {
+interface LargeText extends TextOptions {
   readonly file: string;
   /** The job field to name in errors. */
   readonly field: string;
@@ -35,7 +35,7 @@ interface Large extends Reading {
  * Reads a file as parts. If the file contains end-of-text tokens, each text with its token is a part. Throws
  * DataInvalid.
  */
-export async function readTextParts({ file, field, ...reading }: Large): Promise<Listed> {
+export async function readTextParts({ file, field, ...reading }: LargeText): Promise<SampleListing> {
   const { size } = await stat(file);
   const name = path.basename(file);
   const samples = new SampleList(path.dirname(file));
@@ -43,17 +43,20 @@ export async function readTextParts({ file, field, ...reading }: Large): Promise
   const isMarked = await addParts(samples, { ...reading, file, name, size, wanted });
   if (samples.length === 0) throw new ThawError('DataInvalid', `${field}: ${file}: the file contains no text`);
   const what = samples.length === 1 ? '1 part' : `${samples.length} parts`;
-  const said = isMarked
+  const notice = isMarked
     ? `${name} is cut at its end-of-text tokens into ${what}; each part goes into one split`
     : `${name} is cut at paragraph breaks into ${what} of about ${bytesText(wanted)}; each part goes into one split`;
-  return { samples, warnings: [said] };
+  return { samples, warnings: [notice] };
 }
 
 /**
  * Splits a small number of files at their end-of-text tokens. Returns null if no file has any, if there are enough
  * files to fill the splits, or if a file is unreadable, which is reported later.
  */
-export async function readMarkedFiles(files: SampleList, { marks, ...reading }: Reading): Promise<Listed | null> {
+export async function readMarkedFiles(
+  files: SampleList,
+  { marks, ...reading }: TextOptions,
+): Promise<SampleListing | null> {
   if (!marks || files.length >= partsWanted) return null;
   const sizes = await Promise.all([...files].map(async ({ file }) => (await stat(file)).size));
   const texts = [...files].map(({ id, file }, i) => ({ name: id, file, size: sizes[i] as number }));
@@ -72,13 +75,13 @@ export async function readMarkedFiles(files: SampleList, { marks, ...reading }: 
   return { samples, warnings: [`${found}, giving ${samples.length} texts`] };
 }
 
-async function hasMarks({ file, size }: { readonly file: string; readonly size: number }, reading: Reading) {
+async function hasMarks({ file, size }: { readonly file: string; readonly size: number }, reading: TextOptions) {
   for await (const block of blocksOf(file, size, reading.encoding))
     if (block.search(reading.marks as RegExp) >= 0) return true;
   return false;
 }
 
-interface Parts extends Reading {
+interface Parts extends TextOptions {
   readonly file: string;
   /** Prefix of the parts' ids. */
   readonly name: string;
@@ -114,7 +117,7 @@ async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
     left = text.slice(start);
   }
   // The end of the file ends its last text, just as with one text per file.
-  add(found && left.search(found) < 0 ? `${left}${usualEndMark}` : left);
+  add(found && left.search(found) < 0 ? `${left}${defaultEosToken}` : left);
   return found !== null;
 }
 

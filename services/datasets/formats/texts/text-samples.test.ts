@@ -3,9 +3,9 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { type IndexedDataSet, indexDataSet } from '../../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../../index-data-set.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
@@ -18,15 +18,15 @@ async function indexed(
   context: TestContext,
   files: Files,
   { dataRules, ...spec }: Partial<DataSpec> & Pick<IndexOptions, 'dataRules'>,
-): Promise<IndexedDataSet> {
+): Promise<IndexedDataset> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-  return indexDataSet({ source: 'file:set', split, of: texts, ...spec }, directories);
+  return indexDataset({ source: 'file:set', split, of: textModality, ...spec }, directories);
 }
 
 /** Reads the texts of all samples, by the samples' ids. */
-async function contentsOf({ manifest, root }: IndexedDataSet): Promise<Record<string, string>> {
+async function contentsOf({ manifest, root }: IndexedDataset): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   for (const set of splitNames) {
     for (const [index, id] of [...manifest.sets[set].ids].entries())

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { posix } from 'node:path';
-import { breakOff } from '../../testing/break-off.ts';
+import { dropConnection } from '../../testing/break-off.ts';
 
 export interface SmallHub {
   readonly endpoint: string;
@@ -34,7 +34,7 @@ export interface SmallHub {
 const model = '/api/models/owner/net';
 
 export async function smallHub(files: SmallHub['files']): Promise<SmallHub> {
-  const server = createServer((request, response) => answer(hub, request, response));
+  const server = createServer((request, response) => respond(hub, request, response));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const hub: SmallHub = {
     endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
@@ -57,7 +57,7 @@ export async function smallHub(files: SmallHub['files']): Promise<SmallHub> {
   return hub;
 }
 
-function answer(hub: SmallHub, { url = '', headers }: IncomingMessage, response: ServerResponse): void {
+function respond(hub: SmallHub, { url = '', headers }: IncomingMessage, response: ServerResponse): void {
   const { range, authorization } = headers;
   hub.asked.push([url, range, authorization].filter((part) => part !== undefined).join(' '));
   const content = hub.files[url.replace(`/owner/net/resolve/${hub.commit}/`, '')];
@@ -81,9 +81,9 @@ function refusalOf(
   authorization: string | undefined,
 ): readonly [status: number, code: string] | null {
   const known = ['revision/main', `revision/${commit}`, `tree/${listsBranches ? 'main' : commit}`].map(
-    (place) => `${model}/${place}`,
+    (route) => `${model}/${route}`,
   );
-  if (known.some((place) => /^(\/[\w-]+)?$/.test(url.replace(/\?.*/, '').replace(place, '')))) return null;
+  if (known.some((route) => /^(\/[\w-]+)?$/.test(url.replace(/\?.*/, '').replace(route, '')))) return null;
   if (url.startsWith(`${model}/`)) return [404, 'RevisionNotFound'];
   if (!url.startsWith('/owner/net/')) return [401, 'RepoNotFound'];
   if (token === null || authorization === `Bearer ${token}`) return null;
@@ -107,7 +107,7 @@ function send(hub: SmallHub, { content, from }: { content: Buffer; from: number 
   const about = { 'content-range': `bytes ${from}-${content.length - 1}/${content.length}` };
   response.writeHead(from > 0 ? 206 : 200, { 'content-length': rest.length, ...(from > 0 && about) });
   if (hub.breaks === null) response.end(rest);
-  else void breakOff(response, rest.subarray(0, hub.breaks.afterBytes), hub.breaks.folder);
+  else void dropConnection(response, rest.subarray(0, hub.breaks.afterBytes), hub.breaks.folder);
   hub.breaks = null;
 }
 

@@ -41,8 +41,8 @@ function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>): Lay
   // A distilled model has two parallel classifiers. SqueezeNet's is a convolution, recognizable only by name.
   const classifies = (layer: Layer): boolean =>
     layer.outputShape.at(-1) === elementsOf(output.outputShape) && (isVector(layer) || /classifier/.test(layer.path));
-  const isNormalised = graph.layers.slice(last + 1).some(({ kind }) => kind === 'LayerNormalization');
-  const isClassifier = cut >= 0 && !isNormalised && after.filter((layer) => kindOf(layer).affine).every(classifies);
+  const isNormalized = graph.layers.slice(last + 1).some(({ kind }) => kind === 'LayerNormalization');
+  const isClassifier = cut >= 0 && !isNormalized && after.filter((layer) => kindOf(layer).affine).every(classifies);
   return isClassifier ? (graph.layers[cut] as Layer) : output;
 }
 

@@ -9,17 +9,17 @@ export function withBlocks(layers: readonly Layer[], modules: ReadonlyMap<string
   const kernels = layers.filter((layer) => kindOf(layer).affine).map(({ path }) => modules.get(path) ?? '');
   const blocks = blocksAmong(kernels);
   if (blocks.size === 0) return [...layers];
-  const aroundBlocks = new Set([...blocks].flatMap(around));
+  const blockAncestors = new Set([...blocks].flatMap(ancestors));
   return layers.map((layer) => {
     const module = modules.get(layer.path) ?? '';
     // A module outside the blocks, such as `stem` or `stages.1.downsample`, is a block of its own.
-    const block = [...around(module), module].find((name) => blocks.has(name) || !aroundBlocks.has(name));
+    const block = [...ancestors(module), module].find((name) => blocks.has(name) || !blockAncestors.has(name));
     return block && layer.weights.length > 0 ? { ...layer, config: { ...layer.config, block } } : layer;
   });
 }
 
 /** Lists a module's ancestors, outermost first. */
-function around(module: string): string[] {
+function ancestors(module: string): string[] {
   const parts = module.split('.');
   return parts.slice(1).map((_, i) => parts.slice(0, i + 1).join('.'));
 }
@@ -30,7 +30,7 @@ const number = /\d+[a-z]?$/;
 function blocksAmong(kernels: readonly string[]): Set<string> {
   const inside = new Map<string, string[]>();
   for (const kernel of kernels)
-    for (const module of around(kernel)) inside.set(module, [...(inside.get(module) ?? []), kernel]);
+    for (const module of ancestors(kernel)) inside.set(module, [...(inside.get(module) ?? []), kernel]);
   const hasNamedParts = (module: string): boolean => {
     const own = inside.get(module) ?? [];
     return own.length > 1 && own.some((kernel) => /^\D/.test(kernel.slice(module.length + 1)));
@@ -43,7 +43,7 @@ function blocksAmong(kernels: readonly string[]): Set<string> {
   const isBlock = (module: string): boolean => {
     const own = inside.get(module) ?? [];
     const deeper = own.filter((kernel) =>
-      around(kernel).some((other) => other.length > module.length && units.has(other)),
+      ancestors(kernel).some((other) => other.length > module.length && units.has(other)),
     );
     return 2 * deeper.length <= own.length;
   };

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { fetchFile } from '@thaw/fetching/fetch-file.ts';
-import { addressBeside, isRemote, parseAddress } from '@thaw/fetching/remote-address.ts';
+import { isRemote, parseSourceUrl, siblingUrl } from '@thaw/fetching/remote-address.ts';
 import { readModelFile } from '../../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../../sources/model-source.ts';
 import { decodeModel } from './onnx-model.ts';
@@ -25,19 +25,19 @@ export function openOnnxSource(source: string, options: OpenOptions): Promise<Mo
 
 async function openLocal(source: string, { baseDirectory, inputShape }: OpenOptions): Promise<ModelSource> {
   const file = path.resolve(baseDirectory, source.slice('file:'.length));
-  const network = await openOnnx(
+  const model = await openOnnx(
     {
       what: `spec.model.source: ${source}`,
       file,
-      beside: async (name) => path.join(path.dirname(file), name),
-      processor: async () => processorBeside(file),
+      dataFile: async (name) => path.join(path.dirname(file), name),
+      processor: async () => findProcessorConfig(file),
     },
     inputShape,
   );
-  return { ...network, origin: `the ONNX model ${path.basename(file)}` };
+  return { ...model, origin: `the ONNX model ${path.basename(file)}` };
 }
 
-function processorBeside(file: string): string | null {
+function findProcessorConfig(file: string): string | null {
   const processor = path.join(path.dirname(file), processorName);
   return existsSync(processor) ? processor : null;
 }
@@ -46,24 +46,24 @@ function processorBeside(file: string): string | null {
 export async function onnxFilesAt(file: string, location: string): Promise<string[]> {
   const what = `spec.model.source: file:${location}`;
   const names = dataFileNames(decodeModel(await readModelFile(file, what), what), what);
-  const processor = processorBeside(file);
+  const processor = findProcessorConfig(file);
   return [file, ...names.map((name) => path.join(path.dirname(file), name)), ...(processor ? [processor] : [])];
 }
 
 async function openRemote(source: string, options: OpenOptions): Promise<ModelSource> {
   const { cacheDirectory, s3, fetching, inputShape } = options;
   invariant(cacheDirectory !== undefined, 'downloads need a cache folder');
-  const address = parseAddress(source, s3);
+  const address = parseSourceUrl(source, s3);
   const { file, shown, warning } = await fetchFile(address, { cacheDirectory, fetching });
   const warnings = warning === null ? [] : [warning];
   const beside = async (name: string): Promise<string> => {
-    const fetched = await fetchFile(addressBeside(address, name), { cacheDirectory, fetching });
+    const fetched = await fetchFile(siblingUrl(address, name), { cacheDirectory, fetching });
     warnings.push(`${fetched.shown} contains the weights of ${address.name} and is not pinned by a digest`);
     return fetched.file;
   };
-  const network = await openOnnx(
-    { what: `spec.model.source: ${shown}`, file, beside, processor: async () => null },
+  const model = await openOnnx(
+    { what: `spec.model.source: ${shown}`, file, dataFile: beside, processor: async () => null },
     inputShape,
   );
-  return { ...network, origin: `the ONNX model ${shown}`, warnings: [...network.warnings, ...warnings] };
+  return { ...model, origin: `the ONNX model ${shown}`, warnings: [...model.warnings, ...warnings] };
 }

@@ -11,16 +11,16 @@ import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { usualFormats } from '../../require-formats.ts';
+import { defaultFormats } from '../../require-formats.ts';
 import type { ModelSource } from '../../sources/model-source.ts';
 import { openModelSource } from '../../sources/open-model-source.ts';
 import { onnxProgram } from '../onnx-program.ts';
 import { onnxFile } from '../write-onnx.ts';
 import { decodeModel } from './onnx-model.ts';
 import { isOnnxSource, onnxFilesAt } from './onnx-places.ts';
-import { anOnnxFile, type FileWishes, someNumbers } from './testing/an-onnx-file.ts';
+import { anOnnxFile, type FileOptions, someNumbers } from './testing/an-onnx-file.ts';
 
-const classifier: FileWishes = {
+const classifier: FileOptions = {
   nodes: [
     ['/stem/Conv', 'Conv', 'x stem.weight', { pads: [1, 1, 1, 1], strides: [2, 2] }],
     ['/blocks.0/a/Conv', 'Conv', '/stem/Conv onnx::Conv_1 onnx::Conv_2'],
@@ -49,7 +49,7 @@ interface Beside {
 
 async function opened(
   context: TestContext,
-  wishes: FileWishes,
+  wishes: FileOptions,
   { files, inputShape }: Beside = {},
 ): Promise<ModelSource> {
   const baseDirectory = await temporaryFolder(context);
@@ -78,7 +78,7 @@ test('a classifier becomes the layers that a person would write, and is cut befo
   assert.deepEqual(blocksOf(graph).map(({ name }) => name), ['stem', 'blocks.0', 'fc']); // biome-ignore format: a line
   assert.equal(defaultCut, 'blocks.0.relu');
   assert.equal(preprocessing, undefined);
-  assert.deepEqual(usualFormats(graph), ['onnx', 'safetensors']);
+  assert.deepEqual(defaultFormats(graph), ['onnx', 'safetensors']);
 });
 
 test('is written back with the names of its input, weights and nodes, and weights in their shapes', async (context) => {
@@ -101,7 +101,7 @@ test('a model without a classifier keeps all its layers, and its tokens become a
     ['rows', 'ReduceMean', 'patches', { axes: [2], keepdims: [0] }],
     ['tokens', 'Transpose', 'rows', { perm: [0, 2, 1] }],
     ['normalised', 'LayerNormalization', 'tokens gamma'],
-  ] satisfies FileWishes['nodes'];
+  ] satisfies FileOptions['nodes'];
   const { graph, defaultCut } = await opened(context, { nodes, weights: { kernel: [6, 3, 4, 4], gamma: [6] } });
   assert.equal(defaultCut, 'layernormalization.as-map');
   assert.deepEqual(graph.layers.at(-1)?.outputShape, [2, 1, 6]);
@@ -115,7 +115,7 @@ test('stored vectors and tables are trainable, but computed constants and multip
     ['/turned/Mul', 'Mul', '/placed/Add places'],
     ['sines', 'Sin', 'places'],
     ['/computed/Add', 'Add', '/turned/Mul sines'],
-  ] satisfies FileWishes['nodes'];
+  ] satisfies FileOptions['nodes'];
   const { graph } = await opened(context, { nodes, weights: { gamma: [3, 1, 1], places: [1, 3, 8, 8] } });
   assert.deepEqual(selectTrainable(graph, ['backbone/**']).layers, ['backbone/scaled.mul', 'backbone/placed.add']);
 });
@@ -124,7 +124,7 @@ test('rejects a stage that would backpropagate through a dilated convolution', a
   const nodes = [
     ['/near/Conv', 'Conv', 'x kernel'],
     ['/far/Conv', 'Conv', '/near/Conv kernel', { dilations: [2, 2] }],
-  ] satisfies FileWishes['nodes'];
+  ] satisfies FileOptions['nodes'];
   const { graph } = await opened(context, { nodes, weights: { kernel: [3, 3, 2, 2] } });
   const message = /^backbone\/far \(Conv2D\): found dilation_rate \[2,2\], which has no gradient/;
   assert.throws(() => partitionFor(graph, ['backbone/near/kernel']), { code: 'NotSupported', message });
@@ -133,7 +133,7 @@ test('rejects a stage that would backpropagate through a dilated convolution', a
 test('the size is the job’s, else the file’s, else that of preprocessor_config.json', async (context) => {
   const open = { ...classifier, input: [0, 0, 0, 0] };
   const files = { 'preprocessor_config.json': JSON.stringify({ size: 12, image_mean: [0.5, 0.5, 0.5] }) };
-  const sizeOf = async (wishes: FileWishes, beside: Beside) =>
+  const sizeOf = async (wishes: FileOptions, beside: Beside) =>
     inputShapeOf((await opened(context, wishes, beside)).graph);
   assert.deepEqual(await sizeOf(classifier, { files, inputShape: [6, 10, 3] }), [6, 10, 3]);
   assert.deepEqual(await sizeOf(classifier, { inputShape: [4, 6, 10, 3] }), [6, 10, 3]);
@@ -143,7 +143,7 @@ test('the size is the job’s, else the file’s, else that of preprocessor_conf
 });
 
 test('a channels-last file is imported and exported without transposing its input', async (context) => {
-  const nodes = [['y', 'MatMul', 'x kernel']] satisfies FileWishes['nodes'];
+  const nodes = [['y', 'MatMul', 'x kernel']] satisfies FileOptions['nodes'];
   const { graph, weights } = await opened(context, { nodes, weights: { kernel: [3, 2] }, input: [0, 4, 6, 3] });
   assert.deepEqual(
     graph.layers.map(({ outputShape }) => outputShape.join()),
@@ -157,7 +157,7 @@ test('a channels-last file is imported and exported without transposing its inpu
 test('an Add after a matmul becomes its bias, unless another node also reads the matmul', async (context) => {
   const product = ['product', 'Conv', 'x kernel'] as const;
   const weights = { kernel: [2, 3, 1, 1], bias: [2, 1, 1], row: [8] };
-  const kinds = async (...nodes: FileWishes['nodes']) =>
+  const kinds = async (...nodes: FileOptions['nodes']) =>
     (await opened(context, { nodes: [product, ...nodes], weights })).graph.layers.slice(1).map(({ kind }) => kind);
   assert.deepEqual(await kinds(['sum', 'Add', 'bias product']), ['Conv2D']);
   assert.deepEqual(await kinds(['sum', 'Add', 'product row']), ['Conv2D', 'Arithmetic']);
@@ -175,14 +175,14 @@ test('an unsupported image processor leaves preprocessing to the job, with a war
   assert.match(warnings?.join() ?? '', /model\.input.*preprocessor_config\.json: do_rescale/);
 });
 
-const after = (operation: string): FileWishes => ({
+const after = (operation: string): FileOptions => ({
   ...withDataFile,
   nodes: [...classifier.nodes, ['last', operation, '/fc/Gemm']],
 });
-const placed: FileWishes = { nodes: [['sum', 'Add', 'x places']], weights: { places: [3, 8, 8] } };
+const placed: FileOptions = { nodes: [['sum', 'Add', 'x places']], weights: { places: [3, 8, 8] } };
 
 // External data files are omitted, which shows that the rejection reads no weights.
-const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
+const refusals: readonly (readonly [FileOptions, RegExp, Beside?])[] = [
   [after('DequantizeLinear'), /quantized .*\(DequantizeLinear, .*"last"\)/],
   [after('com.microsoft:FusedConv'), /fused .*\(com\.microsoft\.FusedConv, /],
   [after('NonMaxSuppression'), /unsupported .*\(NonMaxSuppression, /],

@@ -4,35 +4,35 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readModelFile } from '../../sources/model-file.ts';
 import type { ModelSource } from '../../sources/model-source.ts';
-import { digestOfNetwork } from '../../sources/network-digest.ts';
+import { digestOfModel } from '../../sources/network-digest.ts';
 import { withFeatures } from './features.ts';
 import { decodeModel, type OnnxModel } from './onnx-model.ts';
 import { requireOperations } from './operations/operations.ts';
-import { type PictureInput, pictureInput } from './picture-input.ts';
-import { statedFacts } from './stated-facts.ts';
+import { type ImageInput, imageInput } from './picture-input.ts';
+import { readOnnxPreprocessing } from './stated-facts.ts';
 import { dataFileNames } from './stored-tensors.ts';
 import { type Translated, type TranslateOptions, translate } from './translate.ts';
 
 /** Location of an ONNX file and its companion files. All paths are local. */
-export interface OnnxPlace {
+export interface OnnxLocation {
   /** Name of the file in error messages. */
   readonly what: string;
   readonly file: string;
   /** Resolves the name of an external data file to its path. */
-  beside(name: string): Promise<string>;
+  dataFile(name: string): Promise<string>;
   /** Finds the model's preprocessor_config.json; null where it has none. */
   processor(): Promise<string | null>;
 }
 
-export type OnnxNetwork = Omit<ModelSource, 'origin' | 'warnings'> & { readonly warnings: readonly string[] };
+export type ImportedOnnxModel = Omit<ModelSource, 'origin' | 'warnings'> & { readonly warnings: readonly string[] };
 
 /** `inputShape` is the sample shape, if the job sets it. Throws SourceNotFound, ModelInvalid or NotSupported. */
-export async function openOnnx(place: OnnxPlace, inputShape: readonly number[] = []): Promise<OnnxNetwork> {
-  const { what } = place;
-  const model = decodeModel(await readModelFile(place.file, what), what);
-  const input = pictureInput(model, what);
+export async function openOnnx(location: OnnxLocation, inputShape: readonly number[] = []): Promise<ImportedOnnxModel> {
+  const { what } = location;
+  const model = decodeModel(await readModelFile(location.file, what), what);
+  const input = imageInput(model, what);
   requireOperations(model, what);
-  const { size: statedSize, ...stated } = await statedFacts(model, place);
+  const { size: statedSize, ...stated } = await readOnnxPreprocessing(model, location);
   const [height, width] = inputShape.length >= 3 ? inputShape.slice(-3) : (input.size ?? [statedSize, statedSize]);
   if (height === undefined || width === undefined) {
     const found = `the input ${input.name} has a dynamic image size`;
@@ -41,14 +41,14 @@ export async function openOnnx(place: OnnxPlace, inputShape: readonly number[] =
   }
   const files = new Map<string, Uint8Array>();
   for (const name of dataFileNames(model, what)) {
-    files.set(name, await readModelFile(await place.beside(name), `${what}: external data file ${name}`));
+    files.set(name, await readModelFile(await location.dataFile(name), `${what}: external data file ${name}`));
   }
   const translated = translateFile(model, { input, size: [height, width], files }, what);
   const { graph, defaultCut } = withFeatures(translated.graph);
   const { weights } = translated;
   // Most PyTorch models share one pixel normalization. A job that sets no preprocessing gets a hint about it.
   const modelName = model.producer === 'pytorch' ? 'a PyTorch model' : undefined;
-  return { ...stated, graph, weights, defaultCut, modelName, digest: digestOfNetwork(graph, weights) };
+  return { ...stated, graph, weights, defaultCut, modelName, digest: digestOfModel(graph, weights) };
 }
 
 function translateFile(model: OnnxModel, options: TranslateOptions, what: string): Translated {
@@ -60,7 +60,7 @@ function translateFile(model: OnnxModel, options: TranslateOptions, what: string
   }
 }
 
-function sizeAdvice({ size: own }: PictureInput, size: readonly number[]): string {
+function sizeAdvice({ size: own }: ImageInput, size: readonly number[]): string {
   if (!own || own.join() === size.join()) return '';
   return `. The file was exported for ${own.join(' x ')} images; remove model.input.size`;
 }

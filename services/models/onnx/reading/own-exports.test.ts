@@ -7,7 +7,7 @@ import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
-import { drawnWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { frozenCases, layerCases } from '../../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../../test/support/layer-gradients.ts';
@@ -62,21 +62,21 @@ test('every image layer survives two ONNX round trips', async (context) => {
 test('an export records its preprocessing in the channel order of its input', async (context) => {
   const graph = smallGraph();
   const preprocessing = { ...smallPreprocessing, ...pixelPresets.caffe };
-  const read = await readBack(context, { ...plain, graph, weights: drawnWeights(graph), preprocessing });
+  const read = await readBack(context, { ...plain, graph, weights: randomWeights(graph), preprocessing });
   assert.deepEqual(read.preprocessing, { ...preprocessing, channelOrder: 'rgb', mean: [123.68, 116.779, 103.939] });
   assert.deepEqual(read.labels, ['a', 'b']);
   const rgb = someNumbers([2, ...inputShapeOf(graph)]);
   const bgr = { ...rgb, data: rgb.data.map((_, i) => rgb.data[i + 2 - 2 * (i % 3)] as number) };
-  const expected = await outputOf({ graph, weights: drawnWeights(graph) }, bgr);
+  const expected = await outputOf({ graph, weights: randomWeights(graph) }, bgr);
   assert.ok(relativeDistance(await outputOf(read, rgb), expected) <= tolerance);
 });
 
 test('a model imported from ONNX keeps its weighted layers through export and import', async (context) => {
   const graph = smallGraph();
-  const once = await readBack(context, { ...plain, graph, weights: drawnWeights(graph) });
+  const once = await readBack(context, { ...plain, graph, weights: randomWeights(graph) });
   const head = [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }] as const;
   const headed = replaceHead(once.graph, { cut: once.defaultCut, head, inputShape: inputShapeOf(graph) });
-  const twice = await readBack(context, { ...plain, graph: headed, weights: drawnWeights(headed) });
+  const twice = await readBack(context, { ...plain, graph: headed, weights: randomWeights(headed) });
   const kernels = ({ layers }: typeof graph) => layers.flatMap(({ path: own, kind }) => (/Conv/.test(kind) ? own : []));
   assert.deepEqual(kernels(twice.graph), ['backbone/block1_conv', 'backbone/block2_depthwise', 'backbone/block3_conv']);
   assert.deepEqual(kernels(twice.graph), kernels(once.graph));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OnnxInput, OnnxModel } from './onnx-model.ts';
-import { pictureInput } from './picture-input.ts';
+import { imageInput } from './picture-input.ts';
 
 const pixels = (...shape: (number | null)[]): OnnxInput => ({ name: 'x', dataType: 1, shape });
-const found = (...inputs: readonly OnnxInput[]) => pictureInput({ inputs } as OnnxModel, 'net.onnx');
+const found = (...inputs: readonly OnnxInput[]) => imageInput({ inputs } as OnnxModel, 'net.onnx');
 
 test('channels are last only where they cannot be first, and a size needs both height and width', () => {
   for (const [input, areChannelsLast, size] of [
@@ -19,11 +19,11 @@ test('channels are last only where they cannot be first, and a size needs both h
 });
 
 test('rejects an integer input, a second input and a missing input, and lists the inputs', () => {
-  const picture = pixels(1, 3, 4, 6);
+  const image = pixels(1, 3, 4, 6);
   const mask = { name: 'mask', dataType: 7, shape: [null] };
   for (const [inputs, message] of [
-    [[{ ...picture, dataType: 2 }], /input x \(uint8 \[1, 3, 4, 6\]\); .*image model/],
-    [[picture, mask], /found the inputs x \(float32 \[1, 3, 4, 6\]\), mask \(int64 \[\?\]\); expected/],
+    [[{ ...image, dataType: 2 }], /input x \(uint8 \[1, 3, 4, 6\]\); .*image model/],
+    [[image, mask], /found the inputs x \(float32 \[1, 3, 4, 6\]\), mask \(int64 \[\?\]\); expected/],
     [[], /^net\.onnx: found no input; expected/],
   ] as const) {
     assert.throws(() => found(...inputs), { code: 'NotSupported', message });

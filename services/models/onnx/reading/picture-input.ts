@@ -4,7 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OnnxInput, OnnxModel } from './onnx-model.ts';
 import { isFloat, typeName } from './stored-tensors.ts';
 
-export interface PictureInput {
+export interface ImageInput {
   readonly name: string;
   readonly areChannelsLast: boolean;
   /** Declared height and width; null if they are dynamic. */
@@ -12,7 +12,7 @@ export interface PictureInput {
 }
 
 /** Throws NotSupported if the input is not an image or has a fixed batch size above 1. */
-export function pictureInput({ inputs }: OnnxModel, what: string): PictureInput {
+export function imageInput({ inputs }: OnnxModel, what: string): ImageInput {
   const [input, ...others] = inputs;
   const [batch, ...sizes] = input?.shape ?? [];
   const areChannelsLast = sizes[2] === 3 && sizes[0] !== 3;

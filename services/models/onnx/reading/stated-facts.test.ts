@@ -3,14 +3,14 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { OnnxModel } from './onnx-model.ts';
-import { statedFacts } from './stated-facts.ts';
+import { readOnnxPreprocessing } from './stated-facts.ts';
 
 const settings = { height: 8, width: 6, resize: 'squash', scale: 1, mean: [1, 2, 3], std: [4, 5, 6] };
 const notes = { preprocessing: JSON.stringify({ ...settings, channelOrder: 'bgr' }) };
 
 function factsOf(producer: string, metadata: Readonly<Record<string, string>>, processor: string | null = null) {
   const model = { producer, metadata: new Map(Object.entries(metadata)) } as Partial<OnnxModel> as OnnxModel;
-  return statedFacts(model, { what: 'net.onnx', processor: async () => processor });
+  return readOnnxPreprocessing(model, { what: 'net.onnx', processor: async () => processor });
 }
 
 test('Thaw’s metadata needs no labels, and mean and std are reordered with the channels', async () => {

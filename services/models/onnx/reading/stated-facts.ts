@@ -2,13 +2,13 @@
 // preprocessor_config.json. Without either, the job must specify the preprocessing.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { StatedSettings } from '@thaw/common/modalities/images/settings.ts';
-import { readPictureProcessor, scaledOtherwise } from '../../hub/picture-processor.ts';
+import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
+import { interpolationWarnings, readImageProcessor } from '../../hub/picture-processor.ts';
 import { parseModelJson, readModelJson } from '../../sources/model-file.ts';
 import { thawMetadata } from '../../sources/thaw-metadata.ts';
 import type { OnnxModel } from './onnx-model.ts';
 
-export interface StatedFacts {
+export interface OnnxPreprocessing {
   readonly preprocessing?: object;
   readonly labels?: readonly string[];
   /** Input image height and width. */
@@ -16,35 +16,38 @@ export interface StatedFacts {
   readonly warnings: readonly string[];
 }
 
-interface Place {
+interface ProcessorLocation {
   readonly what: string;
   processor(): Promise<string | null>;
 }
 
-export async function statedFacts(model: OnnxModel, { what, processor }: Place): Promise<StatedFacts> {
-  if (model.producer === 'thaw' && model.metadata.has('preprocessing')) return ofThaw(model, what);
+export async function readOnnxPreprocessing(
+  model: OnnxModel,
+  { what, processor }: ProcessorLocation,
+): Promise<OnnxPreprocessing> {
+  if (model.producer === 'thaw' && model.metadata.has('preprocessing')) return fromThawMetadata(model, what);
   const file = await processor();
   if (file === null) return { warnings: [] };
   try {
-    const { interpolation, ...stated } = readPictureProcessor(await readModelJson(file), 'preprocessor_config.json');
-    return { ...stated, warnings: scaledOtherwise('the model', interpolation) };
+    const { interpolation, ...stated } = readImageProcessor(await readModelJson(file), 'preprocessor_config.json');
+    return { ...stated, warnings: interpolationWarnings('the model', interpolation) };
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;
     return { warnings: [`set the image preprocessing in model.input, because Thaw cannot use ${thrown.message}`] };
   }
 }
 
-function ofThaw({ metadata }: OnnxModel, what: string): StatedFacts {
+function fromThawMetadata({ metadata }: OnnxModel, what: string): OnnxPreprocessing {
   const noted = ['preprocessing', 'labels'].flatMap((key) => {
     const text = metadata.get(key);
     return text === undefined ? [] : [[key, parseModelJson(text, `${what}: metadata.${key}`)]];
   });
   const { preprocessing, labels } = thawMetadata(Object.fromEntries(noted), `${what}: metadata`);
-  return { preprocessing: inRgb(preprocessing as StatedSettings), ...(labels && { labels }), warnings: [] };
+  return { preprocessing: inRgb(preprocessing as DeclaredSettings), ...(labels && { labels }), warnings: [] };
 }
 
 /** An exported file takes RGB input and reorders the channels itself if its model needs BGR. */
-function inRgb(settings: StatedSettings): object {
+function inRgb(settings: DeclaredSettings): object {
   if (settings.channelOrder !== 'bgr') return settings;
   return { ...settings, channelOrder: 'rgb', mean: settings.mean.toReversed(), std: settings.std.toReversed() };
 }

@@ -17,7 +17,7 @@ interface ElementType {
   read(bytes: Uint8Array): Numbers;
 }
 
-const whole = (name: string, bytes: number, list: (buffer: ArrayBufferLike) => Iterable<number | bigint>) => ({
+const integerType = (name: string, bytes: number, list: (buffer: ArrayBufferLike) => Iterable<number | bigint>) => ({
   name,
   bytes,
   read: ({ buffer }: Uint8Array) => Float64Array.from(list(buffer), Number),
@@ -26,11 +26,11 @@ const whole = (name: string, bytes: number, list: (buffer: ArrayBufferLike) => I
 /** Element types by ONNX data type number. */
 const elementTypes: Readonly<Record<number, ElementType>> = {
   1: { name: 'float32', bytes: 4, read: ({ buffer }) => new Float32Array(buffer) },
-  2: whole('uint8', 1, (buffer) => new Uint8Array(buffer)),
-  3: whole('int8', 1, (buffer) => new Int8Array(buffer)),
-  6: whole('int32', 4, (buffer) => new Int32Array(buffer)),
-  7: whole('int64', 8, (buffer) => new BigInt64Array(buffer)),
-  9: whole('bool', 1, (buffer) => new Uint8Array(buffer)),
+  2: integerType('uint8', 1, (buffer) => new Uint8Array(buffer)),
+  3: integerType('int8', 1, (buffer) => new Int8Array(buffer)),
+  6: integerType('int32', 4, (buffer) => new Int32Array(buffer)),
+  7: integerType('int64', 8, (buffer) => new BigInt64Array(buffer)),
+  9: integerType('bool', 1, (buffer) => new Uint8Array(buffer)),
   10: { name: 'float16', bytes: 2, read: fromFloat16 },
   11: { name: 'float64', bytes: 8, read: ({ buffer }) => Float32Array.from(new Float64Array(buffer)) },
   16: { name: 'bfloat16', bytes: 2, read: fromBfloat16 },
@@ -74,11 +74,11 @@ export function readTensor(tensor: StoredTensor, files: DataFiles): Constant {
 }
 
 function bytesOf({ name, raw, external, dims, dataType }: StoredTensor, files: DataFiles): Uint8Array {
-  const place = byKey(external);
-  const location = place.get('location');
+  const reference = byKey(external);
+  const location = reference.get('location');
   if (location === undefined) return raw;
   const file = files.get(location) ?? new Uint8Array();
-  const offset = Number(place.get('offset') ?? 0);
+  const offset = Number(reference.get('offset') ?? 0);
   const end = offset + elementsOf(dims) * (elementTypes[dataType]?.bytes ?? 0);
   if (offset >= 0 && end <= file.length) return file.subarray(offset, end);
   throw invalid(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeModel, type OnnxModel } from './onnx-model.ts';
-import { pictureInput } from './picture-input.ts';
+import { imageInput } from './picture-input.ts';
 import { anOnnxFile, type NodeRow } from './testing/an-onnx-file.ts';
 import { translate } from './translate.ts';
 
@@ -17,7 +17,7 @@ const weights = {
 };
 const modelOf = (...nodes: readonly NodeRow[]): OnnxModel => decodeModel(anOnnxFile({ nodes, weights }), 'net.onnx');
 const networkOf = (model: OnnxModel) =>
-  translate(model, { input: pictureInput(model, 'net.onnx'), size: [8, 8], files: new Map() });
+  translate(model, { input: imageInput(model, 'net.onnx'), size: [8, 8], files: new Map() });
 
 function kindsOf(...nodes: readonly NodeRow[]): string[] {
   const [_input, ...layers] = networkOf(modelOf(...nodes)).graph.layers;

@@ -8,12 +8,12 @@ import { withBlocks } from './named-blocks.ts';
 import type { OnnxModel, OnnxNode } from './onnx-model.ts';
 import type { Call, Operation } from './operations/call.ts';
 import { operationOf } from './operations/operations.ts';
-import type { PictureInput } from './picture-input.ts';
+import type { ImageInput } from './picture-input.ts';
 import { type DataFiles, readTensor } from './stored-tensors.ts';
 import { arranged } from './values/arrange.ts';
-import { type Network, startNetwork } from './values/network.ts';
+import { type ModelBuilder, modelBuilder } from './values/network.ts';
 import { isConstant, malformed, type Value } from './values/value.ts';
-import { storedOrder, viewOf } from './values/views.ts';
+import { memoryOrder, viewOf } from './values/views.ts';
 
 export interface Translated {
   readonly graph: Graph;
@@ -21,7 +21,7 @@ export interface Translated {
 }
 
 export interface TranslateOptions {
-  readonly input: PictureInput;
+  readonly input: ImageInput;
   /** Image height and width. */
   readonly size: readonly [number, number];
   readonly files: DataFiles;
@@ -32,23 +32,23 @@ export interface TranslateOptions {
  * file.
  */
 export function translate(model: OnnxModel, { input, size, files }: TranslateOptions): Translated {
-  const net = startNetwork();
+  const net = modelBuilder();
   const { name, areChannelsLast } = input;
   const onnx = { name, areChannelsLast };
-  const pictures = net.add({ kind: 'InputLayer', config: { batch_input_shape: [null, ...size, 3], onnx }, inputs: [] });
+  const images = net.add({ kind: 'InputLayer', config: { batch_input_shape: [null, ...size, 3], onnx }, inputs: [] });
   const values = new Map<string, Value>();
-  values.set(name, areChannelsLast ? viewOf(pictures, [1, ...size, 3]) : viewOf(pictures, [1, 3, ...size], [2, 3, 1]));
+  values.set(name, areChannelsLast ? viewOf(images, [1, ...size, 3]) : viewOf(images, [1, 3, ...size], [2, 3, 1]));
   for (const tensor of model.tensors) values.set(tensor.name, { ...readTensor(tensor, files), weight: tensor.name });
   translateNodes(model, { net, values, files });
-  const answer = values.get(model.output);
-  if (!answer || isConstant(answer))
+  const output = values.get(model.output);
+  if (!output || isConstant(output))
     throw malformed(`that ${model.output} does not depend on the image`, 'an output that does');
-  const last = arranged(net, answer, storedOrder(answer));
-  return finished(net, pictures, last);
+  const last = arranged(net, output, memoryOrder(output));
+  return pruned(net, images, last);
 }
 
 interface Translating {
-  readonly net: Network;
+  readonly net: ModelBuilder;
   /** The values that are still to be read, by their names. */
   readonly values: Map<string, Value>;
   readonly files: DataFiles;
@@ -58,14 +58,14 @@ function translateNodes({ nodes, version, output }: OnnxModel, { net, values, fi
   const readers = new Map([[output, 1]]);
   for (const name of nodes.flatMap(({ input }) => input)) readers.set(name, (readers.get(name) ?? 0) + 1);
   const lastReader = new Map(nodes.flatMap((node) => node.input.map((name) => [name, node])));
-  const ofProducts = new Set(
+  const linearOutputs = new Set(
     nodes.filter(({ opType }) => /^(Conv|Gemm|MatMul)$/.test(opType)).flatMap((node) => node.output),
   );
   for (const node of nodes) {
     net.begin({ module: moduleOf(node), operation: node.opType });
     const isFresh: Call['isFresh'] = (index) => {
       const name = node.input[index] ?? '';
-      return ofProducts.has(name) && readers.get(name) === 1;
+      return linearOutputs.has(name) && readers.get(name) === 1;
     };
     const results = atNode(node, () => {
       const inputs = node.input.map((name) => (name === '' ? undefined : valueNamed(name, values)));
@@ -95,7 +95,7 @@ function atNode<T>({ name, opType, output }: OnnxNode, work: () => T): T {
 }
 
 /** Prunes the layers that were used only for their shape. */
-function finished({ layers: all, weights, modules }: Network, input: Layer, output: Layer): Translated {
+function pruned({ layers: all, weights, modules }: ModelBuilder, input: Layer, output: Layer): Translated {
   const layers = withBlocks(ancestorsOf({ layers: [...all.values()] }, output.path), modules);
   const names = new Set(layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   return {

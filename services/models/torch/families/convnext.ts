@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
 import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork, TransformersClass } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
 
 interface Design {
@@ -21,7 +21,7 @@ interface Design {
 
 const epsilon = 1e-6;
 
-function convnextOf(design: Design): TorchNetwork {
+function convnextOf(design: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const norm = (x: string, name: string, module: string, own = epsilon): string =>
@@ -45,13 +45,13 @@ function convnextOf(design: Design): TorchNetwork {
   };
 }
 
-interface Place {
+interface Block {
   readonly design: Design;
   readonly name: string;
   readonly within: string;
 }
 
-function addBlock(net: TorchBuilder, input: string, { design, name, within }: Place): string {
+function addBlock(net: TorchBuilder, input: string, { design, name, within }: Block): string {
   const width = net.channelsOf(input);
   const add = (kind: string, x: string, [part, module]: readonly [string, string], settings: object = {}): string =>
     net.add(kind, x, { ...settings, name: `${name}_${part}`, module: `${within}.${module}` });
@@ -75,7 +75,7 @@ const sizes = {
   tiny: [9, 3, 96], small: [27, 3, 96], base: [27, 3, 128], large: [27, 3, 192],
 } as const; // biome-ignore format: a table
 
-function series(stem: string, version: Design['version']): [string, TorchNetwork][] {
+function series(stem: string, version: Design['version']): [string, TorchArchitecture][] {
   return Object.entries(sizes).map(([size, [third, others, width]]) => {
     const widths = [1, 2, 4, 8].map((factor) => factor * width);
     const depths = [others, others, third, others];
@@ -109,7 +109,7 @@ function inTransformers(type: string, className: string, version: Design['versio
       layer_norm_eps: z.number().positive().default(1e-12),
       layer_scale_init_value: z.number().positive().optional(),
     })
-    .transform(({ depths, hidden_sizes: widths, layer_norm_eps: lastEpsilon }): TorchNetwork => {
+    .transform(({ depths, hidden_sizes: widths, layer_norm_eps: lastEpsilon }): TorchArchitecture => {
       const build = convnextOf({ depths, widths, version, lastEpsilon });
       return (options) => renamed(build(options), renamings);
     });

@@ -3,10 +3,10 @@
 
 import { convolution, normalized, normalizedConvolution, stemPooling } from '../convolutions.ts';
 import { torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 /** `growth`: how many channels a block adds. `depths`: how many blocks each stage has. */
-function densenetOf(growth: number, depths: readonly number[]): TorchNetwork {
+function densenetOf(growth: number, depths: readonly number[]): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const activation = 'relu';

@@ -6,7 +6,7 @@ import { roundedFilters } from '../../builtin/network.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks } from '../inverted-residuals.ts';
 import { torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 import { efficientnetB0 } from './keras-names.ts';
 
 interface Design {
@@ -63,7 +63,7 @@ type Scaling = readonly [width: number, depth: number];
 /** The scalings of B0 to B7. */
 const scalings: readonly Scaling[] = [[1, 1], [1, 1.1], [1.1, 1.2], [1.2, 1.4], [1.4, 1.8], [1.6, 2.2], [1.8, 2.6], [2, 3.1]]; // biome-ignore format: a table
 
-function scaled(design: Design, isOfTensorflow: boolean, [width, depth]: Scaling = [1, 1]): TorchNetwork {
+function scaled(design: Design, isOfTensorflow: boolean, [width, depth]: Scaling = [1, 1]): TorchArchitecture {
   const { activation = 'swish', roundsFreely } = design;
   const filtersFor = (filters: number): number => roundedFilters(filters * width, roundsFreely ? 0 : undefined);
   const stages = design.stages.map(([kind, repeats, ...rest]): [Blocks] => [
@@ -78,7 +78,7 @@ function scaled(design: Design, isOfTensorflow: boolean, [width, depth]: Scaling
 }
 
 /** B0 up to B`last`, under names that begin with `stem`. */
-function series(stem: string, design: Design, last: number): Record<string, TorchNetwork> {
+function series(stem: string, design: Design, last: number): Record<string, TorchArchitecture> {
   const named = scalings.map((scaling, b) => [`${stem}_b${b}`, scaled(design, stem.startsWith('tf_'), scaling)]);
   return Object.fromEntries(named.slice(0, last + 1));
 }

@@ -7,7 +7,7 @@ import { mobilenetDepths, timmMobilenets, timmMobilenetV2 } from '../../builtin/
 import type { BuildOptions } from '../../builtin/network.ts';
 import { lastName } from '../../keras/stored-layer.ts';
 import { classifierCut } from '../../sources/classifier-cut.ts';
-import type { TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture } from '../torch-network.ts';
 import { plainWeight } from '../torch-weights.ts';
 
 /** timm module names by layer name. */
@@ -47,14 +47,14 @@ const efficientnetParts: BlockParts = {
 
 export const efficientnetB0 = withModules(timmEfficientnetB0, efficientnetNames(efficientnetDepths));
 
-export const mobilenetsV2: Readonly<Record<string, TorchNetwork>> = Object.fromEntries(
+export const mobilenetsV2: Readonly<Record<string, TorchArchitecture>> = Object.fromEntries(
   Object.entries(timmMobilenets).map(([name, variant]) => [
     name,
     withModules((options) => timmMobilenetV2(variant, options), mobilenetNames(mobilenetDepths(variant))),
   ]),
 );
 
-function withModules(build: (options: BuildOptions) => Graph, modules: Modules): TorchNetwork {
+function withModules(build: (options: BuildOptions) => Graph, modules: Modules): TorchArchitecture {
   return (options) => {
     const graph = build(options);
     const stored = graph.layers.flatMap(({ path, weights }) =>

@@ -5,7 +5,7 @@ import { roundedFilters } from '../../builtin/network.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks, type Body } from '../inverted-residuals.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 import { mobilenetsV2 } from './keras-names.ts';
 
 type Design = Pick<Body, 'stem' | 'stages'> & { readonly top: number };
@@ -15,7 +15,7 @@ const excites = { excites: true } as const;
 const both = { ...relu, ...excites };
 
 // biome-ignore format: tables, with a line for each stage
-const third = {
+const v3 = {
   small: { stem: 16, top: 1024, stages: [
     [['separable', 1, 3, 2, 1, 16, both]],
     [['inverted', 1, 3, 2, 4.5, 24, relu], ['inverted', 1, 3, 1, 3.67, 24, relu]],
@@ -49,7 +49,7 @@ function universal(filters: number, ...rows: readonly (readonly [number, number,
 }
 
 // biome-ignore format: tables, with a line for each stage
-const fourth = {
+const v4 = {
   small: { stem: 32, top: 1280, stages: [
     [['plain', 1, 3, 2, 1, 32], ['plain', 1, 1, 1, 1, 32]],
     [['plain', 1, 3, 2, 1, 96], ['plain', 1, 1, 1, 1, 64]],
@@ -77,7 +77,7 @@ function pooled(net: TorchBuilder, body: Body): string {
   return net.add('GlobalAveragePooling2D', addBody(net, body), { keepdims: true, name: 'top_pool' });
 }
 
-function mobilenetV3({ top, ...design }: Design, width: number, isOfTensorflow = false): TorchNetwork {
+function mobilenetV3({ top, ...design }: Design, width: number, isOfTensorflow = false): TorchArchitecture {
   const activation = 'hard_swish';
   const filtersFor = (filters: number): number => roundedFilters(filters * width);
   return (options) => {
@@ -88,7 +88,7 @@ function mobilenetV3({ top, ...design }: Design, width: number, isOfTensorflow =
   };
 }
 
-function mobilenetV4({ top, ...design }: Design): TorchNetwork {
+function mobilenetV4({ top, ...design }: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const x = pooled(net, { ...design, ...relu, isOfTensorflow: false, filtersFor: (filters) => filters });
@@ -101,16 +101,16 @@ export const mobilenet: TorchFamily = {
   title: 'MobileNet',
   timm: {
     ...mobilenetsV2,
-    mobilenetv3_small_050: mobilenetV3(third.small, 0.5),
-    mobilenetv3_small_075: mobilenetV3(third.small, 0.75),
-    mobilenetv3_small_100: mobilenetV3(third.small, 1),
-    mobilenetv3_large_100: mobilenetV3(third.large, 1),
-    tf_mobilenetv3_small_075: mobilenetV3(third.small, 0.75, true),
-    tf_mobilenetv3_small_100: mobilenetV3(third.small, 1, true),
-    tf_mobilenetv3_large_075: mobilenetV3(third.large, 0.75, true),
-    tf_mobilenetv3_large_100: mobilenetV3(third.large, 1, true),
-    mobilenetv4_conv_small: mobilenetV4(fourth.small),
-    mobilenetv4_conv_medium: mobilenetV4(fourth.medium),
-    mobilenetv4_conv_large: mobilenetV4(fourth.large),
+    mobilenetv3_small_050: mobilenetV3(v3.small, 0.5),
+    mobilenetv3_small_075: mobilenetV3(v3.small, 0.75),
+    mobilenetv3_small_100: mobilenetV3(v3.small, 1),
+    mobilenetv3_large_100: mobilenetV3(v3.large, 1),
+    tf_mobilenetv3_small_075: mobilenetV3(v3.small, 0.75, true),
+    tf_mobilenetv3_small_100: mobilenetV3(v3.small, 1, true),
+    tf_mobilenetv3_large_075: mobilenetV3(v3.large, 0.75, true),
+    tf_mobilenetv3_large_100: mobilenetV3(v3.large, 1, true),
+    mobilenetv4_conv_small: mobilenetV4(v4.small),
+    mobilenetv4_conv_medium: mobilenetV4(v4.medium),
+    mobilenetv4_conv_large: mobilenetV4(v4.large),
   },
 };

@@ -1,9 +1,9 @@
 // RegNetX and RegNetY (Radosavovic et al., 2020): residual blocks with grouped convolutions, plus
 // squeeze-and-excitation in RegNetY. The number in a name is the cost per image in units of 100 million MACs.
 
-import { excited, normalizedConvolution } from '../convolutions.ts';
+import { normalizedConvolution, squeezeExcite } from '../convolutions.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 /** Group width, and the depth and width of each stage. */
 type Design = readonly [group: number, depths: readonly number[], widths: readonly number[]];
@@ -34,7 +34,7 @@ const designs: Readonly<Record<string, Design>> = {
   regnety_320: [232, [2, 5, 12, 1], [232, 696, 1392, 3712]],
 };
 
-function regnetOf([group, depths, widths]: Design, excites: boolean): TorchNetwork {
+function regnetOf([group, depths, widths]: Design, excites: boolean): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const stem = { name: 'stem', module: 'stem.conv', norm: 'stem.bn', filters: 32, size: 3, stride: 2 };
@@ -79,7 +79,13 @@ function addBlock(net: TorchBuilder, input: string, { name, within, filters, gro
   let x = step(step(input, 1, { activation: 'relu' }), 2, { size: 3, stride, groups, activation: 'relu' });
   if (excites) {
     const modules = [`${within}.se.fc1`, `${within}.se.fc2`] as const;
-    x = excited(net, x, { name, modules, filters: net.channelsOf(input) / 4, activation: 'relu', gate: 'sigmoid' });
+    x = squeezeExcite(net, x, {
+      name,
+      modules,
+      filters: net.channelsOf(input) / 4,
+      activation: 'relu',
+      gate: 'sigmoid',
+    });
   }
   const sum = net.add('Add', [shortcut, step(x, 3, {})], { name: `${name}_add` });
   return net.add('Activation', sum, { activation: 'relu', name: `${name}_out` });

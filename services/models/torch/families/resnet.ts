@@ -4,12 +4,12 @@
 // ResNet50, but that model differs in stride placement, padding and epsilon.
 
 import { z } from 'zod';
-import { evenPad, roundedFilters } from '../../builtin/network.ts';
+import { roundedFilters, symmetricPad } from '../../builtin/network.ts';
 import { count } from '../../transformers/config-fields.ts';
-import { excited, normalized, normalizedConvolution, stemPooling } from '../convolutions.ts';
+import { normalized, normalizedConvolution, squeezeExcite, stemPooling } from '../convolutions.ts';
 import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 interface Design {
   /** How many blocks each stage has. */
@@ -25,7 +25,7 @@ interface Design {
   readonly excites?: true;
 }
 
-function resnetOf(design: Design): TorchNetwork {
+function resnetOf(design: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     let x = stemPooling(net, design.isDeep ? deepStem(net) : plainStem(net, design.widths?.stem ?? 64));
@@ -37,7 +37,7 @@ function resnetOf(design: Design): TorchNetwork {
 }
 
 function plainStem(net: TorchBuilder, filters: number): string {
-  const padded = net.add('ZeroPadding2D', net.input, { padding: evenPad([], 7), name: 'conv1_pad' });
+  const padded = net.add('ZeroPadding2D', net.input, { padding: symmetricPad([], 7), name: 'conv1_pad' });
   const settings = { filters, kernel_size: [7, 7], strides: [2, 2], use_bias: false };
   const x = net.add('Conv2D', padded, { ...settings, name: 'conv1_conv', module: 'conv1' });
   return normalized(net, x, { name: 'conv1', norm: 'bn1', activation: 'relu' });
@@ -51,13 +51,13 @@ function deepStem(net: TorchBuilder): string {
   }, net.input);
 }
 
-interface Place {
+interface Block {
   readonly design: Design;
   readonly stage: number;
   readonly index: number;
 }
 
-function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Place): string {
+function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Block): string {
   const { isBasic, isDeep, widths, groups: [groups, groupWidth] = [1, 64] } = design;
   const [name, within] = [`conv${stage + 2}_block${index + 1}`, `layer${stage + 1}.${index}`];
   const filters = widths?.stages[stage] ?? (isBasic ? 64 : 256) * 2 ** stage;
@@ -80,7 +80,7 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Pl
     });
   };
   const padded = (x: string, n: number): string =>
-    net.add('ZeroPadding2D', x, { padding: evenPad([], 3), name: `${name}_${n}_pad` });
+    net.add('ZeroPadding2D', x, { padding: symmetricPad([], 3), name: `${name}_${n}_pad` });
 
   let shortcut = input;
   if (isDeep && stride > 1) {
@@ -100,7 +100,7 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Pl
   }
   if (design.excites) {
     const modules = [`${within}.se.fc1`, `${within}.se.fc2`] as const;
-    x = excited(net, x, {
+    x = squeezeExcite(net, x, {
       name,
       modules,
       filters: roundedFilters(filters / 16, 0),
@@ -112,10 +112,10 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Pl
   return net.add('Activation', sum, { activation: 'relu', name: `${name}_out` });
 }
 
-const [of18, of50, of101, of152] = [[2, 2, 2, 2], [3, 4, 6, 3], [3, 4, 23, 3], [3, 8, 36, 3]] as const; // biome-ignore format: a table
+const [depths18, depths50, depths101, depths152] = [[2, 2, 2, 2], [3, 4, 6, 3], [3, 4, 23, 3], [3, 8, 36, 3]] as const; // biome-ignore format: a table
 
-export const resnet18 = resnetOf({ depths: of18, isBasic: true });
-export const resnet50 = resnetOf({ depths: of50 });
+export const resnet18 = resnetOf({ depths: depths18, isBasic: true });
+export const resnet50 = resnetOf({ depths: depths50 });
 
 const inTransformers: readonly Renaming[] = [
   [/^fc\./, 'classifier.1.'],
@@ -135,13 +135,13 @@ const config = z
     depths: z
       .array(count)
       .length(4)
-      .default([...of50]),
+      .default([...depths50]),
     layer_type: z.enum(['basic', 'bottleneck']).default('bottleneck'),
     hidden_act: z.literal('relu').default('relu'),
     downsample_in_first_stage: z.literal(false).default(false),
     downsample_in_bottleneck: z.literal(false).default(false),
   })
-  .transform(({ depths, layer_type: type, embedding_size: stem, hidden_sizes: stages }): TorchNetwork => {
+  .transform(({ depths, layer_type: type, embedding_size: stem, hidden_sizes: stages }): TorchArchitecture => {
     const build = resnetOf({ depths, isBasic: type === 'basic', widths: { stem, stages } });
     return (options) => renamed(build(options), inTransformers);
   });
@@ -150,26 +150,26 @@ export const resnet: TorchFamily = {
   title: 'ResNet',
   timm: {
     resnet18,
-    resnet34: resnetOf({ depths: of50, isBasic: true }),
-    resnet26: resnetOf({ depths: of18 }),
+    resnet34: resnetOf({ depths: depths50, isBasic: true }),
+    resnet26: resnetOf({ depths: depths18 }),
     resnet50,
-    resnet101: resnetOf({ depths: of101 }),
-    resnet152: resnetOf({ depths: of152 }),
-    resnet18d: resnetOf({ depths: of18, isBasic: true, isDeep: true }),
-    resnet34d: resnetOf({ depths: of50, isBasic: true, isDeep: true }),
-    resnet26d: resnetOf({ depths: of18, isDeep: true }),
-    resnet50d: resnetOf({ depths: of50, isDeep: true }),
-    resnet101d: resnetOf({ depths: of101, isDeep: true }),
-    resnet152d: resnetOf({ depths: of152, isDeep: true }),
-    wide_resnet50_2: resnetOf({ depths: of50, groups: [1, 128] }),
-    wide_resnet101_2: resnetOf({ depths: of101, groups: [1, 128] }),
-    resnext50_32x4d: resnetOf({ depths: of50, groups: [32, 4] }),
-    resnext101_32x4d: resnetOf({ depths: of101, groups: [32, 4] }),
-    resnext101_32x8d: resnetOf({ depths: of101, groups: [32, 8] }),
-    resnext101_64x4d: resnetOf({ depths: of101, groups: [64, 4] }),
-    seresnet50: resnetOf({ depths: of50, excites: true }),
-    seresnext26d_32x4d: resnetOf({ depths: of18, groups: [32, 4], isDeep: true, excites: true }),
-    seresnext50_32x4d: resnetOf({ depths: of50, groups: [32, 4], excites: true }),
+    resnet101: resnetOf({ depths: depths101 }),
+    resnet152: resnetOf({ depths: depths152 }),
+    resnet18d: resnetOf({ depths: depths18, isBasic: true, isDeep: true }),
+    resnet34d: resnetOf({ depths: depths50, isBasic: true, isDeep: true }),
+    resnet26d: resnetOf({ depths: depths18, isDeep: true }),
+    resnet50d: resnetOf({ depths: depths50, isDeep: true }),
+    resnet101d: resnetOf({ depths: depths101, isDeep: true }),
+    resnet152d: resnetOf({ depths: depths152, isDeep: true }),
+    wide_resnet50_2: resnetOf({ depths: depths50, groups: [1, 128] }),
+    wide_resnet101_2: resnetOf({ depths: depths101, groups: [1, 128] }),
+    resnext50_32x4d: resnetOf({ depths: depths50, groups: [32, 4] }),
+    resnext101_32x4d: resnetOf({ depths: depths101, groups: [32, 4] }),
+    resnext101_32x8d: resnetOf({ depths: depths101, groups: [32, 8] }),
+    resnext101_64x4d: resnetOf({ depths: depths101, groups: [64, 4] }),
+    seresnet50: resnetOf({ depths: depths50, excites: true }),
+    seresnext26d_32x4d: resnetOf({ depths: depths18, groups: [32, 4], isDeep: true, excites: true }),
+    seresnext50_32x4d: resnetOf({ depths: depths50, groups: [32, 4], excites: true }),
   },
   transformers: [
     {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timmGraph, timmNetwork } from '../../../../test/support/made-timm.ts';
-import { productsOf } from '../../products.ts';
+import { timmGraph, timmModel } from '../../../../test/support/made-timm.ts';
+import { forwardMacs } from '../../products.ts';
 import { readTorchConfig } from '../read-config.ts';
 import type { StoredWeight } from '../torch-network.ts';
 import { torchModules } from '../torch-weights.ts';
@@ -19,7 +19,7 @@ test('a feature map that is one window high is shifted and padded along its widt
 });
 
 test('a 2 x 3 window takes its relative position biases for each head from a larger table', () => {
-  const { read } = timmNetwork(tiny)({ height: 8, width: 12 }).stored.get(
+  const { read } = timmModel(tiny)({ height: 8, width: 12 }).stored.get(
     'backbone/block_0_attention/distances',
   ) as StoredWeight;
   const within = (reach: number): number[] => Array.from({ length: 2 * reach + 1 }, (_, i) => i - reach);
@@ -46,7 +46,7 @@ test('adapters are named as transformers 5 names the matrices of a block', () =>
 
 test('window attention counts two matmuls over the position pairs of each window', () => {
   const { graph } = ofTransformers;
-  const products = graph.layers.flatMap((layer) => (layer.kind === 'WindowAttention' ? productsOf(graph, layer) : []));
+  const products = graph.layers.flatMap((layer) => (layer.kind === 'WindowAttention' ? forwardMacs(graph, layer) : []));
   const [windows, places, width] = [4, 9, 4];
   assert.deepEqual(products, [2 * windows * places * places * width]);
 });

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
 import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { StoredWeight, TorchFamily, TorchNetwork, TransformersClass } from '../torch-network.ts';
+import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
 
 interface Design {
@@ -24,16 +24,16 @@ interface Design {
 type Pair = readonly [number, number];
 const epsilon = 1e-5;
 
-function swinOf(design: Design): TorchNetwork {
+function swinOf(design: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const patches = { filters: design.width, kernel_size: [4, 4], strides: [4, 4] };
-    const whole = design.padsFirst ? filledUp(net, net.input, [4, 4], 'stem_pad') : net.input;
+    const whole = design.padsFirst ? padToMultiple(net, net.input, [4, 4], 'stem_pad') : net.input;
     let x = net.add('Conv2D', whole, { ...patches, name: 'stem_conv', module: 'patch_embed.proj' });
     x = net.add('LayerNormalization', x, { epsilon, name: 'stem_norm', module: 'patch_embed.norm' });
     let blocks = 0;
     for (const [stage, depth] of design.depths.entries()) {
-      if (stage > 0) x = merged(net, x, stage);
+      if (stage > 0) x = patchMerging(net, x, stage);
       for (let index = 0; index < depth; index++) {
         const names = { name: `block_${blocks++}`, within: `layers.${stage}.blocks.${index}` };
         x = addBlock(net, x, { ...names, design, heads: design.heads[stage] as number, isRolled: index % 2 === 1 });
@@ -45,31 +45,31 @@ function swinOf(design: Design): TorchNetwork {
 }
 
 /** Zero-pads a feature map at the bottom and right to a multiple of `side`. */
-function filledUp(net: TorchBuilder, x: string, side: Pair, name: string): string {
+function padToMultiple(net: TorchBuilder, x: string, side: Pair, name: string): string {
   const missing = side.map((length, axis) => (length - ((net.shapeOf(x)[axis] as number) % length)) % length);
   return Math.max(...missing) === 0 ? x : net.add('ZeroPadding2D', x, { padding: missing.map((n) => [0, n]), name });
 }
 
 /** Reshapes to `from`, permutes by `dims`, and reshapes to `to`. */
-function moved(
+function rearranged(
   net: TorchBuilder,
   x: string,
   name: string,
   how: Record<'from' | 'dims' | 'to', readonly number[]>,
 ): string {
   const apart = net.add('Reshape', x, { target_shape: how.from, name: `${name}_apart` });
-  const turned = net.add('Permute', apart, { dims: how.dims, name: `${name}_turned` });
-  return net.add('Reshape', turned, { target_shape: how.to, name });
+  const permuted = net.add('Permute', apart, { dims: how.dims, name: `${name}_turned` });
+  return net.add('Reshape', permuted, { target_shape: how.to, name });
 }
 
 /** Patch merging: halves the resolution by concatenating each 2x2 group of patches in column-major order. */
-function merged(net: TorchBuilder, input: string, stage: number): string {
+function patchMerging(net: TorchBuilder, input: string, stage: number): string {
   const [name, within] = [`merge${stage}`, `layers.${stage}.downsample`];
-  const even = filledUp(net, input, [2, 2], `${name}_pad`);
+  const even = padToMultiple(net, input, [2, 2], `${name}_pad`);
   const [height = 0, width = 0, channels = 0] = net.shapeOf(even);
   const [rows, columns] = [height / 2, width / 2];
   const how = { from: [rows, 2, 2 * columns, channels], dims: [1, 3, 2, 4], to: [rows, columns, 4 * channels] };
-  const four = moved(net, even, `${name}_places`, how);
+  const four = rearranged(net, even, `${name}_places`, how);
   const normed = net.add('LayerNormalization', four, { epsilon, name: `${name}_norm`, module: `${within}.norm` });
   const settings = { units: 2 * channels, use_bias: false };
   return net.add('Dense', normed, { ...settings, name: `${name}_reduction`, module: `${within}.reduction` });
@@ -88,7 +88,7 @@ function addBlock(net: TorchBuilder, input: string, block: Block): string {
   const width = net.channelsOf(input);
   const add = (kind: string, x: string, [part, module]: readonly [string, string], settings: object): string =>
     net.add(kind, x, { ...settings, name: `${name}_${part}`, module: `${within}.${module}` });
-  const seen = attended(net, add('LayerNormalization', input, ['norm1', 'norm1'], { epsilon }), block);
+  const seen = shiftedWindowAttention(net, add('LayerNormalization', input, ['norm1', 'norm1'], { epsilon }), block);
   const sum = net.add('Add', [input, seen], { name: `${name}_add1` });
   let x = add('LayerNormalization', sum, ['norm2', 'norm2'], { epsilon });
   x = add('Dense', x, ['mlp1', 'mlp.fc1'], { units: 4 * width, activation: 'gelu' });
@@ -96,7 +96,7 @@ function addBlock(net: TorchBuilder, input: string, block: Block): string {
 }
 
 /** Shifted-window attention. An axis that fits in one window is not shifted. */
-function attended(net: TorchBuilder, input: string, block: Block): string {
+function shiftedWindowAttention(net: TorchBuilder, input: string, block: Block): string {
   const { design, name, isRolled } = block;
   const [height = 0, width = 0] = net.shapeOf(input);
   const sides =
@@ -109,37 +109,45 @@ function attended(net: TorchBuilder, input: string, block: Block): string {
     Math.max(...shift) === 0
       ? x
       : net.add('Roll', x, { shift: shift.map((n) => sign * n || 0), name: `${name}_${part}` });
-  const padded = (x: string): string => filledUp(net, x, window, `${name}_pad`);
+  const padded = (x: string): string => padToMultiple(net, x, window, `${name}_pad`);
   const cropped = (x: string): string => {
     const cropping = [height, width].map((size, axis) => [0, (net.shapeOf(x)[axis] as number) - size]);
     return cropping.flat().some((n) => n > 0) ? net.add('Cropping2D', x, { cropping, name: `${name}_crop` }) : x;
   };
   const whole = design.padsFirst ? rolled(padded(input), -1, 'roll') : padded(rolled(input, -1, 'roll'));
-  const seen = inWindows(net, whole, { ...block, window, shift });
+  const seen = windowAttention(net, whole, { ...block, window, shift });
   return design.padsFirst ? cropped(rolled(seen, 1, 'unroll')) : rolled(cropped(seen), 1, 'unroll');
 }
 
 /** Partitions a padded feature map into windows, applies attention within each, and reassembles the map. */
-function inWindows(net: TorchBuilder, map: string, block: Block & Record<'window' | 'shift', Pair>): string {
+function windowAttention(net: TorchBuilder, map: string, block: Block & Record<'window' | 'shift', Pair>): string {
   const { name, within, heads, window, shift } = block;
   const [height = 0, width = 0, units = 0] = net.shapeOf(map);
-  const [below, beside] = [height / window[0], width / window[1]];
+  const [windowRows, windowColumns] = [height / window[0], width / window[1]];
   const [dims, row] = [[1, 3, 2, 4], window[1] * units];
-  const to = [below * beside, window[0] * window[1], units];
-  const windows = moved(net, map, `${name}_windows`, { from: [below, window[0], beside, row], dims, to });
+  const to = [windowRows * windowColumns, window[0] * window[1], units];
+  const windows = rearranged(net, map, `${name}_windows`, {
+    from: [windowRows, window[0], windowColumns, row],
+    dims,
+    to,
+  });
   const parts = ['query', 'key', 'value'].map((part, index) => {
     const module = { name: `${within}.attn.qkv`, part: { index, count: 3 } };
     return net.add('Dense', windows, { units, name: `${name}_${part}`, module });
   });
-  const stored = { distances: distancesWithin(window, `${within}.attn.relative_position_bias_table`) };
-  const layout = { window, windows: [below, beside], wrapped: shift };
+  const stored = { distances: relativePositionBias(window, `${within}.attn.relative_position_bias_table`) };
+  const layout = { window, windows: [windowRows, windowColumns], wrapped: shift };
   const mixed = net.add('WindowAttention', parts, { heads, ...layout, name: `${name}_attention`, stored });
   const output = net.add('Dense', mixed, { units, name: `${name}_output`, module: `${within}.attn.proj` });
-  return moved(net, output, `${name}_map`, { from: [below, beside, window[0], row], dims, to: [height, width, units] });
+  return rearranged(net, output, `${name}_map`, {
+    from: [windowRows, windowColumns, window[0], row],
+    dims,
+    to: [height, width, units],
+  });
 }
 
 /** The relative position bias table. If a small feature map shrinks the window, the table is center-cropped. */
-function distancesWithin(window: Pair, name: string): StoredWeight {
+function relativePositionBias(window: Pair, name: string): StoredWeight {
   const [rows, columns] = [2 * window[0] - 1, 2 * window[1] - 1];
   const read = (table: Tensor): Tensor => {
     const [all = 0, heads = 0] = table.shape;
@@ -198,7 +206,7 @@ const inTransformers: TransformersClass = {
       use_absolute_embeddings: z.literal(false).default(false),
       layer_norm_eps: z.literal(epsilon).default(epsilon),
     })
-    .transform(({ embed_dim: width, depths, num_heads: heads, window_size: window }): TorchNetwork => {
+    .transform(({ embed_dim: width, depths, num_heads: heads, window_size: window }): TorchArchitecture => {
       const build = swinOf({ width, depths, heads, window, padsFirst: true });
       return (options) => ({ ...renamed(build(options), renamings), asLoaded });
     }),
@@ -216,7 +224,7 @@ const inTransformers: TransformersClass = {
   },
 };
 
-const sized = (width: number, third: number, window: number): TorchNetwork =>
+const sized = (width: number, third: number, window: number): TorchArchitecture =>
   swinOf({ width, depths: [2, 2, third, 2], heads: [1, 2, 4, 8].map((factor) => (factor * width) / 32), window });
 
 export const swin: TorchFamily = {

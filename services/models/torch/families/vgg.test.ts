@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timmNetwork } from '../../../../test/support/made-timm.ts';
+import { timmModel } from '../../../../test/support/made-timm.ts';
 import { torchModules } from '../torch-weights.ts';
 
 const modulesOf = (name: string, side: number): string[] =>
-  Array.from(torchModules(timmNetwork(name)({ height: side, width: side, classes: 2 })).values(), (one) => one.name);
+  Array.from(torchModules(timmModel(name)({ height: side, width: side, classes: 2 })).values(), (one) => one.name);
 const features = (...numbers: readonly number[]): string[] => numbers.map((number) => `features.${number}`);
 
 test('modules have their PyTorch indices, which also count activations and pooling', () => {
@@ -15,7 +15,7 @@ test('modules have their PyTorch indices, which also count activations and pooli
 
 test('below 224 pixels the model ends before its fully connected layers, and ignores their weights', () => {
   assert.equal(modulesOf('vgg11', 223).at(-1), 'features.18');
-  const { unused } = timmNetwork('vgg11')({ height: 224, width: 223 });
+  const { unused } = timmModel('vgg11')({ height: 224, width: 223 });
   const names = ['pre_logits.fc1.weight', 'head.fc.bias', 'features.0.bias'];
   assert.deepEqual(
     names.map((name) => unused?.test(name)),

@@ -3,13 +3,13 @@
 
 import { normalized } from '../convolutions.ts';
 import { torchBuilder } from '../torch-builder.ts';
-import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 /** How many convolutions each stage has, by the number in the model's name. */
 const depths = { 11: [1, 1, 2, 2, 2], 13: [2, 2, 2, 2, 2], 16: [2, 2, 3, 3, 3], 19: [2, 2, 4, 4, 4] } as const;
 const widths = [64, 128, 256, 512, 512] as const;
 
-function vggOf(stages: readonly number[], isNormalized: boolean): TorchNetwork {
+function vggOf(stages: readonly number[], isNormalized: boolean): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     // timm numbers all modules consecutively, including activations and pooling.

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { timmNetwork } from '../../../../test/support/made-timm.ts';
-import { placesFor } from '../../transformers/resize-places.ts';
+import { timmModel } from '../../../../test/support/made-timm.ts';
+import { resizePositionEmbeddings } from '../../transformers/resize-places.ts';
 import { readTorchConfig } from '../read-config.ts';
 import type { StoredWeight } from '../torch-network.ts';
 
@@ -24,7 +24,7 @@ for (const [name, file, expected] of [
   ],
 ] as const) {
   test(`the prefix tokens of ${name} are the first rows of its position embeddings, also after a round trip`, () => {
-    const { stored } = timmNetwork(name)({ height: 16, width: 16 });
+    const { stored } = timmModel(name)({ height: 16, width: 16 });
     const { tensors, read, write } = stored.get('backbone/places/embeddings') as StoredWeight;
     assert.deepEqual(
       tensors.map((tensor) => tensor.name),
@@ -40,10 +40,10 @@ for (const [name, file, expected] of [
 test('timm antialiases when it downsamples position embeddings, and transformers does not', () => {
   const table = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   for (const [build, smooths] of [
-    [timmNetwork('vit_base_patch16_siglip_224'), true],
+    [timmModel('vit_base_patch16_siglip_224'), true],
     [readTorchConfig({ model_type: 'siglip' }, 'it').build, false],
   ] as const) {
     const { read } = build({ height: 32, width: 48 }).stored.get('backbone/places/embeddings') as StoredWeight;
-    assert.deepEqual(read(table), placesFor(table, [2, 3], { tokens: 0, smooths }));
+    assert.deepEqual(read(table), resizePositionEmbeddings(table, [2, 3], { tokens: 0, antialias: smooths }));
   }
 });

@@ -5,12 +5,12 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { type Add, addBlocks, type BlockSizes, type BlockStyle } from '../../transformers/add-blocks.ts';
 import { count } from '../../transformers/config-fields.ts';
-import { nothing } from '../../transformers/layouts.ts';
+import { negativeZeros } from '../../transformers/layouts.ts';
 import { addPatches, requirePatches } from '../../transformers/picture-graph.ts';
-import { placesFor, withTokenAdded } from '../../transformers/resize-places.ts';
+import { resizePositionEmbeddings, withClassToken } from '../../transformers/resize-places.ts';
 import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
 import { type ModuleSettings, type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { StoredWeight, TorchFamily, TorchNetwork, TransformersClass } from '../torch-network.ts';
+import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
 
 interface Design extends BlockSizes, Pick<BlockStyle, 'activation' | 'isScaled'> {
@@ -29,7 +29,7 @@ const modules: Readonly<Record<string, string>> = {
   norm1: 'norm1', output: 'attn.proj', norm2: 'norm2', mlp1: 'mlp.fc1', mlp2: 'mlp.fc2',
 }; // biome-ignore format: a table
 
-function vitOf(design: Design): TorchNetwork {
+function vitOf(design: Design): TorchArchitecture {
   const { patch, width, epsilon, features, normsFirst } = design;
   const tokens = features === 'token' ? 1 + (design.registers ?? 0) : 0;
   return (options) => {
@@ -37,7 +37,7 @@ function vitOf(design: Design): TorchNetwork {
     const grid = requirePatches(patch, options);
     const outside: Readonly<Record<string, ModuleSettings>> = {
       patches: { module: 'patch_embed.proj', ...(normsFirst && { use_bias: false }) },
-      places: { stored: { embeddings: placesOf(design, grid) } },
+      places: { stored: { embeddings: positionEmbeddings(design, grid) } },
     };
     const add: Add = (name, kind, inputs, config) =>
       net.add(kind, inputs, { ...config, name, ...(outside[name] ?? inBlock(name)) });
@@ -59,27 +59,27 @@ function inBlock(layer: string): ModuleSettings {
   return part in modules ? { module: `${within}.${modules[part]}` } : {};
 }
 
-const places = { name: 'pos_embed', rank: 3 };
-const token = { name: 'cls_token', rank: 3 };
+const positions = { name: 'pos_embed', rank: 3 };
+const classToken = { name: 'cls_token', rank: 3 };
 const registerTokens = { name: 'reg_token', rank: 3 };
 
 /** Position embeddings, resized to the patch grid. Class and register tokens are folded into the first rows. */
-function placesOf({ features, registers, width }: Design, grid: readonly [number, number]): StoredWeight {
+function positionEmbeddings({ features, registers, width }: Design, grid: readonly [number, number]): StoredWeight {
   // timm antialiases when it downsamples the embeddings. transformers, the only user of mean pooling, does not.
   const fitted = (table: Tensor, tokens: number): Tensor =>
-    placesFor(table, grid, { tokens, smooths: features !== 'mean' });
+    resizePositionEmbeddings(table, grid, { tokens, antialias: features !== 'mean' });
   const rows = (data: Float32Array): Tensor => ({ shape: [data.length / width, width], data });
-  if (features !== 'token') return { ...sameWeight(places), read: (table) => fitted(table, 0) };
+  if (features !== 'token') return { ...sameWeight(positions), read: (table) => fitted(table, 0) };
   if (registers === undefined) {
     return {
-      tensors: [places, token],
-      read: (table, first) => withTokenAdded(fitted(table, 1), first),
-      write: (table) => [table, nothing([width])],
+      tensors: [positions, classToken],
+      read: (table, first) => withClassToken(fitted(table, 1), first),
+      write: (table) => [table, negativeZeros([width])],
     };
   }
   const ends = registers === 0 ? [width] : [width, (1 + registers) * width];
   return {
-    tensors: [places, token, registerTokens].slice(0, 1 + ends.length),
+    tensors: [positions, classToken, registerTokens].slice(0, 1 + ends.length),
     read: (table, ...before) => rows(Float32Array.from([...before, fitted(table, 0)].flatMap(({ data }) => [...data]))),
     write: ({ data }) =>
       [data.slice(ends.at(-1)), ...ends.map((end, i) => data.slice(ends[i - 1] ?? 0, end))].map(rows),
@@ -133,13 +133,13 @@ const sizes = {
 } as const;
 
 /** Builds architectures from names that encode model size and patch size, such as `vit_base_patch16_224`. */
-function named(changes: Partial<Design>, ...names: readonly string[]): Record<string, TorchNetwork> {
-  const networks = names.map((name) => {
+function named(changes: Partial<Design>, ...names: readonly string[]): Record<string, TorchArchitecture> {
+  const architectures = names.map((name) => {
     const [, size, patch] = /_([a-z\d]+)_patch(\d+)/.exec(name) ?? [];
-    const usual = { patch: Number(patch), epsilon: 1e-6, activation: 'gelu', features: 'token' } as const;
-    return [name, vitOf({ ...sizes[size as keyof typeof sizes], ...usual, ...changes })];
+    const defaults = { patch: Number(patch), epsilon: 1e-6, activation: 'gelu', features: 'token' } as const;
+    return [name, vitOf({ ...sizes[size as keyof typeof sizes], ...defaults, ...changes })];
   });
-  return Object.fromEntries(networks);
+  return Object.fromEntries(architectures);
 }
 
 const clip = { normsFirst: true, epsilon: 1e-5 } as const;
@@ -190,7 +190,7 @@ const siglipConfig = z
     hidden_act: z.literal('gelu_pytorch_tanh').default('gelu_pytorch_tanh'),
     layer_norm_eps: z.number().positive().default(1e-6),
   })
-  .transform((config): TorchNetwork => {
+  .transform((config): TorchArchitecture => {
     const { hidden_size: width, intermediate_size: inner, num_hidden_layers: blocks, patch_size: patch } = config;
     const { num_attention_heads: heads, layer_norm_eps: epsilon } = config;
     const build = vitOf({ width, inner, blocks, heads, patch, epsilon, activation: 'gelu_tanh', features: 'mean' });

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { addBlocks } from '../add-blocks.ts';
 import { count, encoder, encoderFacts } from '../config-fields.ts';
 import type { TextFacts, TextFamily } from '../family.ts';
-import { nothing } from '../layouts.ts';
+import { negativeZeros } from '../layouts.ts';
 import { separatorIn } from '../separator.ts';
 
 export const bertConfig = z.object({
@@ -17,11 +17,12 @@ export const bertConfig = z.object({
 });
 
 export function bertFacts(config: z.infer<typeof bertConfig>): Omit<TextFacts, 'family'> {
-  const { vocab_size: tokens, max_position_embeddings: places, type_vocab_size: types } = config;
-  return { ...encoderFacts(config, config.intermediate_size), tokens, places, types: types ?? 2 };
+  const { vocab_size: tokens, max_position_embeddings: positions, type_vocab_size: types } = config;
+  return { ...encoderFacts(config, config.intermediate_size), tokens, places: positions, types: types ?? 2 };
 }
 
-const typesOf = ({ family }: TextFacts): string => `${family.names.network}embeddings.token_type_embeddings.weight`;
+const tokenTypesName = ({ family }: TextFacts): string =>
+  `${family.names.backbone}embeddings.token_type_embeddings.weight`;
 
 export const bert: TextFamily = {
   type: 'bert',
@@ -32,7 +33,7 @@ export const bert: TextFamily = {
     return { ...facts, hasSecondType: (facts.types ?? 0) > 1 };
   }),
   names: {
-    network: 'bert.',
+    backbone: 'bert.',
     block: 'encoder.layer.',
     modules: {
       tokens: 'embeddings.word_embeddings', places: 'embeddings.position_embeddings', types: 'embeddings.token_type_embeddings',
@@ -47,16 +48,16 @@ export const bert: TextFamily = {
 
   build(add, tokens, facts, { text, isPooled, hasTokenHead, separator }) {
     const { family, width, epsilon, labels, ofTokens, firstPosition: offset, types: input_dim } = facts;
-    const placed = add('places', 'Positions', [tokens], { input_dim: facts.places, ...(offset && { offset }) });
+    const positioned = add('places', 'Positions', [tokens], { input_dim: facts.places, ...(offset && { offset }) });
     const hasTypes = facts.hasSecondType && separator !== undefined;
-    const typed = hasTypes ? add('types', 'TokenTypes', [placed, text], { input_dim, separator }) : placed;
+    const typed = hasTypes ? add('types', 'TokenTypes', [positioned, text], { input_dim, separator }) : positioned;
     const normed = add('places_norm', 'LayerNormalization', [typed], { epsilon });
-    const seen = addBlocks(add, normed, facts, { norms: 'after', activation: 'gelu', text });
+    const encoded = addBlocks(add, normed, facts, { norms: 'after', activation: 'gelu', text });
     if (hasTokenHead && ofTokens) {
       const [units, activation] = ofTokens.kind === 'answers' ? [2, 'linear'] : [ofTokens.labels.length, 'softmax'];
-      return add('predictions', 'Dense', [seen], { units, activation });
+      return add('predictions', 'Dense', [encoded], { units, activation });
     }
-    const first = add('first_token', 'TakeToken', [seen]);
+    const first = add('first_token', 'TakeToken', [encoded]);
     if (!isPooled) return first;
     const pooled = add('pooler', 'Dense', [first], { units: width, activation: family.pooling, alike: true });
     if (labels.length === 0) return pooled;
@@ -68,14 +69,18 @@ export const bert: TextFamily = {
    */
   fold(tensors, facts: TextFacts, graph) {
     if (separatorIn(graph) !== undefined) return;
-    const types = tensors.get(typesOf(facts));
-    const name = `${facts.family.names.network}embeddings.position_embeddings.weight`;
-    const places = tensors.get(name);
+    const types = tensors.get(tokenTypesName(facts));
+    const name = `${facts.family.names.backbone}embeddings.position_embeddings.weight`;
+    const positions = tensors.get(name);
     const width = types?.shape[1] ?? 0;
-    if (!types || places?.shape[1] !== width) return;
-    tensors.set(name, { ...places, data: places.data.map((value, i) => value + (types.data[i % width] as number)) });
+    if (!types || positions?.shape[1] !== width) return;
+    tensors.set(name, {
+      ...positions,
+      data: positions.data.map((value, i) => value + (types.data[i % width] as number)),
+    });
   },
   unfold(tensors, facts: TextFacts) {
-    if (facts.types && !tensors.has(typesOf(facts))) tensors.set(typesOf(facts), nothing([facts.types, facts.width]));
+    if (facts.types && !tensors.has(tokenTypesName(facts)))
+      tensors.set(tokenTypesName(facts), negativeZeros([facts.types, facts.width]));
   },
 };

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
 import { transformerFacts } from '../families.ts';
-import type { PictureFacts } from '../family.ts';
-import { pictureGraph } from '../picture-graph.ts';
+import type { ImageFacts } from '../family.ts';
+import { imageGraph } from '../picture-graph.ts';
 import { transformerWeights } from '../read-weights.ts';
-import { placesFor } from '../resize-places.ts';
+import { resizePositionEmbeddings } from '../resize-places.ts';
 import { originTensors } from '../write-weights.ts';
 
 const sizes = { hidden_size: 2, mlp_ratio: 2, num_hidden_layers: 2, num_attention_heads: 1, patch_size: 4 };
-const facts = transformerFacts({ model_type: 'dinov2', ...sizes }, 'a test') as PictureFacts;
-const graph = pictureGraph(facts, { height: 8, width: 8 });
-const weights = drawnWeights(graph);
+const facts = transformerFacts({ model_type: 'dinov2', ...sizes }, 'a test') as ImageFacts;
+const graph = imageGraph(facts, { height: 8, width: 8 });
+const weights = randomWeights(graph);
 const written = originTensors(graph, weights, facts);
 
 const pair = (...values: number[]): Tensor => ({ shape: [2], data: Float32Array.from(values) });
@@ -59,6 +59,6 @@ test('position embeddings are downsampled without antialiasing, as in transforme
   const found = read(new Map(written).set('dinov2.embeddings.position_embeddings', { shape: [1, 17, 2], data }));
   assert.deepEqual(
     found.get('backbone/places/embeddings'),
-    placesFor({ shape: [17, 2], data }, [2, 2], { tokens: 1, smooths: false }),
+    resizePositionEmbeddings({ shape: [17, 2], data }, [2, 2], { tokens: 1, antialias: false }),
   );
 });

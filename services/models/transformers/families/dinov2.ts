@@ -3,15 +3,15 @@
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
-import { count, dropped, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
-import type { PictureFacts, PictureFamily } from '../family.ts';
-import { nothing } from '../layouts.ts';
+import { count, dropoutRate, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
+import type { ImageFacts, ImageFamily } from '../family.ts';
+import { negativeZeros } from '../layouts.ts';
 import { attentionAsLoaded, vit } from './vit.ts';
 
 /** For each LayerScale, the preceding module, into whose weights Thaw folds it. */
 const scaled = { layer_scale1: 'attention.output.dense', layer_scale2: 'mlp.fc2' } as const;
 
-export const dinov2: PictureFamily = {
+export const dinov2: ImageFamily = {
   ...vit,
   type: 'dinov2',
   title: 'DINOv2',
@@ -22,7 +22,7 @@ export const dinov2: PictureFamily = {
       mlp_ratio: count.default(4),
       layer_norm_eps: epsilon.default(1e-6),
       use_swiglu_ffn: z.literal(false).default(false),
-      drop_path_rate: dropped.default(0),
+      drop_path_rate: dropoutRate.default(0),
     })
     .transform((config) => {
       const { dropout, ...facts } = encoderFacts(config, config.mlp_ratio * config.hidden_size);
@@ -32,14 +32,14 @@ export const dinov2: PictureFamily = {
     }),
   names: {
     ...vit.names,
-    network: 'dinov2.',
+    backbone: 'dinov2.',
     modules: { ...vit.names.modules, norm1: 'norm1', norm2: 'norm2', mlp1: 'mlp.fc1', mlp2: scaled.layer_scale2 },
   },
   asLoaded: attentionAsLoaded,
 
-  features(add, normed, [places, width]) {
+  features(add, normed, [positions, width]) {
     const whole = add('class_token', 'TakeToken', [normed]);
-    const column = add('patches_normed', 'Reshape', [normed], { target_shape: [places, 1, width] });
+    const column = add('patches_normed', 'Reshape', [normed], { target_shape: [positions, 1, width] });
     const patches = add('patches_only', 'Cropping2D', [column], { cropping: [[1, 0], [0, 0]] }); // biome-ignore format: two pairs
     const mean = add('patches_mean', 'GlobalAveragePooling2D', [patches]);
     return add('features', 'Concatenate', [whole, mean]);
@@ -53,19 +53,19 @@ export const dinov2: PictureFamily = {
       for (const part of ['weight', 'bias']) {
         const module = `${block}.${scaled[scale as keyof typeof scaled]}.${part}`;
         const tensor = tensors.get(module);
-        if (tensor?.shape[0] === factors.data.length) tensors.set(module, byOutput(tensor, factors.data));
+        if (tensor?.shape[0] === factors.data.length) tensors.set(module, scaleOutputs(tensor, factors.data));
       }
     }
   },
-  unfold(tensors, facts: PictureFacts) {
+  unfold(tensors, facts: ImageFacts) {
     const { width, blocks, family } = facts;
-    const { network, block } = family.names;
+    const { backbone, block } = family.names;
     vit.unfold?.(tensors, facts);
-    tensors.set(`${network}embeddings.mask_token`, nothing([1, width]));
+    tensors.set(`${backbone}embeddings.mask_token`, negativeZeros([1, width]));
     for (let index = 0; index < blocks; index++) {
       for (const scale of Object.keys(scaled)) {
         const ones = { shape: [width], data: new Float32Array(width).fill(1) };
-        tensors.set(`${network}${block}${index}.${scale}.lambda1`, ones);
+        tensors.set(`${backbone}${block}${index}.${scale}.lambda1`, ones);
       }
     }
   },
@@ -75,7 +75,7 @@ export const dinov2: PictureFamily = {
 };
 
 /** Scales each output channel by a factor. The tensor is [out, in] or [out]. */
-function byOutput({ shape, data }: Tensor, factors: Float32Array): Tensor {
+function scaleOutputs({ shape, data }: Tensor, factors: Float32Array): Tensor {
   const inputs = data.length / factors.length;
   return { shape, data: data.map((value, i) => value * (factors[Math.floor(i / inputs)] as number)) };
 }

@@ -1,7 +1,7 @@
 // DistilBERT (Sanh et al., 2019): BERT with half the blocks, no token types and different tensor names.
 
 import { z } from 'zod';
-import { answersOf, common, count, dropped } from '../config-fields.ts';
+import { common, count, dropoutRate, headOutputsOf } from '../config-fields.ts';
 import type { TextFamily } from '../family.ts';
 import { bert } from './bert.ts';
 
@@ -20,8 +20,8 @@ export const distilbert: TextFamily = {
       max_position_embeddings: count,
       vocab_size: count,
       activation: z.literal('gelu').default('gelu'),
-      dropout: dropped.default(0.1),
-      attention_dropout: dropped.default(0.1),
+      dropout: dropoutRate.default(0.1),
+      attention_dropout: dropoutRate.default(0.1),
     })
     .transform((config) => ({
       blocks: config.n_layers,
@@ -29,13 +29,13 @@ export const distilbert: TextFamily = {
       width: config.dim,
       inner: config.hidden_dim,
       epsilon: 1e-12,
-      ...answersOf(config),
+      ...headOutputsOf(config),
       dropout: { embedded: config.dropout, attention: config.attention_dropout, mixed: config.dropout },
       tokens: config.vocab_size,
       places: config.max_position_embeddings,
     })),
   names: {
-    network: 'distilbert.',
+    backbone: 'distilbert.',
     block: 'transformer.layer.',
     modules: {
       ...bert.names.modules,

@@ -15,7 +15,7 @@ type Facts = Omit<DecoderFacts, 'family'>;
 const positive = z.number().gt(0);
 const gelu = 'gelu_pytorch_tanh';
 
-const firstConfig = decoderConfig.extend({
+const gemma1Config = decoderConfig.extend({
   // The first published configs have "gelu", which transformers treats as the tanh approximation here.
   hidden_act: z.enum([gelu, 'gelu']).nullish(),
   hidden_activation: z.literal(gelu).nullish(),
@@ -23,14 +23,14 @@ const firstConfig = decoderConfig.extend({
   use_bidirectional_attention: z.literal(false, 'expected a text generation model, not an embedding model').nullish(),
 });
 
-const secondConfig = firstConfig.extend({
+const gemma2Config = gemma1Config.extend({
   query_pre_attn_scalar: positive.default(256),
   sliding_window: count.default(4096),
   attn_logit_softcapping: positive.nullable().default(50),
   final_logit_softcapping: positive.nullable().default(30),
 });
 
-const thirdConfig = secondConfig.extend({
+const gemma3Config = gemma2Config.extend({
   // transformers ignores this setting, but other runtimes apply it.
   attn_logit_softcapping: z.null().default(null),
   final_logit_softcapping: positive.nullable().default(null),
@@ -41,7 +41,7 @@ const thirdConfig = secondConfig.extend({
     .nullish(),
 });
 
-function firstFacts(config: z.infer<typeof firstConfig>, keyHeads: number): Facts {
+function gemma1Facts(config: z.infer<typeof gemma1Config>, keyHeads: number): Facts {
   const biases = config.attention_bias ? 'all' : 'none';
   return {
     ...decoderFacts({ ...config, hidden_act: 'silu' }, { keyHeads, headWidth: 256, biases }),
@@ -53,8 +53,8 @@ function firstFacts(config: z.infer<typeof firstConfig>, keyHeads: number): Fact
 }
 
 /** Every `period`-th block has full attention, unless the config lists `layer_types`. */
-function secondFacts(config: z.infer<typeof secondConfig>, period: number) {
-  const facts = firstFacts(config, 4);
+function gemma2Facts(config: z.infer<typeof gemma2Config>, period: number) {
+  const facts = gemma1Facts(config, 4);
   const { layer_types: types, sliding_window: window } = config;
   const slides = (block: number): boolean => (types ? types[block] === 'sliding_attention' : (block + 1) % period > 0);
   return {
@@ -67,8 +67,8 @@ function secondFacts(config: z.infer<typeof secondConfig>, period: number) {
   } satisfies Facts;
 }
 
-function thirdFacts({ rope_parameters: rotary, ...config }: z.infer<typeof thirdConfig>): Facts {
-  const facts = secondFacts(config, config.sliding_window_pattern);
+function gemma3Facts({ rope_parameters: rotary, ...config }: z.infer<typeof gemma3Config>): Facts {
+  const facts = gemma2Facts(config, config.sliding_window_pattern);
   return {
     ...facts,
     hasHeadNorms: true,
@@ -78,13 +78,13 @@ function thirdFacts({ rope_parameters: rotary, ...config }: z.infer<typeof third
 }
 
 /** Only the tied LM head supports soft-capping its logits. */
-const isTiedOrUnlimited = [
-  (config: Pick<z.infer<typeof secondConfig>, 'tie_word_embeddings' | 'final_logit_softcapping'>): boolean =>
+const isTiedOrUncapped = [
+  (config: Pick<z.infer<typeof gemma2Config>, 'tie_word_embeddings' | 'final_logit_softcapping'>): boolean =>
     config.tie_word_embeddings || config.final_logit_softcapping === null,
   { path: ['tie_word_embeddings'], error: 'found false together with final_logit_softcapping; expected true' },
 ] satisfies [unknown, unknown];
 
-interface InLlamaCpp {
+interface LlamaCppVariant {
   readonly architecture: string;
   /** Every `period`-th block has full attention. */
   readonly period?: number;
@@ -93,7 +93,7 @@ interface InLlamaCpp {
 }
 
 /** Returns the layout, or the setting in which the model differs from llama.cpp's assumptions. */
-function gemmaGguf(facts: DecoderFacts, { architecture, period = 1, largest }: InLlamaCpp): GgufLayout | string {
+function gemmaGguf(facts: DecoderFacts, { architecture, period = 1, largest }: LlamaCppVariant): GgufLayout | string {
   const { blocks, sliding, queryScale, scoreCap, logitCap } = facts;
   const scalar = blocks === largest ? facts.width / facts.heads : facts.headWidth;
   const sliders = [...Array(blocks).keys()].filter((block) => (block + 1) % period > 0);
@@ -124,7 +124,7 @@ export const gemma: TextFamily = {
   type: 'gemma',
   title: 'Gemma',
   className: 'Gemma',
-  config: firstConfig.transform((config) => firstFacts(config, 16)),
+  config: gemma1Config.transform((config) => gemma1Facts(config, 16)),
   gguf: (facts) => gemmaGguf(facts as DecoderFacts, { architecture: 'gemma' }),
 };
 
@@ -133,7 +133,7 @@ export const gemma2: TextFamily = {
   type: 'gemma2',
   title: 'Gemma 2',
   className: 'Gemma2',
-  config: secondConfig.refine(...isTiedOrUnlimited).transform((config) => secondFacts(config, 2)),
+  config: gemma2Config.refine(...isTiedOrUncapped).transform((config) => gemma2Facts(config, 2)),
   gguf: (facts) => gemmaGguf(facts as DecoderFacts, { architecture: 'gemma2', period: 2, largest: 46 }),
   names: {
     ...llama.names,
@@ -151,6 +151,6 @@ export const gemma3: TextFamily = {
   type: 'gemma3_text',
   title: 'Gemma 3',
   className: 'Gemma3',
-  config: thirdConfig.refine(...isTiedOrUnlimited).transform(thirdFacts),
+  config: gemma3Config.refine(...isTiedOrUncapped).transform(gemma3Facts),
   gguf: (facts) => gemmaGguf(facts as DecoderFacts, { architecture: 'gemma3', period: 6, largest: 62 }),
 };

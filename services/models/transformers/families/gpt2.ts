@@ -3,7 +3,7 @@
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { addBlocks } from '../add-blocks.ts';
-import { common, count, dropped, epsilon } from '../config-fields.ts';
+import { common, count, dropoutRate, epsilon } from '../config-fields.ts';
 import type { TextFamily } from '../family.ts';
 import { joinColumns, splitColumns } from '../layouts.ts';
 
@@ -29,9 +29,9 @@ export const gpt2: TextFamily = {
       scale_attn_weights: z.literal(true).default(true),
       scale_attn_by_inverse_layer_idx: z.literal(false).default(false),
       tie_word_embeddings: z.literal(true).default(true),
-      embd_pdrop: dropped.default(0.1),
-      attn_pdrop: dropped.default(0.1),
-      resid_pdrop: dropped.default(0.1),
+      embd_pdrop: dropoutRate.default(0.1),
+      attn_pdrop: dropoutRate.default(0.1),
+      resid_pdrop: dropoutRate.default(0.1),
     })
     .transform(({ embd_pdrop: embedded, attn_pdrop: attention, resid_pdrop: hidden, ...config }) => ({
       blocks: config.n_layer,
@@ -45,7 +45,7 @@ export const gpt2: TextFamily = {
       places: config.n_positions,
     })),
   names: {
-    network: 'transformer.',
+    backbone: 'transformer.',
     block: 'h.',
     modules: {
       tokens: 'wte', places: 'wpe', norm: 'ln_f', norm1: 'ln_1', norm2: 'ln_2',
@@ -56,9 +56,9 @@ export const gpt2: TextFamily = {
   hasInputsFirst: true,
 
   build(add, tokens, facts) {
-    const placed = add('places', 'Positions', [tokens], { input_dim: facts.places });
-    const seen = addBlocks(add, placed, facts, { norms: 'before', activation: 'gelu_tanh', causal: true });
-    const normed = add('norm', 'LayerNormalization', [seen], { epsilon: facts.epsilon });
+    const positioned = add('places', 'Positions', [tokens], { input_dim: facts.places });
+    const hidden = addBlocks(add, positioned, facts, { norms: 'before', activation: 'gelu_tanh', causal: true });
+    const normed = add('norm', 'LayerNormalization', [hidden], { epsilon: facts.epsilon });
     const logits = add('vocabulary', 'TiedDense', [normed], { of: tokens, units: facts.tokens });
     return add('softmax', 'Activation', [logits], { activation: 'softmax' });
   },

@@ -14,7 +14,7 @@ export const llama: TextFamily = {
     decoderFacts(config, { biases: config.attention_bias ? 'all' : 'none', hasBiasedMlp: config.mlp_bias }),
   ),
   names: {
-    network: 'model.',
+    backbone: 'model.',
     block: 'layers.',
     modules: {
       tokens: 'embed_tokens', norm: 'norm', norm1: 'input_layernorm', norm2: 'post_attention_layernorm',

@@ -15,7 +15,7 @@ export const roberta: TextFamily = {
     .transform((config) => ({ ...bertFacts(config), firstPosition: config.pad_token_id + 1 })),
   names: {
     ...bert.names,
-    network: 'roberta.',
+    backbone: 'roberta.',
     classifier: { pooler: 'classifier.dense', predictions: 'classifier.out_proj' },
   },
 };

@@ -4,7 +4,7 @@ import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { clipGraph } from '../clip-graph.ts';
 import { exportedConfig } from '../exported-config.ts';
 import { transformerFacts } from '../families.ts';
-import { type ClipFacts, isOfPictures, type Tensors } from '../family.ts';
+import { type ClipFacts, isImageTransformer, type Tensors } from '../family.ts';
 
 // Clips have two patches along each axis, plus an ignored remainder.
 const config = {
@@ -52,5 +52,5 @@ test('older files have the biases of queries and values under other names, and n
 
 test('VideoMAE is not an image model, and its exports keep Thaw’s names', () => {
   const { facts, graph } = networkOf();
-  assert.deepEqual([isOfPictures(facts), exportedConfig(graph, config, ['no', 'yes'])], [false, null]);
+  assert.deepEqual([isImageTransformer(facts), exportedConfig(graph, config, ['no', 'yes'])], [false, null]);
 });

@@ -36,7 +36,7 @@ export const videomae: ClipFamily = {
     }),
   names: {
     ...vit.names,
-    network: 'videomae.',
+    backbone: 'videomae.',
     classifier: { mean_norm: 'fc_norm', predictions: 'classifier' },
   },
 
@@ -51,24 +51,26 @@ export const videomae: ClipFamily = {
       const older = tensors.get(stored.replace(/\.(q|v)\w+\.bias$/, '.$1_bias'));
       if (older) tensors.set(stored, older);
       else if (name.endsWith('_key/bias')) tensors.set(stored, { shape, data: new Float32Array(facts.width) });
-      else if (name === 'backbone/places/embeddings') tensors.set(stored, { shape, data: waves(graph, facts) });
+      else if (name === 'backbone/places/embeddings')
+        tensors.set(stored, { shape, data: sinusoidalPositions(graph, facts) });
     }
   },
 };
 
 /** Computes the position embeddings. At another clip size, each patch gets the nearest pretraining position. */
-function waves(graph: Graph, { usualSize, tubelet, patch }: ClipFacts): Float32Array {
+function sinusoidalPositions(graph: Graph, { usualSize, tubelet, patch }: ClipFacts): Float32Array {
   const [frames = 0, rows = 0, columns = 0, width = 0] =
     graph.layers.find(({ kind }) => kind === 'Conv3D')?.outputShape ?? [];
   const [depth, side] = [Math.floor(usualSize.frames / tubelet), Math.floor(usualSize.side / patch)];
-  const near = (place: number, count: number, trained: number): number => Math.floor(((place + 0.5) * trained) / count);
+  const near = (position: number, count: number, trained: number): number =>
+    Math.floor(((position + 0.5) * trained) / count);
   const data = new Float32Array(frames * rows * columns * width);
   for (let i = 0; i < data.length; i++) {
     const [patchNumber, channel] = [Math.floor(i / width), i % width];
     const frame = near(Math.floor(patchNumber / (rows * columns)), frames, depth);
     const row = near(Math.floor(patchNumber / columns) % rows, rows, side);
-    const place = (frame * side + row) * side + near(patchNumber % columns, columns, side);
-    const angle = place / 10_000 ** ((2 * Math.floor(channel / 2)) / width);
+    const position = (frame * side + row) * side + near(patchNumber % columns, columns, side);
+    const angle = position / 10_000 ** ((2 * Math.floor(channel / 2)) / width);
     data[i] = channel % 2 === 0 ? Math.sin(angle) : Math.cos(angle);
   }
   return data;

@@ -3,12 +3,12 @@
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { count, encoderFacts, patchEncoder } from '../config-fields.ts';
-import type { PictureFacts, PictureFamily } from '../family.ts';
-import { nothing } from '../layouts.ts';
-import { placesFor, withTokenAdded } from '../resize-places.ts';
+import type { ImageFacts, ImageFamily } from '../family.ts';
+import { negativeZeros } from '../layouts.ts';
+import { resizePositionEmbeddings, withClassToken } from '../resize-places.ts';
 
-const namesOf = ({ family }: PictureFacts): { readonly positions: string; readonly token: string } => {
-  const embeddings = `${family.names.network}embeddings`;
+const namesOf = ({ family }: ImageFacts): { readonly positions: string; readonly token: string } => {
+  const embeddings = `${family.names.backbone}embeddings`;
   return { positions: `${embeddings}.position_embeddings`, token: `${embeddings}.cls_token` };
 };
 
@@ -18,7 +18,7 @@ export const attentionAsLoaded = (name: string): string =>
     .replace(/\.attention\.attention\.(q|k|v)\w+/, '.attention.$1_proj')
     .replace('.attention.output.dense', '.attention.o_proj');
 
-export const vit: PictureFamily = {
+export const vit: ImageFamily = {
   type: 'vit',
   title: 'ViT',
   className: 'ViT',
@@ -27,7 +27,7 @@ export const vit: PictureFamily = {
     return { ...encoderFacts(config, inner), patch, side };
   }),
   names: {
-    network: 'vit.',
+    backbone: 'vit.',
     block: 'encoder.layer.',
     modules: {
       patches: 'embeddings.patch_embeddings.projection', places: 'embeddings.position_embeddings', norm: 'layernorm',
@@ -48,20 +48,23 @@ export const vit: PictureFamily = {
   },
 
   /** Resizes the position embeddings to the graph's patch grid, and folds the class token into the first one. */
-  fold(tensors, facts: PictureFacts, graph) {
+  fold(tensors, facts: ImageFacts, graph) {
     const names = namesOf(facts);
-    const [places, token] = [tensors.get(names.positions), tensors.get(names.token)];
-    const [, all = 0, width = 0] = places?.shape ?? [];
-    if (!places || token?.data.length !== width || !Number.isInteger(Math.sqrt(all - 1))) return;
+    const [positions, token] = [tensors.get(names.positions), tensors.get(names.token)];
+    const [, all = 0, width = 0] = positions?.shape ?? [];
+    if (!positions || token?.data.length !== width || !Number.isInteger(Math.sqrt(all - 1))) return;
     const [rows = 0, columns = 0] = graph.layers.find(({ kind }) => kind === 'Conv2D')?.outputShape ?? [];
-    const table = placesFor({ shape: [all, width], data: places.data }, [rows, columns], { tokens: 1, smooths: false });
-    tensors.set(`${names.positions}.weight`, withTokenAdded(table, token));
+    const table = resizePositionEmbeddings({ shape: [all, width], data: positions.data }, [rows, columns], {
+      tokens: 1,
+      antialias: false,
+    });
+    tensors.set(`${names.positions}.weight`, withClassToken(table, token));
   },
-  unfold(tensors, facts: PictureFacts) {
+  unfold(tensors, facts: ImageFacts) {
     const names = namesOf(facts);
     const { shape, data } = tensors.get(`${names.positions}.weight`) as Tensor;
     tensors.delete(`${names.positions}.weight`);
     tensors.set(names.positions, { shape: [1, ...shape], data });
-    tensors.set(names.token, nothing([1, 1, facts.width]));
+    tensors.set(names.token, negativeZeros([1, 1, facts.width]));
   },
 };

@@ -2,7 +2,7 @@
 // Thaw head matches, so the classifier is dropped and exports keep Thaw's weight names.
 
 import { z } from 'zod';
-import { count, dropped, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
+import { count, dropoutRate, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
 import type { ClipFamily } from '../family.ts';
 
 export const vjepa2: ClipFamily = {
@@ -20,7 +20,7 @@ export const vjepa2: ClipFamily = {
       tubelet_size: count.default(2),
       mlp_ratio: z.number().gt(0).default(4),
       layer_norm_eps: epsilon.default(1e-6),
-      drop_path_rate: dropped.default(0),
+      drop_path_rate: dropoutRate.default(0),
     })
     .transform((config) => {
       const { attention_probs_dropout_prob: attention, drop_path_rate: branches } = config;
@@ -37,7 +37,7 @@ export const vjepa2: ClipFamily = {
       };
     }),
   names: {
-    network: 'vjepa2.',
+    backbone: 'vjepa2.',
     block: 'encoder.layer.',
     modules: {
       patches: 'encoder.embeddings.patch_embeddings.proj', norm: 'encoder.layernorm',

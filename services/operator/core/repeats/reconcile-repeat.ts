@@ -4,8 +4,8 @@
 import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
 import { runName, runsToRemove } from '@thaw/common/repeat/run-names.ts';
-import { recorded } from '../outcome.ts';
-import { cancelReason, nextRunTime, type RepeatFacts, runUnderWay } from './repeat-facts.ts';
+import { recordedOutcome } from '../outcome.ts';
+import { activeRun, cancelReason, nextRunTime, type RepeatFacts } from './repeat-facts.ts';
 import { repeatStatus } from './repeat-status.ts';
 
 export interface RepeatDecision {
@@ -21,7 +21,7 @@ export interface RepeatDecision {
 
 export function reconcileRepeat(facts: RepeatFacts): RepeatDecision {
   const { job, runs, now } = facts;
-  const underWay = runUnderWay(facts);
+  const underWay = activeRun(facts);
   const begin = !underWay && isDue(facts) ? runName(job.metadata.name, now) : null;
   const status = repeatStatus(facts, begin);
   const names = runs.map(({ metadata }) => metadata.name);
@@ -29,7 +29,7 @@ export function reconcileRepeat(facts: RepeatFacts): RepeatDecision {
   return {
     begin,
     change: underWay ? changeOf(facts, underWay) : null,
-    remove: runs.filter((run) => old.includes(run.metadata.name) && recorded({ job: run }) !== null),
+    remove: runs.filter((run) => old.includes(run.metadata.name) && recordedOutcome({ job: run }) !== null),
     status,
   };
 }

@@ -3,9 +3,9 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, nameLengthMax } from '@thaw/common/cluster/names.ts';
 import { stampLength } from '@thaw/common/repeat/run-names.ts';
-import { nextTime, timetableProblems } from '@thaw/common/repeat/timetable.ts';
+import { cronProblems, nextTime } from '@thaw/common/repeat/timetable.ts';
 import type { Problem } from '../facts.ts';
-import { recorded } from '../outcome.ts';
+import { recordedOutcome } from '../outcome.ts';
 
 export interface RepeatFacts {
   readonly job: FineTuneJob;
@@ -15,8 +15,8 @@ export interface RepeatFacts {
   readonly now: number;
 }
 
-export function runUnderWay({ runs }: RepeatFacts): FineTuneJob | undefined {
-  return runs.findLast((job) => recorded({ job }) === null);
+export function activeRun({ runs }: RepeatFacts): FineTuneJob | undefined {
+  return runs.findLast((job) => recordedOutcome({ job }) === null);
 }
 
 /** The cancellation reason, if the user has cancelled the job. */
@@ -34,14 +34,15 @@ export function lastRunTime({ job, runs }: RepeatFacts): number | null {
 /** The next scheduled time, which can be in the past, or null if there is none. */
 export function nextRunTime(facts: RepeatFacts): number | null {
   const { repeat, suspend } = facts.job.spec;
-  if (!repeat || suspend || cancelReason(facts) !== undefined || recorded(facts) || refusalOf(facts)) return null;
+  if (!repeat || suspend || cancelReason(facts) !== undefined || recordedOutcome(facts) || refusalOf(facts))
+    return null;
   const last = lastRunTime(facts);
   return last === null ? facts.now : nextTime(repeat, last);
 }
 
 /** Validates the fields that the API server cannot check. Returns the problem, or null. */
 export function refusalOf({ job: { metadata, spec } }: RepeatFacts): Problem | null {
-  const [problem] = spec.repeat ? timetableProblems(spec.repeat) : [];
+  const [problem] = spec.repeat ? cronProblems(spec.repeat) : [];
   if (problem) return { reason: 'JobInvalid', message: `${problem.path.join('.')}: ${problem.message}` };
   const most = nameLengthMax - stampLength;
   if (metadata.name.length <= most) return null;

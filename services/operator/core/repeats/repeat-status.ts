@@ -9,25 +9,25 @@ import {
   type RepeatStatus,
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, trainerSelector } from '@thaw/common/cluster/names.ts';
-import { dated, no, type Stated } from '../conditions.ts';
-import { recorded } from '../outcome.ts';
-import { cancelReason, lastRunTime, nextRunTime, type RepeatFacts, refusalOf, runUnderWay } from './repeat-facts.ts';
+import { type ConditionState, falseCondition, withTransitionTimes } from '../conditions.ts';
+import { recordedOutcome } from '../outcome.ts';
+import { activeRun, cancelReason, lastRunTime, nextRunTime, type RepeatFacts, refusalOf } from './repeat-facts.ts';
 
 type Shown = Pick<FineTuneJobStatus, 'state' | 'reason' | 'progress'> & {
   readonly trainers?: FineTuneJobStatus['trainers'];
-  readonly stated: Partial<Record<ConditionType, Stated>>;
+  readonly stated: Partial<Record<ConditionType, ConditionState>>;
 };
 
 /** Builds the status. `begun` is the name of the run that starts now, or null. */
 export function repeatStatus(facts: RepeatFacts, begun: string | null): FineTuneJobStatus {
   const { job, runs, now } = facts;
   const repeat = runsStatus(facts, begun);
-  const run = runUnderWay(facts);
-  const { stated, trainers, ...shown } = run?.status ? ofRun(run, run.status) : between(facts, repeat);
+  const run = activeRun(facts);
+  const { stated, trainers, ...shown } = run?.status ? fromRun(run, run.status) : betweenRuns(facts, repeat);
   const served = runs.find(({ metadata }) => metadata.name === repeat.served)?.status?.result;
   const result = served ?? (repeat.served === job.status?.repeat?.served ? job.status?.result : undefined);
   return {
-    conditions: dated(job, { ...stated, Degraded: degraded(facts) }, now),
+    conditions: withTransitionTimes(job, { ...stated, Degraded: degraded(facts) }, now),
     observedGeneration: job.metadata.generation,
     ...shown,
     ...(stated.Failed && { completionTime: job.status?.completionTime ?? timeText(now) }),
@@ -40,11 +40,11 @@ export function repeatStatus(facts: RepeatFacts, begun: string | null): FineTune
 function runsStatus(facts: RepeatFacts, begun: string | null): RepeatStatus {
   const { job, now } = facts;
   const { nextRunTime: _next, ...before } = job.status?.repeat ?? {};
-  const isUnderWay = begun !== null || runUnderWay(facts) !== undefined;
+  const isUnderWay = begun !== null || activeRun(facts) !== undefined;
   const begunAt = begun === null ? lastRunTime(facts) : now;
   const newest = begun ?? newestName(facts);
   const ended = newestEnded(facts);
-  const end = ended && (ended.status?.serving?.message ?? `failed: ${recorded({ job: ended })?.message}`);
+  const end = ended && (ended.status?.serving?.message ?? `failed: ${recordedOutcome({ job: ended })?.message}`);
   const served = ended?.status?.serving?.served;
   const asked = isUnderWay ? job.metadata.annotations?.[annotations.runNow] : undefined;
   const next = begun === null ? nextRunTime(facts) : null;
@@ -69,10 +69,10 @@ function newestName({ job, runs }: RepeatFacts): string | undefined {
 
 /** The newest run, if it has ended. Older runs are ignored even if newer ones were deleted. */
 function newestEnded(facts: RepeatFacts): FineTuneJob | undefined {
-  return facts.runs.find((job) => job.metadata.name === newestName(facts) && recorded({ job }) !== null);
+  return facts.runs.find((job) => job.metadata.name === newestName(facts) && recordedOutcome({ job }) !== null);
 }
 
-function ofRun(run: FineTuneJob, { state, reason, progress, trainers }: FineTuneJobStatus): Shown {
+function fromRun(run: FineTuneJob, { state, reason, progress, trainers }: FineTuneJobStatus): Shown {
   const stated = (['Running', 'Suspended', 'Resizing'] as const).flatMap((type) => {
     const { status, reason: why, message } = conditionOf(run, type) ?? {};
     return status && why ? [[type, { status, reason: why, message: `${run.metadata.name}: ${message}` }] as const] : [];
@@ -86,40 +86,51 @@ function ofRun(run: FineTuneJob, { state, reason, progress, trainers }: FineTune
   };
 }
 
-function between(facts: RepeatFacts, { isUnderWay, lastRun, lastEnd, nextRunTime: next }: RepeatStatus): Shown {
-  const Suspended = no('NotAsked', 'spec.suspend is false');
-  if (isUnderWay) return { state: 'Pending', stated: { Running: no('Starting', `${lastRun} is starting`), Suspended } };
-  const why = recorded(facts)?.message ?? cancelReason(facts);
+function betweenRuns(facts: RepeatFacts, { isUnderWay, lastRun, lastEnd, nextRunTime: next }: RepeatStatus): Shown {
+  const Suspended = falseCondition('NotAsked', 'spec.suspend is false');
+  if (isUnderWay)
+    return { state: 'Pending', stated: { Running: falseCondition('Starting', `${lastRun} is starting`), Suspended } };
+  const why = recordedOutcome(facts)?.message ?? cancelReason(facts);
   if (why !== undefined) {
-    const Failed: Stated = { status: 'True', reason: 'Cancelled', message: why || 'cancelled by the user' };
+    const Failed: ConditionState = { status: 'True', reason: 'Cancelled', message: why || 'cancelled by the user' };
     const over = 'the job has ended';
-    return { state: 'Cancelled', stated: { Running: no('Cancelled', over), Suspended: no('Over', over), Failed } };
+    return {
+      state: 'Cancelled',
+      stated: { Running: falseCondition('Cancelled', over), Suspended: falseCondition('Over', over), Failed },
+    };
   }
   if (facts.job.spec.suspend) {
-    const held: Stated = { status: 'True', reason: 'Suspended', message: 'no run is active, and none will start' };
-    return { state: 'Suspended', stated: { Running: no('Suspended', 'spec.suspend is true'), Suspended: held } };
+    const held: ConditionState = {
+      status: 'True',
+      reason: 'Suspended',
+      message: 'no run is active, and none will start',
+    };
+    return {
+      state: 'Suspended',
+      stated: { Running: falseCondition('Suspended', 'spec.suspend is true'), Suspended: held },
+    };
   }
   const refusal = refusalOf(facts);
   if (refusal) {
     return {
       state: 'Pending',
       reason: refusal.reason,
-      stated: { Running: no(refusal.reason, refusal.message), Suspended },
+      stated: { Running: falseCondition(refusal.reason, refusal.message), Suspended },
     };
   }
   const message = [next ? `the next run starts at ${next}` : 'no further runs are scheduled', lastEnd].filter(Boolean);
-  return { state: 'Scheduled', stated: { Running: no('Scheduled', message.join('; ')), Suspended } };
+  return { state: 'Scheduled', stated: { Running: falseCondition('Scheduled', message.join('; ')), Suspended } };
 }
 
 /** Reports a failed run until a later run ends without failing. */
-function degraded(facts: RepeatFacts): Stated {
+function degraded(facts: RepeatFacts): ConditionState {
   const run = newestEnded(facts);
-  const end = run && recorded({ job: run });
+  const end = run && recordedOutcome({ job: run });
   if (run && end?.type === 'Failed' && end.reason !== 'Cancelled') {
     return { status: 'True', reason: end.reason, message: `${run.metadata.name} has failed: ${end.message}` };
   }
   const before = conditionOf(facts.job, 'Degraded');
-  if (end || !before) return no('AllWell', 'the last run did not fail');
+  if (end || !before) return falseCondition('AllWell', 'the last run did not fail');
   return { status: before.status, reason: before.reason, message: before.message };
 }
 

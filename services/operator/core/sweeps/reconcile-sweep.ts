@@ -9,9 +9,9 @@ import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import { activeSeconds } from '../active-time.ts';
 import type { Outcome } from '../outcome.ts';
-import { jobOfTrial, lastingDigest, type SweepFacts } from './sweep-facts.ts';
+import { immutableSpecDigest, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
 import { sweepStatus } from './sweep-status.ts';
-import { heard, trialOf } from './trial-record.ts';
+import { trialOf, updateFromJob } from './trial-record.ts';
 import { type TrialChange, trialChanges } from './wanted-trials.ts';
 
 export interface SweepDecision {
@@ -53,22 +53,22 @@ function refused(problem: { readonly reason: string; readonly message: string })
 
 /** Whether the sweep's spec has changed since its start in a way that would produce different trials. */
 function isChanged({ sweep }: SweepFacts, plan: SweepPlan): boolean {
-  return sweep.status?.begunWith !== undefined && sweep.status.begunWith !== lastingDigest(plan);
+  return sweep.status?.begunWith !== undefined && sweep.status.begunWith !== immutableSpecDigest(plan);
 }
 
 function stateOf(facts: SweepFacts, plan: SweepPlan): SweepState {
   const { sweep, now } = facts;
-  const { trials: told = [], winner = null } = sweep.status ?? {};
-  const trials = told.map((one) => heard(plan, trialOf(plan, one), jobOfTrial(facts, one.number)));
+  const { trials: records = [], winner = null } = sweep.status ?? {};
+  const trials = records.map((one) => updateFromJob(plan, trialOf(plan, one), jobOfTrial(facts, one.number)));
   if (winner !== null || plan.parsed.sweep.spec.suspend) return { trials, winner, failure: null };
-  return advance(plan, trials, { atOnce: atOnce(facts, plan, trials), seconds: activeSeconds(sweep.status, now) });
+  return advance(plan, trials, { atOnce: parallelism(facts, plan, trials), seconds: activeSeconds(sweep.status, now) });
 }
 
 /**
  * Maximum number of concurrent trials. By default, exactly one trial waits for resources, so the cluster's quotas set
  * the parallelism and an adaptive search does not run ahead of its results.
  */
-function atOnce(facts: SweepFacts, { parsed }: SweepPlan, trials: readonly Trial[]): number {
+function parallelism(facts: SweepFacts, { parsed }: SweepPlan, trials: readonly Trial[]): number {
   const running = trials.filter(({ state }) => state === 'running');
   const isAnyWaiting = running.some(({ number }) => {
     const job = jobOfTrial(facts, number);

@@ -20,7 +20,7 @@ export interface SweepFacts {
 }
 
 /** Digest of the fields that determine the trials and must not change during the sweep. */
-export function lastingDigest({ parsed }: SweepPlan): string {
+export function immutableSpecDigest({ parsed }: SweepPlan): string {
   const {
     halving,
     failuresMax: _failures,

@@ -6,22 +6,26 @@ import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/common/sweep/
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import { sweepProgress } from '@thaw/common/sweep/sweep-progress.ts';
 import { activeTime } from '../active-time.ts';
-import { dated, type Stated } from '../conditions.ts';
+import { type ConditionState, withTransitionTimes } from '../conditions.ts';
 import type { Outcome } from '../outcome.ts';
-import { isOfSweep, jobOfTrial, lastingDigest, type SweepFacts } from './sweep-facts.ts';
+import { immutableSpecDigest, isOfSweep, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
 import { recordOf, shortened } from './trial-record.ts';
 
 /** A sweep's progress and parsed plan. */
-type Known = SweepState & { readonly plan: SweepPlan };
+type PlannedState = SweepState & { readonly plan: SweepPlan };
 
 /** Builds the status. `state` is null for an ended or invalid sweep, whose recorded trials stay unchanged. */
-export function sweepStatus(facts: SweepFacts, state: Known | null, outcome: Outcome | null): FineTuneSweepStatus {
+export function sweepStatus(
+  facts: SweepFacts,
+  state: PlannedState | null,
+  outcome: Outcome | null,
+): FineTuneSweepStatus {
   const { sweep, now } = facts;
   const before = sweep.status;
   const training = outcome ? [] : jobsOf(facts).filter((job) => conditionOf(job, 'Running')?.status === 'True');
   const running = runningOf(facts, { state, outcome, training: training.length });
   const suspended = suspendedOf(facts, outcome);
-  const conditions = dated(
+  const conditions = withTransitionTimes(
     sweep,
     {
       Running: running,
@@ -33,19 +37,19 @@ export function sweepStatus(facts: SweepFacts, state: Known | null, outcome: Out
   const isActive = training.length > 0;
   const time = new Date(now).toISOString();
   const startTime = before?.startTime ?? (isActive ? time : undefined);
-  const told = state ? recordsOf(facts, state) : keptOf(before);
-  const word = wordOf({ running, suspended, outcome });
-  const reason = outcome ? outcome.reason : running.status === 'True' ? word : running.reason;
+  const records = state ? recordsOf(facts, state) : previousRecords(before);
+  const label = stateName({ running, suspended, outcome });
+  const reason = outcome ? outcome.reason : running.status === 'True' ? label : running.reason;
   return {
     conditions,
     observedGeneration: sweep.metadata.generation,
-    state: word,
-    ...(reason !== word && outcome?.type !== 'Complete' && { reason }),
+    state: label,
+    ...(reason !== label && outcome?.type !== 'Complete' && { reason }),
     ...(startTime !== undefined && { startTime }),
     ...(outcome && { completionTime: before?.completionTime ?? time }),
     ...activeTime(before, isActive, now),
     training: training.length,
-    ...told,
+    ...records,
   };
 }
 
@@ -53,9 +57,12 @@ function jobsOf({ sweep, jobs }: SweepFacts): readonly FineTuneJob[] {
   return [...jobs.values()].filter((job) => isOfSweep(sweep, job));
 }
 
-type Told = Pick<FineTuneSweepStatus, 'begunWith' | 'tried' | 'best' | 'tested' | 'trials' | 'winner' | 'result'>;
+type TrialRecords = Pick<
+  FineTuneSweepStatus,
+  'begunWith' | 'tried' | 'best' | 'tested' | 'trials' | 'winner' | 'result'
+>;
 
-function keptOf(before: FineTuneSweepStatus | undefined): Told {
+function previousRecords(before: FineTuneSweepStatus | undefined): TrialRecords {
   const { begunWith, tried, best, tested, trials = [], winner, result } = before ?? {};
   return {
     ...(begunWith !== undefined && { begunWith }),
@@ -68,11 +75,11 @@ function keptOf(before: FineTuneSweepStatus | undefined): Told {
   };
 }
 
-function recordsOf(facts: SweepFacts, { plan, trials, winner }: Known): Told {
+function recordsOf(facts: SweepFacts, { plan, trials, winner }: PlannedState): TrialRecords {
   const { tried, best, tested } = sweepProgress(plan, { trials, winner });
   const result = winner === null ? undefined : jobOfTrial(facts, winner)?.status?.result;
   return {
-    begunWith: lastingDigest(plan),
+    begunWith: immutableSpecDigest(plan),
     tried,
     ...(best && { best: { ...best, settings: shortened(best.settings) } }),
     ...(tested !== undefined && { tested }),
@@ -82,21 +89,24 @@ function recordsOf(facts: SweepFacts, { plan, trials, winner }: Known): Told {
   };
 }
 
-interface Now {
-  readonly state: Known | null;
+interface RunningContext {
+  readonly state: PlannedState | null;
   readonly outcome: Outcome | null;
   /** Number of trials that train. */
   readonly training: number;
 }
 
-function runningOf(facts: SweepFacts, { state, outcome, training }: Now): Stated {
+function runningOf(facts: SweepFacts, { state, outcome, training }: RunningContext): ConditionState {
   const { sweep, read, jobs } = facts;
-  if (outcome) return no(outcome.reason, 'the sweep has ended');
+  if (outcome) return falseCondition(outcome.reason, 'the sweep has ended');
   if (!state) {
-    if (!('parsed' in read)) return no(read.reason, read.message);
-    return no('Changed', 'the spec has changed since the sweep started; revert the change or create a new sweep');
+    if (!('parsed' in read)) return falseCondition(read.reason, read.message);
+    return falseCondition(
+      'Changed',
+      'the spec has changed since the sweep started; revert the change or create a new sweep',
+    );
   }
-  if (sweep.spec.suspend) return no('Suspended', 'spec.suspend is true');
+  if (sweep.spec.suspend) return falseCondition('Suspended', 'spec.suspend is true');
   const { winner } = state;
   if (training > 0) {
     if (winner !== null)
@@ -104,40 +114,40 @@ function runningOf(facts: SweepFacts, { state, outcome, training }: Now): Stated
     return { status: 'True', reason: 'Training', message: 'trials are training; the best ones are promoted' };
   }
   const [first] = wantedRuns(state.plan, state);
-  if (!first) return no('Starting', 'the next trial is starting');
+  if (!first) return falseCondition('Starting', 'the next trial is starting');
   const name = trialName(sweep, first.trial.number);
   const job = jobOfTrial(facts, first.trial.number);
   if (!job && jobs.has(name)) {
-    return no(
+    return falseCondition(
       'NameTaken',
       `the FineTuneJob ${name} exists but is not a trial of this sweep; delete it or rename the sweep`,
     );
   }
-  if (!job && facts.refusal) return no(facts.refusal.reason, facts.refusal.message);
+  if (!job && facts.refusal) return falseCondition(facts.refusal.reason, facts.refusal.message);
   const { reason, message } = (job && conditionOf(job, 'Running')) ?? { reason: 'Starting', message: 'starting' };
-  return no(reason, `${name}: ${message}`);
+  return falseCondition(reason, `${name}: ${message}`);
 }
 
-function suspendedOf(facts: SweepFacts, outcome: Outcome | null): Stated {
-  if (outcome) return no('Over', 'the sweep has ended');
-  if (!facts.sweep.spec.suspend) return no('NotAsked', 'spec.suspend is false');
+function suspendedOf(facts: SweepFacts, outcome: Outcome | null): ConditionState {
+  if (outcome) return falseCondition('Over', 'the sweep has ended');
+  if (!facts.sweep.spec.suspend) return falseCondition('NotAsked', 'spec.suspend is false');
   const isOver = (job: FineTuneJob): boolean =>
     (['Complete', 'Failed', 'Suspended'] as const).some((type) => conditionOf(job, type)?.status === 'True');
   return jobsOf(facts).every(isOver)
     ? { status: 'True', reason: 'Suspended', message: 'all trials are saved and their pods have terminated' }
-    : no('Suspending', 'trials are saving checkpoints before their pods terminate');
+    : falseCondition('Suspending', 'trials are saving checkpoints before their pods terminate');
 }
 
-function wordOf({
+function stateName({
   running,
   suspended,
   outcome,
-}: Record<'running' | 'suspended', Stated> & Pick<Now, 'outcome'>): string {
+}: Record<'running' | 'suspended', ConditionState> & Pick<RunningContext, 'outcome'>): string {
   if (outcome) return outcome.type;
   if (suspended.reason !== 'NotAsked') return suspended.reason;
   return running.status === 'True' ? running.reason : 'Pending';
 }
 
-function no(reason: string, message: string): Stated {
+function falseCondition(reason: string, message: string): ConditionState {
   return { status: 'False' as Condition['status'], reason, message };
 }

@@ -6,7 +6,7 @@ import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aJob } from '../../testing/some-facts.ts';
-import { heard, pauseText, recordOf, shortened, trialOf } from './trial-record.ts';
+import { pauseText, recordOf, shortened, trialOf, updateFromJob } from './trial-record.ts';
 
 const text = `kind: FineTuneSweep
 spec:
@@ -50,7 +50,7 @@ test('a trial counts once its job is fully suspended at the pause point', () => 
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };
   const after = (job: FineTuneJob | undefined, before = trial): readonly unknown[] => {
-    const { state, standings, failure } = heard(plan, before, job);
+    const { state, standings, failure } = updateFromJob(plan, before, job);
     return [state, standings.length, failure];
   };
   assert.deepEqual(after(jobWith(suspended, paused)), ['paused', 1, undefined]);
@@ -71,7 +71,7 @@ test('a trial that is tested is compared by its last validation, and fails witho
   const testing = { ...plan, rules: { ...plan.rules, testAll: true } };
   const after = (metrics: object) => {
     const status = { conditions: [{ type: 'Complete', status: 'True' }], progress: { metrics } };
-    return heard(testing, trial, aJob({}, status as never));
+    return updateFromJob(testing, trial, aJob({}, status as never));
   };
   const standings = [{ epochs: 9, value: 0.75, loss: 0.5 }];
   assert.deepEqual(after({ validationLoss: '0.5', validationAccuracy: '0.75' }), {

@@ -5,8 +5,8 @@
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { figuresOfSet } from '@thaw/common/results/metric-text.ts';
-import { afterRun, nextPause, type SweepPlan, unlessImpossible } from '@thaw/common/sweep/advance.ts';
+import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
+import { afterRun, nextPause, type SweepPlan, validateTrial } from '@thaw/common/sweep/advance.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { Parameter } from '@thaw/common/sweep/schema.ts';
 import { valueAt } from '@thaw/common/sweep/search-space.ts';
@@ -23,11 +23,11 @@ export function trialOf(plan: SweepPlan, { settings: _text, places, ...trial }: 
 function valuesOf({ parsed, shape }: SweepPlan, number: number, places: TrialStatus['places']): Suggestion {
   const { spec } = parsed.sweep;
   if (!places) return suggest(spec, { number: number - 1, order: shape.order, seen: [] }, []);
-  const kept = Object.fromEntries(fieldsOf(spec.parameters).map((field, i) => [field, places[i] ?? 0]));
+  const byField = Object.fromEntries(fieldsOf(spec.parameters).map((field, i) => [field, places[i] ?? 0]));
   const settings = Object.entries(spec.parameters).map(([field, parameter]) => {
-    return [field, valueAt(parameter, kept[field] ?? 0)] as const;
+    return [field, valueAt(parameter, byField[field] ?? 0)] as const;
   });
-  return { settings: Object.fromEntries(settings), places: kept };
+  return { settings: Object.fromEntries(settings), places: byField };
 }
 
 function fieldsOf(parameters: Readonly<Record<string, Parameter>>): readonly string[] {
@@ -35,10 +35,10 @@ function fieldsOf(parameters: Readonly<Record<string, Parameter>>): readonly str
 }
 
 export function recordOf({ number, state, settings, places, standings, failure, test }: Trial): TrialStatus {
-  const kept = Object.keys(places).toSorted();
+  const byField = Object.keys(places).toSorted();
   return {
     ...{ number, state, settings: shortened(settingsText(settings)) },
-    ...(kept.length > 0 && { places: kept.map((field) => places[field] as number) }),
+    ...(byField.length > 0 && { places: byField.map((field) => places[field] as number) }),
     standings,
     ...(failure !== undefined && { failure: shortened(failure, failureCharactersMax) }),
     ...(test && { test }),
@@ -55,10 +55,10 @@ export function pauseText({ shape }: SweepPlan, { stage, epochs }: PausePoint): 
 }
 
 /** Updates a trial from its job. A paused job counts only once its pods are gone, so that it can resume immediately. */
-export function heard(plan: SweepPlan, trial: Trial, job: FineTuneJob | undefined): Trial {
+export function updateFromJob(plan: SweepPlan, trial: Trial, job: FineTuneJob | undefined): Trial {
   if (trial.state !== 'running') return trial;
   // The job is about to be created. Validate again, because an older operator may have recorded the trial.
-  if (!job) return unlessImpossible(plan.parsed, trial);
+  if (!job) return validateTrial(plan.parsed, trial);
   const failed = conditionOf(job, 'Failed');
   if (failed?.status === 'True') return afterRun(trial, { failure: `[${failed.reason}] ${failed.message}` });
   if (conditionOf(job, 'Complete')?.status === 'True') {
@@ -77,8 +77,8 @@ export function heard(plan: SweepPlan, trial: Trial, job: FineTuneJob | undefine
 function testedIn({ shape: { metric, epochs } }: SweepPlan, { status }: FineTuneJob): Parameters<typeof afterRun>[1] {
   const numbersIn = (texts: Readonly<Record<string, string>> = {}): Record<string, number> =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Number(text)]));
-  const validation = figuresOfSet(numbersIn(status?.progress?.metrics), 'validation');
-  const test = figuresOfSet(numbersIn(status?.result?.metrics), 'test');
+  const validation = metricsOfSplit(numbersIn(status?.progress?.metrics), 'validation');
+  const test = metricsOfSplit(numbersIn(status?.result?.metrics), 'test');
   const standing = validation && { epochs, value: validation[metric] ?? validation.loss, loss: validation.loss };
   return { standing, isTrained: true, ...(test && { test }) };
 }

@@ -20,14 +20,14 @@ export type TrialChange =
   /** A merge patch of the job. */
   | { readonly kind: 'patch'; readonly name: string; readonly body: object };
 
-interface Sought extends Omit<SweepState, 'failure'> {
+interface DesiredState extends Omit<SweepState, 'failure'> {
   readonly outcome: Outcome | null;
 }
 
 /** Computes the changes. `plan` is null if the sweep is invalid or has ended. */
-export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: Sought): readonly TrialChange[] {
+export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: DesiredState): readonly TrialChange[] {
   const { winner, outcome } = state;
-  const left = inTheRace(facts, plan, state);
+  const left = contenders(facts, plan, state);
   const ended = [...facts.jobs.values()].flatMap((job) => {
     const isOut = isOfSweep(facts.sweep, job) && !left.includes(job.metadata.name);
     return isOut
@@ -38,7 +38,7 @@ export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: S
   const changed = wantedRuns(plan, state).flatMap(({ trial, pause: at }): TrialChange[] => {
     const pause = at && pauseText(plan, at);
     const job = jobOfTrial(facts, trial.number);
-    if (job) return goingOn(job, { pause, suspend: plan.parsed.sweep.spec.suspend });
+    if (job) return continueTrial(job, { pause, suspend: plan.parsed.sweep.spec.suspend });
     // Never take over an unrelated job with the same name.
     return facts.jobs.has(trialName(facts.sweep, trial.number)) ? [] : [{ kind: 'create', trial, pause }];
   });
@@ -46,7 +46,11 @@ export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: S
 }
 
 /** Names of the jobs that can still win or continue. Only the best of the fully trained trials can. */
-function inTheRace({ sweep }: SweepFacts, plan: SweepPlan | null, { trials, winner, outcome }: Sought): string[] {
+function contenders(
+  { sweep }: SweepFacts,
+  plan: SweepPlan | null,
+  { trials, winner, outcome }: DesiredState,
+): string[] {
   if (winner !== null) return [trialName(sweep, winner)];
   if (!plan || outcome) return [];
   const trained = trials.filter(({ state }) => state === 'trained');
@@ -54,7 +58,10 @@ function inTheRace({ sweep }: SweepFacts, plan: SweepPlan | null, { trials, winn
   return [...ranked(trained, plan.rules).slice(0, 1), ...others].map(({ number }) => trialName(sweep, number));
 }
 
-function goingOn(job: FineTuneJob, { pause, suspend }: { pause: string | null; suspend: boolean }): TrialChange[] {
+function continueTrial(
+  job: FineTuneJob,
+  { pause, suspend }: { pause: string | null; suspend: boolean },
+): TrialChange[] {
   const held = job.metadata.annotations?.[annotations.pause] ?? null;
   const isSame = held === pause && job.spec.suspend === suspend;
   if (isSame || isOver(job)) return [];

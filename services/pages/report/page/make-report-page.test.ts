@@ -6,14 +6,14 @@ import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { makeReportPage } from './make-report-page.ts';
 
-const aPicture = (width: number) =>
+const anImage = (width: number) =>
   sharp({ create: { width, height: 2, channels: 3, background: 'red' } })
     .png()
     .toBuffer();
 
 it('shows mistakes and near-duplicates from the files and pieces that their sets name', async (context) => {
   const dataRoot = await temporaryFolder(context);
-  const [three, four, five] = [await aPicture(3), await aPicture(4), await aPicture(5)];
+  const [three, four, five] = [await anImage(3), await anImage(4), await anImage(5)];
   await writeFiles(dataRoot, { packed: Buffer.concat([three, four]), 'five.png': five });
   const test = {
     ids: ['a', 'b'],

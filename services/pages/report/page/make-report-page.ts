@@ -2,7 +2,7 @@
 // near-duplicates.
 
 import { readFile } from 'node:fs/promises';
-import { type DataManifest, type SplitName, stretchOf } from '@thaw/common/data/manifest.ts';
+import { type DataManifest, type SplitName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { KeptSample } from '@thaw/common/evaluation/totals.ts';
@@ -11,7 +11,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { loggedEpochs, runHistory } from '../../run-history.ts';
-import { markedMistakes } from './marked-mistakes.ts';
+import { mistakeOverlays } from './marked-mistakes.ts';
 import { reportPage } from './report-page.ts';
 import { makeThumbnails, type ShownFile, type Thumbnail } from './thumbnails.ts';
 
@@ -47,20 +47,20 @@ export async function makeReportPage({
   ...shown
 }: PageSources): Promise<string> {
   const fileOf = filesById(manifest);
-  const marked = markedMistakes(kept, { job: shown.job, manifest });
+  const marked = mistakeOverlays(kept, { job: shown.job, manifest });
   const mistakes = shown.report.test.worstMistakes.map(({ id }, i) => ({ ...fileOf('test', id), marked: marked[i] }));
   const settings = { ...shown.job.model.preprocessing, tokenizer };
   const options = { root: dataRoot, remote, modality: modalityOf(shown.job.task), settings, names: manifest.classes };
   const thumbnails = await makeThumbnails(mistakes, options);
   const alike = (shown.report.nearDuplicates?.listed ?? []).slice(0, pairsShownMax);
-  const lookAlikes = await Promise.all(
+  const nearDuplicatePairs = await Promise.all(
     alike.map(async ({ set, id, other }) => {
       const files = [fileOf(set, id), fileOf(other.set, other.id)];
       return (await makeThumbnails(files, options)) as [Thumbnail, Thumbnail];
     }),
   );
   const history = runHistory(shown.report.stages, loggedEpochs(await readLog(eventsFile)));
-  return reportPage({ ...shown, history, thumbnails, lookAlikes });
+  return reportPage({ ...shown, history, thumbnails, nearDuplicatePairs });
 }
 
 /**
@@ -73,7 +73,7 @@ function filesById({ sets }: DataManifest): (set: SplitName, id: string) => Show
     let row = 0;
     for (const known of ids) {
       const piece = offsets && { offset: offsets[row], bytes: byteLengths[row] };
-      if (known === id) return { path: paths.at(row) as string, stretch: stretchOf(sets[set], row), piece };
+      if (known === id) return { path: paths.at(row) as string, stretch: timeRangeOf(sets[set], row), piece };
       row += 1;
     }
     return { path: id };

@@ -1,13 +1,13 @@
 // Builds the overlays for the worst mistakes: ground truth in white, and the model's predictions.
 
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
-import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import type { KeptSample } from '@thaw/common/evaluation/totals.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Marked } from '@thaw/common/modalities/modality.ts';
-import { movedBoxes, movedMask } from '@thaw/common/modalities/moved-labels.ts';
-import { type Affine, chained, inverse, type Placement } from '@thaw/common/modalities/placement.ts';
-import { regionsAbout } from '@thaw/common/objectives/kept-regions.ts';
+import type { Overlay } from '@thaw/common/modalities/modality.ts';
+import { transformBoxes, transformMask } from '@thaw/common/modalities/moved-labels.ts';
+import { type Affine, composeAffine, type InputTransform, inverse } from '@thaw/common/modalities/placement.ts';
+import { decodeRetainedAnnotations } from '@thaw/common/objectives/kept-regions.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 
 interface Tested {
@@ -16,31 +16,31 @@ interface Tested {
 }
 
 /** Returns the overlays of each retained test sample; empty for tasks without spatial labels. */
-export function markedMistakes(samples: readonly KeptSample[], { job, manifest }: Tested): readonly Marked[][] {
+export function mistakeOverlays(samples: readonly KeptSample[], { job, manifest }: Tested): readonly Overlay[][] {
   const { regions } = columnsOf(manifest, 'test');
   const { skeleton } = manifest;
-  const placing = modalityOf(job.task).placing?.({ settings: job.model.preprocessing, augment: [] });
+  const placing = modalityOf(job.task).coordinateTransformer?.({ settings: job.model.preprocessing, augment: [] });
   if (!regions || !placing || objectiveOf(job.task).labels === 'tags') return [];
   return samples.map(({ sample, about }) => {
-    const truth = unpackRegions(regions.at(sample) as Uint8Array);
-    const found = regionsAbout(about);
-    const marks = found ? [{ regions: movedBack(found, placing(truth, null), truth) }] : [];
+    const truth = unpackAnnotations(regions.at(sample) as Uint8Array);
+    const found = decodeRetainedAnnotations(about);
+    const marks = found ? [{ regions: toOriginalCoordinates(found, placing(truth, null), truth) }] : [];
     return [...marks, { regions: truth, isTruth: true }].map((one) => ({ ...one, ...(skeleton && { skeleton }) }));
   });
 }
 
-type Regions = NonNullable<ReturnType<typeof regionsAbout>>;
+type Regions = NonNullable<ReturnType<typeof decodeRetainedAnnotations>>;
 
 /** Maps annotations from model input coordinates back to the original image. */
-function movedBack(
+function toOriginalCoordinates(
   found: Regions,
-  placement: Placement,
+  placement: InputTransform,
   { width, height }: Pick<Regions, 'width' | 'height'>,
 ): Regions {
   const back = { width, height, map: inverse(placement.map) };
   if (found.kind === 'answer' || found.kind === 'tags') return found;
-  if (found.kind === 'boxes') return { ...movedBoxes(found.boxes, back), kind: 'boxes' };
+  if (found.kind === 'boxes') return { ...transformBoxes(found.boxes, back), kind: 'boxes' };
   const { mask } = found;
   const toRow: Affine = { xx: found.width / mask.width, xy: 0, yx: 0, yy: found.height / mask.height, left: 0, top: 0 };
-  return { kind: 'mask', width, height, mask: movedMask(mask, { ...back, map: chained(toRow, back.map) }) };
+  return { kind: 'mask', width, height, mask: transformMask(mask, { ...back, map: composeAffine(toRow, back.map) }) };
 }

@@ -16,5 +16,5 @@ export interface PageData {
   /** Thumbnails of the worst mistakes, in the order of report.test.worstMistakes. */
   readonly thumbnails: readonly Thumbnail[];
   /** Thumbnails of the first pairs of report.nearDuplicates.listed, in its order. */
-  readonly lookAlikes: readonly (readonly [Thumbnail, Thumbnail])[];
+  readonly nearDuplicatePairs: readonly (readonly [Thumbnail, Thumbnail])[];
 }

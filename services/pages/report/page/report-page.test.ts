@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
-import { calibrationFigures } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
+import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { LevelChoice } from '@thaw/common/results/report.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
@@ -269,7 +269,7 @@ it("gives Wilson's interval and the expected calibration error as their definiti
     { count: 4, correct: 1, confidence: 0.5 },
     { count: 6, correct: 6, confidence: 0.9 },
   ];
-  const { sure, right, error } = calibrationFigures(cells);
+  const { sure, right, error } = calibrationMetrics(cells);
   assert.deepEqual([sure.toFixed(3), right.toFixed(3), error.toFixed(3)], ['0.740', '0.700', '0.160']);
 });
 
@@ -292,7 +292,7 @@ describe('look-alikes', () => {
     const pair = { set: 'test', id: 'cat/1.png', other: { set: 'train', id: 'cat/7.png' }, likeness: 0.9973 } as const;
     const nearDuplicates = { compared, found: { validation: 0, test: 2 }, listed: [pair, pair] };
     const gone = { kind: 'none', reason: 'gone' } as const;
-    const text = textOf({ ...someData({ report: { nearDuplicates } }), lookAlikes: [[gone, gone]] });
+    const text = textOf({ ...someData({ report: { nearDuplicates } }), nearDuplicatePairs: [[gone, gone]] });
     assert.match(text, /2 images in the test set and 0 in the validation set/);
     assert.match(text, /9 of 100 in train, 2 of 20 in validation, 3 of 20 in test\. The 1 most similar/);
     assert.match(text, /99\.73 % similar.*test: cat\/1\.png.*train: cat\/7\.png/s);

@@ -3,7 +3,7 @@
 import { type Markup, markup } from '../../markup.ts';
 import { type Section, sectionMarkup } from '../../parts.ts';
 import { sortScript } from '../../sort-script.ts';
-import { wholePage } from '../../whole-page.ts';
+import { standalonePage } from '../../whole-page.ts';
 import type { PageData } from './page-data.ts';
 import { badSamplesSection } from './section/bad-samples.ts';
 import { calibrationSection } from './section/calibration.ts';
@@ -34,7 +34,7 @@ export function reportPage(data: PageData): string {
     badSamplesSection(data),
     reproduceSection(data),
   ];
-  return wholePage({
+  return standalonePage({
     title: `${data.report.name}: Thaw training report`,
     body: markup`${summaryHeader(data)}
 ${contents(sections)}

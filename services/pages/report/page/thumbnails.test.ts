@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
-import { openTokenizer, rowOf } from '@thaw/common/modalities/texts/tokenize.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { openTokenizer, padOrTruncate } from '@thaw/common/modalities/texts/tokenize.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
 import sharp from 'sharp';
 import { writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
@@ -32,7 +32,7 @@ it('makes small JPEGs of bounded size, and never enlarges', async () => {
   await write('small.png', 28, 20);
   const thumbnails = await makeThumbnails(shown('large.png', path.join(folder, 'small.png')), {
     root: folder,
-    modality: pictures,
+    modality: imageModality,
   });
   const sizes = thumbnails.map((one) => (one.kind === 'made' ? [one.width, one.height] : one));
   assert.deepEqual(sizes, [
@@ -47,7 +47,7 @@ it('makes small JPEGs of bounded size, and never enlarges', async () => {
 
 it('lowers the quality for an image that compresses poorly', async () => {
   await write('noise.png', 400, 400);
-  const [noise] = await makeThumbnails(shown('noise.png'), { root: folder, modality: pictures });
+  const [noise] = await makeThumbnails(shown('noise.png'), { root: folder, modality: imageModality });
   assert.ok(noise?.kind === 'made' && noise.jpeg.length <= 24 * 1024, JSON.stringify(noise));
 });
 
@@ -56,7 +56,7 @@ it('reports why a thumbnail is missing and continues', async () => {
   await write('good.png', 10, 10);
   const kinds = await makeThumbnails(shown('gone.png', 'text.png', '.', 'good.png'), {
     root: folder,
-    modality: pictures,
+    modality: imageModality,
   });
   const reasons = kinds.map((one) => (one.kind === 'none' ? one.reason : 'a picture'));
   assert.match(reasons[0] ?? '', /no longer exists/);
@@ -70,11 +70,11 @@ it('quotes a text, which is a piece of a file with tokens', async () => {
   const files = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'gpt', name));
   const tokenizer = { tokenizer: files[0] as string, config: files[1] as string };
   const { encode } = await openTokenizer(tokenizer);
-  const row = (text: string) => Buffer.from(rowOf(encode(text), 700).buffer);
+  const row = (text: string) => Buffer.from(padOrTruncate(encode(text), 700).buffer);
   await writeFile(path.join(folder, 'rows'), Buffer.concat([row('first'), row('<b>Grüße</b>'), row('x'.repeat(650))]));
   const piece = (index: number) => ({ path: 'rows', piece: { offset: index * 2800, bytes: 2800 } });
   const settings = { tokens: 700, tokenizer };
-  const found = await makeThumbnails([piece(1), piece(2)], { root: folder, modality: texts, settings });
+  const found = await makeThumbnails([piece(1), piece(2)], { root: folder, modality: textModality, settings });
   assert.deepEqual(found, [
     { kind: 'quoted', text: '<b>Grüße</b>' },
     { kind: 'quoted', text: `${'x'.repeat(600)}…` },
@@ -90,7 +90,7 @@ it('marks an answer where it is labeled, not where the same letters stand before
     const place = right === '' ? { first: 0, last: 0 } : { first: token, last: token };
     const regions = { kind: 'answer', width: 32, height: 1, ...place, right: [right], window } as const;
     const asked = [{ path: 'rows', marked: [{ regions, isTruth: true }] }];
-    const [found] = await makeThumbnails(asked, { root: folder, modality: texts });
+    const [found] = await makeThumbnails(asked, { root: folder, modality: textModality });
     return found?.kind === 'asked' ? [found.before, found.found, found.after] : found;
   };
   assert.deepEqual(await marked('9', text.lastIndexOf('9')), [text.slice(0, 34), '9', ' came.']);
@@ -109,12 +109,12 @@ it('reads a remote image by byte range and skips oversized files', async () => {
   };
   const [far] = await makeThumbnails([{ path: 'a.tar', piece: { offset: 512, bytes: 9 } }], {
     root: '/',
-    modality: pictures,
+    modality: imageModality,
     remote: { read },
   });
   assert.deepEqual([far?.kind === 'made' && far.width, asked], [5, [{ path: 'a.tar', offset: 512, bytes: 9 }]]);
   await truncate(path.join(folder, 'far.png'), viewedBytesMax + 1);
-  const [large] = await makeThumbnails(shown('far.png'), { root: folder, modality: pictures });
+  const [large] = await makeThumbnails(shown('far.png'), { root: folder, modality: imageModality });
   assert.ok(large?.kind === 'none');
   assert.match(large.reason, new RegExp(` ${viewedBytesMax + 1} bytes; .* ${viewedBytesMax}$`));
 });
@@ -124,7 +124,7 @@ it('draws marks on an image before it makes it small', async () => {
   const boxes = [{ label: 0, edges: [2, 2, 12, 12], isIgnored: false }] as const;
   const marked = [{ regions: { kind: 'boxes', width: 16, height: 16, boxes }, isTruth: true }] as const;
   const files = [{ path: 'marked.png' }, { path: 'marked.png', marked }];
-  const [plain, drawn] = await makeThumbnails(files, { root: folder, modality: pictures, names: ['cat'] });
+  const [plain, drawn] = await makeThumbnails(files, { root: folder, modality: imageModality, names: ['cat'] });
   assert.ok(plain?.kind === 'made' && drawn?.kind === 'made');
   assert.notDeepEqual(drawn.jpeg, plain.jpeg);
 });
@@ -151,7 +151,7 @@ it('passes a modality either a file location, or bytes and class names', async (
 it('quotes six hundred characters whole, however many code units they have', async () => {
   await writeFile(path.join(folder, 'row'), 'a');
   const text = '😀'.repeat(600);
-  const modality = { ...texts, quote: async () => text };
+  const modality = { ...textModality, quote: async () => text };
   const found = await makeThumbnails([{ path: 'row', piece: { offset: 0, bytes: 1 } }], { root: folder, modality });
   assert.deepEqual(found, [{ kind: 'quoted', text }]);
 });

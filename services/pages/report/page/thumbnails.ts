@@ -3,11 +3,11 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import type { Stretch } from '@thaw/common/data/manifest.ts';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import { openedPlace, readSampleFile, type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import type { Marked, Modality, Thumbnail as Shown } from '@thaw/common/modalities/modality.ts';
-import type { AskedWindow, RightAnswer } from '@thaw/common/objectives/label.ts';
+import { fileLocation, readSampleFile, type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import type { Modality, Overlay, Thumbnail as Shown } from '@thaw/common/modalities/modality.ts';
+import type { AnswerSpan, ContextWindow } from '@thaw/common/objectives/label.ts';
 import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
 
 export type Thumbnail =
@@ -22,7 +22,7 @@ export interface ThumbnailOptions {
   readonly root: string;
   /** Access to remote files. */
   readonly remote?: Pick<RemoteFiles, 'read'> | undefined;
-  readonly modality: Pick<Modality, 'thumbnail' | 'opensFiles' | 'quote' | 'drawn'>;
+  readonly modality: Pick<Modality, 'thumbnail' | 'opensFiles' | 'quote' | 'drawOverlays'>;
   /** Preprocessing settings, needed to decode tokenized samples. */
   readonly settings?: object;
   /** Names of the classes. */
@@ -32,11 +32,11 @@ export interface ThumbnailOptions {
 export interface ShownFile {
   /** Path of the file, relative to `root`. */
   readonly path: string;
-  readonly stretch?: Stretch | undefined;
+  readonly stretch?: TimeRange | undefined;
   /** The sample's byte range, if it is part of a larger file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'> | undefined;
   /** Overlays to draw on the image. */
-  readonly marked?: readonly Marked[] | undefined;
+  readonly marked?: readonly Overlay[] | undefined;
 }
 
 const quotedCharactersMax = 600;
@@ -51,7 +51,7 @@ export async function makeThumbnails(files: readonly ShownFile[], options: Thumb
 async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promise<Thumbnail> {
   const { root, remote, modality, settings = {} } = options;
   try {
-    const asked = shown.marked?.map(({ regions }) => regions).find(({ kind }) => kind === 'answer') as RightAnswer;
+    const asked = shown.marked?.map(({ regions }) => regions).find(({ kind }) => kind === 'answer') as AnswerSpan;
     if (asked?.window) return quotedAnswer(asked, asked.window);
     if (modality.quote && shown.piece) {
       const sample = { file: path.resolve(root, shown.path), content: undefined, offset: 0, ...shown.piece };
@@ -65,11 +65,12 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
     const sample = { file: path.resolve(root, shown.path), content: undefined, bytes: undefined, ...shown.piece };
     const { size: fileBytes } = await stat(sample.file);
     const size = sample.bytes ?? fileBytes;
-    if (modality.opensFiles) return { kind: 'made', ...(await modality.thumbnail(openedPlace(sample), shown.stretch)) };
+    if (modality.opensFiles)
+      return { kind: 'made', ...(await modality.thumbnail(fileLocation(sample), shown.stretch)) };
     if (size > viewedBytesMax) return none(`its file has ${size} bytes; the limit is ${viewedBytesMax}`);
     const bytes = await readSampleFile(sample);
-    const picture = shown.marked ? await modality.drawn?.(bytes, shown.marked, options.names ?? []) : bytes;
-    return { kind: 'made', ...(await modality.thumbnail(picture ?? bytes, shown.stretch)) };
+    const image = shown.marked ? await modality.drawOverlays?.(bytes, shown.marked, options.names ?? []) : bytes;
+    return { kind: 'made', ...(await modality.thumbnail(image ?? bytes, shown.stretch)) };
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
     return none(code === 'ENOENT' ? 'its file no longer exists' : (message.split('\n')[0] ?? 'unreadable'));
@@ -82,7 +83,7 @@ const aroundAnswer = 150;
  * Highlights the answer at its labeled position, because the same words may occur elsewhere. Highlights nothing if the
  * window does not contain the answer.
  */
-function quotedAnswer({ first, last, right: [right = ''] }: RightAnswer, window: AskedWindow): Thumbnail {
+function quotedAnswer({ first, last, right: [right = ''] }: AnswerSpan, window: ContextWindow): Thumbnail {
   const { question, text, words } = window;
   const start = words.find(({ token }) => token === first)?.start ?? 0;
   const end = words.find(({ token, tokens }) => token + tokens - 1 === last)?.end ?? 0;

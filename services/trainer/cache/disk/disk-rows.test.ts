@@ -80,7 +80,7 @@ test('a rescan finds the blocks that another process has appended', async (conte
   for (const index of [1, 2]) {
     rows.allot([{ level, refs: refs(index) }]);
     rows.append(level, entries(index));
-    await other.rows.lookAgain(level);
+    await other.rows.rescan(level);
     assert.deepEqual(unproven(), [true, false, true, index === 2]);
   }
   assert.deepEqual([other.counts.corrupt, other.warnings], [0, []]);
@@ -114,7 +114,7 @@ for (const [what, damage, readable] of damages) {
     const { rows, counts, warnings } = opened(root);
     const found = await rows.read(level, refs(0, 1, 2));
     assert.equal(found.filter((row) => row !== undefined).length, readable);
-    await rows.lookAgain(level);
+    await rows.rescan(level);
     assert.equal(counts.corrupt, 1);
     assert.match(warnings.join(), /damaged: .*a{64}/);
   });
@@ -225,7 +225,7 @@ test('a disabled level gets no budget and evicts nothing', async (context) => {
   rows.allot([{ level, refs: refs(0, 1, 2, 3) }]);
   assert.equal(rows.roomFor(level), 1);
   rows.disable(level);
-  assert.deepEqual([rows.isLeft(level), rows.roomFor(level)], [true, 0]);
+  assert.deepEqual([rows.isDisabled(level), rows.roomFor(level)], [true, 0]);
   rows.allot([{ level, refs: refs(0, 1, 2, 3, 4, 5, 6, 7) }]);
   assert.equal(rows.roomFor(level), 0);
   assert.ok(storedLevels(root).some(({ key }) => key === other.key));
@@ -269,7 +269,7 @@ test('verification is skipped only for rows from the same writer that are faster
   }
   const believed = ({ rows }: ReturnType<typeof opened>) => refs(0, 1, 2, 3).map((ref) => rows.has(level, ref));
   const again = opened(root, { writer: 'this' });
-  await again.rows.lookAgain(level);
+  await again.rows.rescan(level);
   assert.deepEqual(believed(again), [true, false, false, false]);
   assert.deepEqual(again.counts.costs.get(level.key)?.fromInput, { seconds: 2, rows: 1 });
   assert.deepEqual(believed(opened(root)), Array(4).fill(false));

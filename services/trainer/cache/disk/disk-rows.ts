@@ -18,13 +18,13 @@ import {
   bytesOfFile,
   indexPack,
   type PackedRow,
-  type PackPlace,
+  type PackLocation,
   packBlockBytes,
   packHeader,
   packHeaderBytes,
   readPackRow,
+  writeFully,
   writePackBlock,
-  writeWhole,
 } from './pack-file.ts';
 import { levelDirectory, markUsed, packsOf, removeLevel, storedLevels } from './pack-folder.ts';
 import { noteOf, noteWriter, rowSecondsOf } from './pack-writer.ts';
@@ -61,18 +61,18 @@ interface OpenLevel {
   readonly level: Level;
   /** Open packs by file; the one that this process appends to is also `own`. */
   readonly packs: Map<string, OpenPack>;
-  readonly places: Map<string, PackPlace & { readonly file: number }>;
+  readonly locations: Map<string, PackLocation & { readonly file: number }>;
   own: OpenPack | null;
   /** File descriptors of the packs whose writer note matches this process. */
   readonly noted: Set<number>;
   shareBytes: number;
   /** Whether rows from other processes matched rows recomputed by this process. */
-  isProven: boolean;
+  isVerified: boolean;
   /**
    * Whether the level is disabled: it is neither read nor written and gets no share of the budget. This happens when
    * its rows are not bitwise identical to recomputed ones, or are slower to read than to compute.
    */
-  isLeft: boolean;
+  isDisabled: boolean;
 }
 
 export function diskRows(options: DiskRowsOptions): DiskRows {
@@ -110,12 +110,12 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     const opened: OpenLevel = {
       level,
       packs: new Map(),
-      places: new Map(),
+      locations: new Map(),
       own: null,
       noted: new Set(),
       shareBytes: 0,
-      isProven: false,
-      isLeft: false,
+      isVerified: false,
+      isDisabled: false,
     };
     open.set(level.key, opened);
     readPacks(opened);
@@ -124,22 +124,22 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   const findRow = (level: Level, ref: SampleRef) => {
     const sample = keyOf(ref);
     const opened = open.get(level.key);
-    const place = sample === null ? undefined : opened?.places.get(sample);
-    if (sample === null || !opened || !place) return null;
-    const isOwn = place.file === opened.own?.file || opened.noted.has(place.file);
-    return { sample, place, isTrusted: opened.isProven || isOwn };
+    const location = sample === null ? undefined : opened?.locations.get(sample);
+    if (sample === null || !opened || !location) return null;
+    const isOwn = location.file === opened.own?.file || opened.noted.has(location.file);
+    return { sample, place: location, isTrusted: opened.isVerified || isOwn };
   };
-  const lackingOf = (opened: OpenLevel, refs: readonly SampleRef[]): number => {
+  const countMissing = (opened: OpenLevel, refs: readonly SampleRef[]): number => {
     const samples = new Set(refs.map(keyOf).filter((sample) => sample !== null));
-    return [...samples].filter((sample) => !opened.places.has(sample)).length;
+    return [...samples].filter((sample) => !opened.locations.has(sample)).length;
   };
   const readRow = (level: Level, ref: SampleRef): Uint8Array | undefined => {
     const found = findRow(level, ref);
     if (!found) return undefined;
-    const { sample, place } = found;
-    const row = orGiveUp(() => readPackRow(place.file, sample, place, level.rowBytes), null);
+    const { sample, place: location } = found;
+    const row = orGiveUp(() => readPackRow(location.file, sample, location, level.rowBytes), null);
     if (row) return row;
-    open.get(level.key)?.places.delete(sample);
+    open.get(level.key)?.locations.delete(sample);
     damaged(levelDirectory(root, level), `checksum mismatch for sample ${sample}`);
     return undefined;
   };
@@ -147,9 +147,9 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   return {
     has: (level, ref) => findRow(level, ref)?.isTrusted === true,
     hasUnverified: (level, ref) => findRow(level, ref)?.isTrusted === false,
-    async lookAgain(level) {
+    async rescan(level) {
       const opened = openLevel(level);
-      if (!opened.isLeft) readPacks(opened);
+      if (!opened.isDisabled) readPacks(opened);
     },
     async read(level, refs) {
       return refs.map((ref) => readRow(level, ref));
@@ -165,7 +165,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       orGiveUp(() => {
         const wanted = demands.map(({ level, refs }) => ({ opened: openLevel(level), refs }));
         const needs = wanted.map(({ opened, refs }) =>
-          opened.isLeft ? 0 : spaceFor(lackingOf(opened, refs), opened.level),
+          opened.isDisabled ? 0 : spaceFor(countMissing(opened, refs), opened.level),
         );
         const needed = needs.reduce((sum, bytes) => sum + bytes, 0);
         makeRoom(options, open, needed);
@@ -190,7 +190,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       }
       for (const level of levels) {
         const opened = openLevel(level);
-        if (opened.places.size > 0) orGiveUp(() => markUsed(root, level, options.now()), undefined);
+        if (opened.locations.size > 0) orGiveUp(() => markUsed(root, level, options.now()), undefined);
       }
     },
     timed(level, rowSeconds) {
@@ -199,16 +199,16 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     },
     markVerified(level, rowSeconds = 0) {
       const opened = openLevel(level);
-      opened.isProven = true;
+      opened.isVerified = true;
       orGiveUp(() => notePacks(opened, [...opened.packs.values()], rowSeconds, options), undefined);
     },
     disable(level) {
       const opened = openLevel(level);
-      opened.isLeft = true;
+      opened.isDisabled = true;
       opened.shareBytes = 0;
-      opened.places.clear();
+      opened.locations.clear();
     },
-    isLeft: (level) => open.get(level.key)?.isLeft ?? false,
+    isDisabled: (level) => open.get(level.key)?.isDisabled ?? false,
     get bytesWritten() {
       return bytesWritten;
     },
@@ -222,14 +222,14 @@ function spaceFor(rows: number, { rowBytes }: Level): number {
 
 /** Reads the block indices appended to a pack since it was last read. */
 function readPack(opened: OpenLevel, name: string, damaged: (file: string, what: string) => void): void {
-  const { level, packs, places } = opened;
+  const { level, packs, locations } = opened;
   const pack = packs.get(name) ?? { name, file: openSync(name, 'r'), end: 0, isDamaged: false };
   packs.set(name, pack);
   if (pack === opened.own) return;
   const kind = { levelKey: level.key, rowBytes: level.rowBytes };
   const found = indexPack(bytesOfFile(pack.file), { from: pack.end, to: fstatSync(pack.file).size }, kind);
-  for (const [sample, place] of found.places) {
-    if (!places.has(sample)) places.set(sample, { ...place, file: pack.file });
+  for (const [sample, location] of found.places) {
+    if (!locations.has(sample)) locations.set(sample, { ...location, file: pack.file });
   }
   pack.end = found.end;
   if (found.damage === null || pack.isDamaged || (found.unfinished && isBeingWritten(name))) return;
@@ -272,14 +272,14 @@ function isBeingWritten(file: string): boolean {
 
 /** Selects the rows to write: each sample once, up to the level's share of the budget. */
 function rowsToAppend(
-  { level, places, shareBytes }: OpenLevel,
+  { level, locations, shareBytes }: OpenLevel,
   entries: readonly Entry[],
   keyOf: SampleKeyOf,
 ): PackedRow[] {
   const rows = new Map<string, PackedRow>();
   for (const [ref, row] of entries) {
     const sample = keyOf(ref);
-    if (sample === null || row === 'bad' || places.has(sample)) continue;
+    if (sample === null || row === 'bad' || locations.has(sample)) continue;
     if (packBlockBytes(rows.size + 1, level.rowBytes) > shareBytes) break;
     rows.set(sample, { sample, row });
   }
@@ -300,8 +300,8 @@ function appendBlock(opened: OpenLevel, rows: readonly PackedRow[], options: Dis
       opened.shareBytes = 0;
       return 0;
     }
-    const places = writePackBlock(own.file, own.end, rows);
-    for (const [sample, place] of places) opened.places.set(sample, { ...place, file: own.file });
+    const locations = writePackBlock(own.file, own.end, rows);
+    for (const [sample, location] of locations) opened.locations.set(sample, { ...location, file: own.file });
   } catch (thrown) {
     ftruncateSync(own.file, own.end);
     throw thrown;
@@ -318,7 +318,7 @@ function newPack(opened: OpenLevel, { root, now }: DiskRowsOptions): OpenPack {
     `${process.pid}-${randomBytes(8).toString('hex')}${packEnding}`,
   );
   const file = openSync(name, 'wx+');
-  writeWhole(file, packHeader({ levelKey: opened.level.key, rowBytes: opened.level.rowBytes }), 0);
+  writeFully(file, packHeader({ levelKey: opened.level.key, rowBytes: opened.level.rowBytes }), 0);
   const pack = { name, file, end: packHeaderBytes, isDamaged: false };
   opened.packs.set(name, pack);
   return pack;
@@ -331,13 +331,13 @@ function usedBytes(root: string): number {
 /** Evicts other jobs' levels, least recently used first. Current readers keep their open file descriptors. */
 function makeRoom(
   { root, budgetBytes, log }: DiskRowsOptions,
-  kept: ReadonlyMap<string, unknown>,
+  inUse: ReadonlyMap<string, unknown>,
   needed: number,
 ): void {
   let used = usedBytes(root);
   for (const stored of storedLevels(root)) {
     if (used + needed <= budgetBytes) return;
-    if (kept.has(stored.key)) continue;
+    if (inUse.has(stored.key)) continue;
     removeLevel(stored);
     used -= stored.bytes;
     log.info({ level: stored.key, bytes: stored.bytes }, `the feature cache evicted ${stored.name} to free space`);

@@ -25,7 +25,7 @@ export interface PackedRow {
 }
 
 /** The location of a row in its pack. */
-export interface PackPlace {
+export interface PackLocation {
   readonly offset: number;
   readonly checksum: Buffer;
 }
@@ -62,7 +62,7 @@ export function packRowsIn(bytes: number, rowBytes: number): number {
 
 export interface PackBlock {
   readonly index: Buffer;
-  readonly places: ReadonlyMap<string, PackPlace>;
+  readonly places: ReadonlyMap<string, PackLocation>;
 }
 
 /** Builds the index of a block that starts at byte offset `start`. */
@@ -71,18 +71,18 @@ export function packBlock(start: number, rows: readonly PackedRow[]): PackBlock 
   const index = Buffer.alloc(indexBytes + checksumBytes);
   index.write(blockMagic, 0, 'latin1');
   index.writeUInt32LE(rows.length, 4);
-  const places = new Map<string, PackPlace>();
+  const locations = new Map<string, PackLocation>();
   let offset = start + index.length;
   for (const [i, { sample, row }] of rows.entries()) {
     const at = blockStartBytes + i * entryBytes;
     const sum = rowChecksum(sample, row);
     index.write(sample, at, 'hex');
     sum.copy(index, at + sampleKeyBytes);
-    places.set(sample, { offset, checksum: sum });
+    locations.set(sample, { offset, checksum: sum });
     offset += row.length;
   }
   checksum(index.subarray(0, indexBytes)).copy(index, indexBytes);
-  return { index, places };
+  return { index, places: locations };
 }
 
 /** Writes a block and returns the locations of its rows. */
@@ -90,15 +90,15 @@ export function writePackBlock(
   file: number,
   start: number,
   rows: readonly PackedRow[],
-): ReadonlyMap<string, PackPlace> {
-  const { index, places } = packBlock(start, rows);
+): ReadonlyMap<string, PackLocation> {
+  const { index, places: locations } = packBlock(start, rows);
   // The index is written last, so a concurrent reader sees either no block or a complete one.
-  writeWhole(file, Buffer.concat(rows.map(({ row }) => row)), start + index.length);
-  writeWhole(file, index, start);
-  return places;
+  writeFully(file, Buffer.concat(rows.map(({ row }) => row)), start + index.length);
+  writeFully(file, index, start);
+  return locations;
 }
 
-export function writeWhole(file: number, bytes: Uint8Array, position: number): void {
+export function writeFully(file: number, bytes: Uint8Array, position: number): void {
   for (let done = 0; done < bytes.length; ) {
     done += writeSync(file, bytes, done, bytes.length - done, position + done);
   }
@@ -108,7 +108,7 @@ export function writeWhole(file: number, bytes: Uint8Array, position: number): v
 export type ReadBytes = (position: number, length: number) => Buffer | null;
 
 export interface PackIndex {
-  readonly places: ReadonlyMap<string, PackPlace>;
+  readonly places: ReadonlyMap<string, PackLocation>;
   /** Byte offset of the first unread block. */
   readonly end: number;
   /** Describes the corruption at `end`; null if the pack is intact. */
@@ -119,12 +119,12 @@ export interface PackIndex {
 
 /** Reads the block indices (not the rows) in a byte range. `from` is 0 or the `end` of a previous result. */
 export function indexPack(read: ReadBytes, range: { from: number; to: number }, kind: PackKind): PackIndex {
-  const places = new Map<string, PackPlace>();
-  if (range.from >= range.to) return { places, end: range.from, damage: null, unfinished: false };
+  const locations = new Map<string, PackLocation>();
+  if (range.from >= range.to) return { places: locations, end: range.from, damage: null, unfinished: false };
   const header = read(0, packHeaderBytes);
   if (!header?.equals(packHeader(kind))) {
     return {
-      places,
+      places: locations,
       end: 0,
       damage: 'the header does not match this format version and cache level',
       unfinished: false,
@@ -137,15 +137,20 @@ export function indexPack(read: ReadBytes, range: { from: number; to: number }, 
     const next = start + packBlockBytes(rows?.length ?? 0, kind.rowBytes);
     if (!rows || next > range.to) {
       const unfinished = begin?.every((byte) => byte === 0) ?? true;
-      return { places, end: start, damage: `the block at byte ${start} is incomplete or corrupt`, unfinished };
+      return {
+        places: locations,
+        end: start,
+        damage: `the block at byte ${start} is incomplete or corrupt`,
+        unfinished,
+      };
     }
     const first = next - rows.length * kind.rowBytes;
     for (const [i, { sample, sum }] of rows.entries()) {
-      places.set(sample, { offset: first + i * kind.rowBytes, checksum: sum });
+      locations.set(sample, { offset: first + i * kind.rowBytes, checksum: sum });
     }
     start = next;
   }
-  return { places, end: start, damage: null, unfinished: false };
+  return { places: locations, end: start, damage: null, unfinished: false };
 }
 
 function blockIndex(read: ReadBytes, start: number, begin: Buffer): { sample: string; sum: Buffer }[] | null {
@@ -162,13 +167,13 @@ function blockIndex(read: ReadBytes, start: number, begin: Buffer): { sample: st
 }
 
 /** Reads a row; returns null on a checksum mismatch. */
-export function readPackRow(file: number, sample: string, place: PackPlace, rowBytes: number): Uint8Array | null {
-  const row = bytesOfFile(file)(place.offset, rowBytes);
-  return row && isPackRow(row, sample, place) ? row : null;
+export function readPackRow(file: number, sample: string, location: PackLocation, rowBytes: number): Uint8Array | null {
+  const row = bytesOfFile(file)(location.offset, rowBytes);
+  return row && isPackRow(row, sample, location) ? row : null;
 }
 
-export function isPackRow(row: Uint8Array, sample: string, place: PackPlace): boolean {
-  return rowChecksum(sample, row).equals(place.checksum);
+export function isPackRow(row: Uint8Array, sample: string, location: PackLocation): boolean {
+  return rowChecksum(sample, row).equals(location.checksum);
 }
 
 export function bytesOfFile(file: number): ReadBytes {

@@ -10,7 +10,7 @@ import { type Level, refKey, type SampleRef } from '../level.ts';
 import { addTiming, costsOf } from '../level-costs.ts';
 import type { StoredNumbers } from '../stored-numbers.ts';
 
-export interface ProofOptions extends BlockLayout {
+export interface VerifyOptions extends BlockLayout {
   readonly store: FeatureStore;
   /** The folder to verify. */
   readonly folder: DiskRows;
@@ -46,9 +46,9 @@ interface Computed {
  * Verifies a level with the first block of `refs` that the folder contains, and disables the level if that fails.
  * Levels of later stages that the same forward pass produces are verified too.
  */
-export async function proveLevel(level: Level, refs: readonly SampleRef[], options: ProofOptions): Promise<void> {
+export async function verifyLevel(level: Level, refs: readonly SampleRef[], options: VerifyOptions): Promise<void> {
   const { folder, counts, passes, boundary } = options;
-  const block = blockToProve(refs, (ref) => folder.hasUnverified(level, ref), options);
+  const block = blockToVerify(refs, (ref) => folder.hasUnverified(level, ref), options);
   if (block.length === 0) return;
   const started = performance.now();
   const { input, present } = await options.loadBlock(block);
@@ -62,37 +62,42 @@ export async function proveLevel(level: Level, refs: readonly SampleRef[], optio
     await compare(
       passing,
       { block, present, rows: passed[i] as Uint8Array, seconds },
-      { ...options, fromLevel: asItIs },
+      { ...options, fromLevel: identity },
     );
   }
 }
 
-function blockToProve(
+function blockToVerify(
   refs: readonly SampleRef[],
-  isUnproven: (ref: SampleRef) => boolean,
-  { readBefore = [], ...layout }: Pick<ProofOptions, keyof BlockLayout | 'readBefore'>,
+  isUnverified: (ref: SampleRef) => boolean,
+  { readBefore = [], ...layout }: Pick<VerifyOptions, keyof BlockLayout | 'readBefore'>,
 ): readonly SampleRef[] {
-  const wanted = refs.filter(isUnproven).slice(0, layout.blockSize + readBefore.length);
-  const known = wanted.length > 0 ? readBefore.filter(isUnproven) : [];
+  const wanted = refs.filter(isUnverified).slice(0, layout.blockSize + readBefore.length);
+  const known = wanted.length > 0 ? readBefore.filter(isUnverified) : [];
   const each = new Map([...known, ...wanted].map((ref) => [refKey(ref), ref]));
   return packBlocks([...each.values()], layout)[0] ?? [];
 }
 
-type InputProofOptions = Pick<
-  ProofOptions,
+type VerifyInputOptions = Pick<
+  VerifyOptions,
   'store' | 'folder' | 'counts' | keyof BlockLayout | 'loadBlock' | 'readBefore' | 'report'
 >;
 
-/** Verifies cached decoded samples like proveLevel() verifies features: by decoding one block again. */
-export async function proveInput(level: Level, refs: readonly SampleRef[], options: InputProofOptions): Promise<void> {
+/** Verifies cached decoded samples like verifyLevel() verifies features: by decoding one block again. */
+export async function verifyInput(
+  level: Level,
+  refs: readonly SampleRef[],
+  options: VerifyInputOptions,
+): Promise<void> {
   const { store, folder } = options;
-  const isUnproven = (ref: SampleRef): boolean => store.tierOf(level, ref) === null && folder.hasUnverified(level, ref);
-  const block = blockToProve(refs, isUnproven, options);
+  const isUnverified = (ref: SampleRef): boolean =>
+    store.tierOf(level, ref) === null && folder.hasUnverified(level, ref);
+  const block = blockToVerify(refs, isUnverified, options);
   if (block.length === 0) return;
   const started = performance.now();
   const { input: rows, present } = await options.loadBlock(block);
   const seconds = (performance.now() - started) / 1000;
-  await compare(level, { block, present, rows, seconds }, { ...options, fromLevel: asItIs });
+  await compare(level, { block, present, rows, seconds }, { ...options, fromLevel: identity });
 }
 
 /**
@@ -101,22 +106,22 @@ export async function proveInput(level: Level, refs: readonly SampleRef[], optio
 async function compare(
   level: Level,
   { block, present, rows, seconds }: Computed,
-  { folder, counts, blockSize, positionOf, fromLevel, report }: InputProofOptions & Pick<ProofOptions, 'fromLevel'>,
+  { folder, counts, blockSize, positionOf, fromLevel, report }: VerifyInputOptions & Pick<VerifyOptions, 'fromLevel'>,
 ): Promise<void> {
   const started = performance.now();
   const stored = new Uint8Array(blockSize * level.rowBytes);
   const read = await folder.read(level, block);
-  const wasRead = read.map((row, place) => {
-    if (row) stored.set(row, place * level.rowBytes);
-    return row !== undefined && present[place] === true;
+  const wasRead = read.map((row, position) => {
+    if (row) stored.set(row, position * level.rowBytes);
+    return row !== undefined && present[position] === true;
   });
   const readSeconds = (performance.now() - started) / 1000;
   const [found] = runAtPositions((input) => [fromLevel(input)], block, stored, { blockSize, positionOf }) as [
     Uint8Array,
   ];
   const rowBytes = rows.length / blockSize;
-  const same = wasRead.every((read, place) => {
-    const range = [place * rowBytes, (place + 1) * rowBytes] as const;
+  const same = wasRead.every((read, position) => {
+    const range = [position * rowBytes, (position + 1) * rowBytes] as const;
     return !read || Buffer.compare(found.subarray(...range), rows.subarray(...range)) === 0;
   });
   const reads = same && readSeconds < seconds;
@@ -128,7 +133,7 @@ async function compare(
   report(choice);
 }
 
-export function asItIs(rows: Uint8Array): Uint8Array {
+export function identity(rows: Uint8Array): Uint8Array {
   return rows;
 }
 

@@ -17,25 +17,25 @@ const claimSecondsMax = 600;
 
 export function rowClaims({ root, keyOf, now }: Pick<DiskRowsOptions, 'root' | 'keyOf' | 'now'>): RowClaims {
   const own = `${process.pid}-${randomBytes(8).toString('hex')}${claimEnding}`;
-  const made = new Set<string>();
+  const created = new Set<string>();
   return {
     claim(level, refs, seconds) {
       const file = path.join(levelDirectory(root, level), own);
       try {
         if (refs.length === 0) {
-          if (made.delete(file)) rmSync(file, { force: true });
+          if (created.delete(file)) rmSync(file, { force: true });
           return;
         }
-        if (!made.has(file)) markUsed(root, level, now());
+        if (!created.has(file)) markUsed(root, level, now());
         const until = now().getTime() + Math.round(1000 * Math.min(seconds, claimSecondsMax));
         // Overwrite without truncating, so readers never see an empty claim. A blank line marks the end.
         writeFileSync(file, `${[until, ...refs.flatMap((ref) => keyOf(ref) ?? [])].join('\n')}\n\n`, {
-          flag: made.has(file) ? 'r+' : 'w',
+          flag: created.has(file) ? 'r+' : 'w',
         });
-        made.add(file);
+        created.add(file);
       } catch {
         // Pack writes already report disk errors. If the level was pruned, the next claim recreates its folder.
-        made.delete(file);
+        created.delete(file);
       }
     },
     ofOthers(level) {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PackPlace } from './pack-file.ts';
-import { rowPlaces } from './row-places.ts';
+import type { PackLocation } from './pack-file.ts';
+import { rowLocations } from './row-places.ts';
 
 /** Rows of the samples with these numbers; `salt` distinguishes files. */
-function somePlaces(salt: number, ...samples: number[]): Map<string, PackPlace> {
-  const place = (sample: number): PackPlace => ({
+function somePlaces(salt: number, ...samples: number[]): Map<string, PackLocation> {
+  const place = (sample: number): PackLocation => ({
     offset: 2 ** 33 + sample,
     checksum: Buffer.alloc(16, salt + sample),
   });
@@ -13,7 +13,7 @@ function somePlaces(salt: number, ...samples: number[]): Map<string, PackPlace> 
 }
 
 test('each row keeps its first location until the row or its file is deleted', () => {
-  const places = rowPlaces();
+  const places = rowLocations();
   places.add('a', somePlaces(0, 1, 2));
   places.add('b', somePlaces(100, 2, 3, 4, 5, 6));
   assert.equal(places.size, 6);
@@ -28,7 +28,7 @@ test('each row keeps its first location until the row or its file is deleted', (
 });
 
 test('rows keep their locations while many files are added', () => {
-  const places = rowPlaces();
+  const places = rowLocations();
   const numbers = [...Array(9).keys()];
   for (const number of numbers) places.add(`file ${number}`, somePlaces(0, number));
   for (const number of numbers) {

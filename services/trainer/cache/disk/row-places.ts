@@ -1,18 +1,18 @@
 // An index of row locations across many files. A large dataset has millions of rows, so locations are stored in flat
 // typed arrays instead of objects.
 
-import type { PackPlace } from './pack-file.ts';
+import type { PackLocation } from './pack-file.ts';
 
-export interface RowPlace extends PackPlace {
+export interface RowLocation extends PackLocation {
   readonly file: string;
 }
 
-export interface RowPlaces {
+export interface RowLocations {
   readonly size: number;
   has(sample: string): boolean;
-  get(sample: string): RowPlace | undefined;
+  get(sample: string): RowLocation | undefined;
   /** Adds the rows of a file. A sample that is already indexed keeps its location. */
-  add(file: string, places: ReadonlyMap<string, PackPlace>): void;
+  add(file: string, locations: ReadonlyMap<string, PackLocation>): void;
   delete(sample: string): void;
   /** Removes all locations in the file. */
   deleteFile(file: string): void;
@@ -20,7 +20,7 @@ export interface RowPlaces {
 
 const checksumBytes = 16;
 
-export function rowPlaces(): RowPlaces {
+export function rowLocations(): RowLocations {
   const numbers = new Map<string, number>();
   const files: string[] = [];
   let fileOf = new Uint32Array(0);
@@ -53,9 +53,9 @@ export function rowPlaces(): RowPlaces {
         checksum: Buffer.from(checksums.subarray(number * checksumBytes, (number + 1) * checksumBytes)),
       };
     },
-    add(file, places) {
-      grow(used + places.size);
-      for (const [sample, { offset, checksum }] of places) {
+    add(file, locations) {
+      grow(used + locations.size);
+      for (const [sample, { offset, checksum }] of locations) {
         if (numbers.has(sample)) continue;
         numbers.set(sample, used);
         fileOf[used] = files.length;

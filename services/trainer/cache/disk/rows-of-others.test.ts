@@ -47,7 +47,7 @@ test('rows on disk are ignored if reading is no faster than computing', async (c
   };
   await atEarly.fill(0, 1, 2, 3);
   assert.deepEqual(counts.choices, [{ level: 'early', ...read, reads: false, readSeconds: 2 }]);
-  assert.deepEqual([disk.isLeft(early), counts.computed.get('pixels')], [true, 4]);
+  assert.deepEqual([disk.isDisabled(early), counts.computed.get('pixels')], [true, 4]);
 });
 
 test('a corrupt row or a locally unreadable sample does not invalidate the other rows', async (context) => {
@@ -85,10 +85,10 @@ test('the log reports the decision with the milliseconds per sample', () => {
 /** The blocks of a fill that never has to wait, and the number of rows that the board expects after it. */
 async function chosen(options: FeatureSourceOptions, wanted: number[], spare: number[] = []) {
   const toFill = { level: early, refs: refs(...wanted), spare: refs(...spare) };
-  const checkpoint = async (): Promise<void> => assert.fail('the fill waits for a claim');
+  const checkCanceled = async (): Promise<void> => assert.fail('the fill waits for a claim');
   const blocks: string[] = [];
   options.board.enter('features', wanted.length);
-  for await (const { block } of blocksToFill(toFill, { ...options, checkpoint })) {
+  for await (const { block } of blocksToFill(toFill, { ...options, checkCanceled })) {
     blocks.push(block.map(({ index }) => index).join());
   }
   return { blocks, total: options.board.get('total') };

@@ -18,10 +18,10 @@ export interface BucketFiles {
 const gapMax = 64 * 1024;
 const rangeBytesMax = 8 * 2 ** 20;
 
-export function sharedBucket(shown: string, files: BucketFiles): SharedFiles {
+export function sharedBucket(displayName: string, files: BucketFiles): SharedFiles {
   const bytesOf = new Map<string, number>();
   return {
-    shown,
+    displayName,
     async names({ key }) {
       const found = await files.list(key);
       for (const { name, bytes } of found) bytesOf.set(`${key}/${name}`, bytes);
@@ -36,9 +36,9 @@ export function sharedBucket(shown: string, files: BucketFiles): SharedFiles {
     async read(level, name, rows) {
       const ranges = rangesOf(level, rows);
       const pieces = await files.read(level.key, name, ranges);
-      return rows.map(({ sample, place }) => {
-        const row = partOf(ranges, pieces, place.offset, level.rowBytes);
-        return row && isPackRow(row, sample, place) ? row : null;
+      return rows.map(({ sample, place: location }) => {
+        const row = partOf(ranges, pieces, location.offset, level.rowBytes);
+        return row && isPackRow(row, sample, location) ? row : null;
       });
     },
     write: ({ key }, { name, bytes }) => files.write(key, name, bytes),
@@ -48,7 +48,7 @@ export function sharedBucket(shown: string, files: BucketFiles): SharedFiles {
 
 function rangesOf({ rowBytes }: Level, rows: readonly WantedRow[]): ByteRange[] {
   const ranges: { from: number; to: number }[] = [];
-  for (const from of rows.map(({ place }) => place.offset).sort((a, b) => a - b)) {
+  for (const from of rows.map(({ place: location }) => location.offset).sort((a, b) => a - b)) {
     const last = ranges.at(-1);
     const to = from + rowBytes;
     if (last && from - last.to <= gapMax && to - last.from <= rangeBytesMax) last.to = to;

@@ -7,7 +7,7 @@ import { packEnding } from '@thaw/common/data/feature-files.ts';
 import {
   indexPack,
   type PackedRow,
-  type PackPlace,
+  type PackLocation,
   packBlock,
   packBlockBytes,
   packHeader,
@@ -20,12 +20,12 @@ import type { Level } from '../level.ts';
 import { sampleKeyBytes } from '../sample-key.ts';
 
 /** Bytes per row that are hashed into the file name: the sample key and the checksum. */
-const toldBytes = sampleKeyBytes + 16;
+const hashedBytesPerRow = sampleKeyBytes + 16;
 /** Rows in a block. A block's index is read at once, however many rows it has. */
 const blockRows = 1024;
 
 /** The locations of a file's rows, by sample key. */
-export type RowsOfFile = ReadonlyMap<string, PackPlace>;
+export type RowsOfFile = ReadonlyMap<string, PackLocation>;
 
 export interface SharedFile {
   readonly name: string;
@@ -34,7 +34,7 @@ export interface SharedFile {
 }
 
 export function sharedFile(level: Level, rows: readonly PackedRow[]): SharedFile {
-  const places = new Map<string, PackPlace>();
+  const locations = new Map<string, PackLocation>();
   const blocks = Array.from({ length: Math.ceil(rows.length / blockRows) }, (_, i) =>
     rows.slice(i * blockRows, (i + 1) * blockRows),
   );
@@ -46,19 +46,20 @@ export function sharedFile(level: Level, rows: readonly PackedRow[]): SharedFile
     const { index, places: ofBlock } = packBlock(end, block);
     bytes.set(index, end);
     for (const { sample, row } of block) bytes.set(row, ofBlock.get(sample)?.offset);
-    for (const [sample, place] of ofBlock) places.set(sample, place);
+    for (const [sample, location] of ofBlock) locations.set(sample, location);
     end += packBlockBytes(block.length, level.rowBytes);
   }
-  return { name: fileName(level, places), bytes, places };
+  return { name: fileName(level, locations), bytes, places: locations };
 }
 
 /** Reads a file's index. Throws if the content does not match the digest in the file name. */
 export function indexSharedFile(level: Level, file: { name: string; bytes: number; read: ReadBytes }): RowsOfFile {
   const kind = { levelKey: level.key, rowBytes: level.rowBytes };
-  const { places, damage } = indexPack(file.read, { from: 0, to: file.bytes }, kind);
+  const { places: locations, damage } = indexPack(file.read, { from: 0, to: file.bytes }, kind);
   if (damage !== null) throw new Error(damage);
-  if (file.name !== fileName(level, places)) throw new Error('the content does not match the digest in the file name');
-  return places;
+  if (file.name !== fileName(level, locations))
+    throw new Error('the content does not match the digest in the file name');
+  return locations;
 }
 
 export interface ByteRange {
@@ -82,17 +83,17 @@ export function indicesOf({ rowBytes }: Level, fileBytes: number): ByteRange[] {
 }
 
 /** Derives the file name from a digest of the sample keys and row checksums. */
-function fileName({ key, rowBytes }: Level, places: RowsOfFile): string {
-  const told = Buffer.alloc(places.size * toldBytes);
+function fileName({ key, rowBytes }: Level, locations: RowsOfFile): string {
+  const hashed = Buffer.alloc(locations.size * hashedBytesPerRow);
   let at = 0;
-  for (const [sample, { checksum }] of places) {
-    told.write(sample, at, 'hex');
-    checksum.copy(told, at + sampleKeyBytes);
-    at += toldBytes;
+  for (const [sample, { checksum }] of locations) {
+    hashed.write(sample, at, 'hex');
+    checksum.copy(hashed, at + sampleKeyBytes);
+    at += hashedBytesPerRow;
   }
   const digest = createHash('sha256')
     .update(packHeader({ levelKey: key, rowBytes }))
-    .update(told)
+    .update(hashed)
     .digest('hex');
   return `${digest}${packEnding}`;
 }

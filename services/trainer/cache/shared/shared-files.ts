@@ -1,18 +1,18 @@
 // The storage interface of the shared feature cache: a folder that all machines can access, or a bucket.
 
-import type { PackPlace } from '../disk/pack-file.ts';
+import type { PackLocation } from '../disk/pack-file.ts';
 import type { Level } from '../level.ts';
 import type { RowsOfFile, SharedFile } from './shared-file.ts';
 
 export interface WantedRow {
   readonly sample: string;
-  readonly place: PackPlace;
+  readonly place: PackLocation;
 }
 
 /** Reads and writes shared cache files. Each method rejects if the storage is unreachable or refuses the request. */
 export interface SharedFiles {
   /** The storage location as shown in messages. */
-  readonly shown: string;
+  readonly displayName: string;
   /** Lists the level's files; empty if none has been written. */
   names(level: Level): Promise<readonly string[]>;
   /** Reads a file's index. Rejects if the content does not match the digest in the file name. */

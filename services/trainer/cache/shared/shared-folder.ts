@@ -15,7 +15,7 @@ import {
 import path from 'node:path';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
 import { openFiles } from '../disk/open-files.ts';
-import { bytesOfFile, readPackRow, writeWhole } from '../disk/pack-file.ts';
+import { bytesOfFile, readPackRow, writeFully } from '../disk/pack-file.ts';
 import { levelDirectory, markUsed } from '../disk/pack-folder.ts';
 import type { Level } from '../level.ts';
 import { indexSharedFile } from './shared-file.ts';
@@ -29,7 +29,7 @@ export function sharedFolder(root: string, now: () => Date): SharedFiles {
   const files = openFiles();
   const fileOf = (level: Level, name: string): string => path.join(levelDirectory(root, level), name);
   return {
-    shown: root,
+    displayName: root,
     async names(level) {
       const names = packsIn(levelDirectory(root, level), now());
       if (names.length > 0) markUsed(root, level, now());
@@ -45,11 +45,11 @@ export function sharedFolder(root: string, now: () => Date): SharedFiles {
     },
     async read(level, name, rows) {
       const file = files.open(fileOf(level, name));
-      return rows.map(({ sample, place }) => readPackRow(file, sample, place, level.rowBytes));
+      return rows.map(({ sample, place: location }) => readPackRow(file, sample, location, level.rowBytes));
     },
     async write(level, { name, bytes }) {
       markUsed(root, level, now());
-      writeInFull(levelDirectory(root, level), name, bytes);
+      writeAtomically(levelDirectory(root, level), name, bytes);
     },
     close: () => files.close(),
   };
@@ -71,12 +71,12 @@ function packsIn(directory: string, now: Date): string[] {
 }
 
 /** Writes a file atomically, through a temporary file. Throws if too little space would remain. */
-function writeInFull(directory: string, name: string, bytes: Uint8Array): void {
+function writeAtomically(directory: string, name: string, bytes: Uint8Array): void {
   requireSpace(directory, bytes.length);
   const temporary = path.join(directory, `.${process.pid}-${randomBytes(8).toString('hex')}.part`);
   const file = openSync(temporary, 'wx');
   try {
-    writeWhole(file, bytes, 0);
+    writeFully(file, bytes, 0);
     fsyncSync(file);
     renameSync(temporary, path.join(directory, name));
   } catch (thrown) {

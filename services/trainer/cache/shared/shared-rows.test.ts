@@ -57,11 +57,11 @@ test('a machine reads rows published by another after verifying them', async (co
   const first = opened(root);
   const second = opened(root);
   first.rows.append(level, entries(0, 1));
-  await second.rows.lookAgain(level);
+  await second.rows.rescan(level);
   assert.deepEqual([await filesIn(root), second.unproven(0)], [[], [false]], 'rows wait for their file');
   assert.ok(first.rows.has(level, refs(1)[0] as SampleRef), 'who computed them has them at once');
   await first.rows.publish();
-  await second.rows.lookAgain(level);
+  await second.rows.rescan(level);
   assert.deepEqual(second.unproven(0, 1, 2), [true, true, false]);
   second.rows.markVerified(level);
   assert.ok(refs(0, 1).every((ref) => second.rows.has(level, ref)));
@@ -147,7 +147,7 @@ for (const [what, harm] of harms) {
     const { root, file } = await shared(context, 0, 1, 2);
     await harm(file);
     const { rows, unproven, warnings, counts } = opened(root);
-    for (let look = 0; look < 2; look++) await rows.lookAgain(level);
+    for (let look = 0; look < 2; look++) await rows.rescan(level);
     assert.deepEqual([unproven(0, 1, 2), counts.corrupt], [[false, false, false], 1]);
     assert.match(warnings.join(), /unusable: .*\.pack: /);
   });
@@ -156,7 +156,7 @@ for (const [what, harm] of harms) {
 test('a file that somebody removes meanwhile costs its rows and nothing else', async (context) => {
   const { root, file } = await shared(context, 0, 1);
   const { rows, unproven, warnings } = opened(root);
-  await rows.lookAgain(level);
+  await rows.rescan(level);
   await rm(file);
   assert.deepEqual(await rows.read(level, refs(0)), [undefined]);
   assert.deepEqual(unproven(0, 1), [false, false]);
@@ -171,7 +171,7 @@ test('a read-only folder is logged once and still read', async (context) => {
   await writeFile(path.join(root, 'b'.repeat(64)), 'a file where a folder should be');
   const other: Level = { ...level, key: 'b'.repeat(64) };
   const { rows, warnings, unproven } = opened(root);
-  await rows.lookAgain(level);
+  await rows.rescan(level);
   rows.allot([{ level: other, refs: [] }]);
   for (const index of [1, 2]) {
     rows.append(other, entries(index));
@@ -186,7 +186,7 @@ test('a read-only folder is logged once and still read', async (context) => {
 test('a corrupt row does not affect the others', async (context) => {
   const { root, file } = await shared(context, 0, 1, 2);
   const { rows, unproven, warnings, counts } = opened(root);
-  await rows.lookAgain(level);
+  await rows.rescan(level);
   const bytes = await readFile(file);
   bytes[bytes.indexOf(Buffer.alloc(rowBytes, 2)) + rowBytes / 2] = 0;
   await writeFile(file, bytes);
@@ -198,7 +198,7 @@ test('a corrupt row does not affect the others', async (context) => {
 test('storage that cannot be listed is logged once and not retried', async (context) => {
   const names = () => Promise.reject(new Error('no answer'));
   const { rows, warnings } = opened(await temporaryFolder(context), { instead: { names } });
-  for (let look = 0; look < 2; look++) await rows.lookAgain(level);
+  for (let look = 0; look < 2; look++) await rows.rescan(level);
   assert.match(warnings.join('\n'), /^cannot list .*: no answer;.*$/);
 });
 
@@ -208,11 +208,11 @@ test('a disabled or unneeded level accepts no rows, and a disabled one returns n
   assert.deepEqual([rows.roomFor(level), rows.bytesWritten], [Number.POSITIVE_INFINITY, (await readFile(file)).length]);
   rows.allot([]);
   rows.append(level, entries(1));
-  assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isLeft(level)], [0, true, false]);
+  assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isDisabled(level)], [0, true, false]);
   rows.allot([{ level, refs: [] }]);
   rows.disable(level);
   rows.append(level, entries(2));
-  assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isLeft(level)], [0, false, true]);
+  assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isDisabled(level)], [0, false, true]);
   await rows.publish();
   assert.deepEqual(await filesIn(root), [file]);
 });
@@ -236,7 +236,7 @@ test('rows in flight to slow storage are readable, and a third pending file appl
   assert.equal(await keepsPace(), false);
   assert.deepEqual(await rows.read(level, refs(1, 5, 2)), [...refs(1).map(rowOf), undefined, ...refs(2).map(rowOf)]);
   const other: Level = { ...level, key: 'b'.repeat(64) };
-  await rows.lookAgain(other);
+  await rows.rescan(other);
   assert.deepEqual(await rows.read(other, refs(1)), [undefined], 'they are rows of their own level');
   arrivals[0]?.();
   assert.equal(await keepsPace(), true);
@@ -258,16 +258,16 @@ test('replicates shared rows that fit locally, and local rows that are not share
   memory.put(level, entries(1, 7));
   const toSpread = (place: typeof rows): number[] =>
     featureStore(memory, null, place)
-      .toSpread(level, all)
+      .toReplicate(level, all)
       .map(({ index }) => index);
   assert.deepEqual(toSpread(rows), [2, 0, 7]);
   const unproven = opened(root).rows;
-  await unproven.lookAgain(level);
+  await unproven.rescan(level);
   assert.deepEqual(toSpread(unproven), [7]);
   rows.allot([]);
   assert.deepEqual(toSpread(rows), [2, 0]);
   const store = featureStore(memory, null, rows);
-  await store.spread(level, refs(8, 2));
+  await store.replicate(level, refs(8, 2));
   assert.deepEqual(
     all.map((ref) => store.tierOf(level, ref)),
     ['disk', 'memory', 'memory', 'disk', 'memory', null],
@@ -304,7 +304,7 @@ function aTrainer(root: string, cache: string, memoryBytes = 1e6, readBefore: re
       return { input, present: wanted.map(() => true) };
     },
     board: progressBoard(newBoardBuffer()),
-    checkpoint: async () => {},
+    checkCanceled: async () => {},
   });
   return { source, counts, store, loaded };
 }

@@ -1,7 +1,7 @@
 // The shared tier of the feature cache. Rows are stored in immutable, content-addressed files, so readers need no
 // coordination with writers and can detect a torn or foreign file by its name. Errors here never fail a job.
 
-import { type RowPlace, type RowPlaces, rowPlaces } from '../disk/row-places.ts';
+import { type RowLocation, type RowLocations, rowLocations } from '../disk/row-places.ts';
 import type { FeatureCounts } from '../feature-counts.ts';
 import type { SharedRows } from '../feature-store.ts';
 import type { Level, SampleRef } from '../level.ts';
@@ -20,9 +20,9 @@ interface SharedLevel {
   readonly known: Set<string>;
   /** Names of files that this process has written. */
   readonly own: Set<string>;
-  readonly places: RowPlaces;
+  readonly locations: RowLocations;
   isVerified: boolean;
-  isLeft: boolean;
+  isDisabled: boolean;
   /** Whether this stage or a later one reads the level. */
   isDemanded: boolean;
 }
@@ -34,7 +34,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     ...options,
     written(level, file) {
       const opened = levels.get(level.key);
-      opened?.places.add(file.name, file.places);
+      opened?.locations.add(file.name, file.places);
       opened?.own.add(file.name);
       opened?.known.add(file.name);
     },
@@ -43,8 +43,8 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
 
   const damaged = (file: string, what: string): void => {
     counts.corrupt += 1;
-    const place = `${files.shown}: ${file}`;
-    log.warn({ place }, `shared features are unusable: ${place}: ${what}; recomputing them`);
+    const location = `${files.displayName}: ${file}`;
+    log.warn({ place: location }, `shared features are unusable: ${location}: ${what}; recomputing them`);
   };
   const levelOf = (level: Level): SharedLevel => {
     const found = levels.get(level.key);
@@ -53,9 +53,9 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       level,
       known: new Set(),
       own: new Set(),
-      places: rowPlaces(),
+      locations: rowLocations(),
       isVerified: false,
-      isLeft: false,
+      isDisabled: false,
       isDemanded: false,
     };
     levels.set(level.key, opened);
@@ -64,21 +64,21 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
   const find = (level: Level, ref: SampleRef): Found | null => {
     const sample = keyOf(ref);
     const opened = levels.get(level.key);
-    if (sample === null || !opened || opened.isLeft) return null;
+    if (sample === null || !opened || opened.isDisabled) return null;
     const buffered = writer.rowOf(level, sample);
-    const place = opened.places.get(sample);
-    if (!buffered && !place) return null;
-    const isTrusted = opened.isVerified || buffered !== undefined || opened.own.has(place?.file ?? '');
-    return { sample, buffered, place, isTrusted };
+    const location = opened.locations.get(sample);
+    if (!buffered && !location) return null;
+    const isTrusted = opened.isVerified || buffered !== undefined || opened.own.has(location?.file ?? '');
+    return { sample, buffered, location, isTrusted };
   };
   /** Reads the indices of files that have not been scanned yet. */
-  const lookFor = async (opened: SharedLevel): Promise<void> => {
-    const { level, known, places } = opened;
+  const scan = async (opened: SharedLevel): Promise<void> => {
+    const { level, known, locations } = opened;
     const names = (await files.names(level)).filter((name) => !known.has(name));
     for (const name of names) known.add(name);
     const indexing = names.map(async (name) => {
       try {
-        places.add(name, await files.index(level, name));
+        locations.add(name, await files.index(level, name));
       } catch (thrown) {
         damaged(name, reasonOf(thrown));
       }
@@ -89,21 +89,24 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
   return {
     has: (level, ref) => find(level, ref)?.isTrusted === true,
     hasUnverified: (level, ref) => find(level, ref)?.isTrusted === false,
-    async lookAgain(level) {
+    async rescan(level) {
       const opened = levelOf(level);
-      if (opened.isLeft || !isReachable) return;
+      if (opened.isDisabled || !isReachable) return;
       try {
-        await lookFor(opened);
+        await scan(opened);
       } catch (thrown) {
         isReachable = false;
-        const place = files.shown;
-        log.warn({ place }, `cannot list shared features: ${reasonOf(thrown)}; the job continues without them`);
+        const location = files.displayName;
+        log.warn(
+          { place: location },
+          `cannot list shared features: ${reasonOf(thrown)}; the job continues without them`,
+        );
       }
     },
     async read(level, refs) {
       const found = refs.map((ref) => find(level, ref));
       const read = new Map<string, Uint8Array>();
-      const places = levels.get(level.key)?.places;
+      const locations = levels.get(level.key)?.locations;
       const reading = [...byFile(found)].map(async ([file, wanted]) => {
         try {
           const rows = await files.read(level, file, wanted);
@@ -111,11 +114,11 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
             const row = rows[i];
             if (row) read.set(sample, row);
             else damaged(file, `checksum mismatch for sample ${sample}`);
-            if (!row) places?.delete(sample);
+            if (!row) locations?.delete(sample);
           }
         } catch (thrown) {
           damaged(file, reasonOf(thrown));
-          places?.deleteFile(file);
+          locations?.deleteFile(file);
         }
       });
       await Promise.all(reading);
@@ -123,7 +126,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     },
     append(level, entries) {
       const opened = levelOf(level);
-      if (!writer.isOpen || opened.isLeft || !opened.isDemanded) return;
+      if (!writer.isOpen || opened.isDisabled || !opened.isDemanded) return;
       const rows = entries.flatMap(([ref, row]) => {
         const sample = keyOf(ref);
         return sample === null || row === 'bad' || find(level, ref) ? [] : [{ sample, row }];
@@ -138,7 +141,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     },
     roomFor(level) {
       const opened = levels.get(level.key);
-      return writer.isOpen && opened?.isDemanded && !opened.isLeft ? Number.POSITIVE_INFINITY : 0;
+      return writer.isOpen && opened?.isDemanded && !opened.isDisabled ? Number.POSITIVE_INFINITY : 0;
     },
     retain(retained) {
       void writer.publish();
@@ -151,16 +154,18 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       levelOf(level).isVerified = true;
     },
     disable(level) {
-      levelOf(level).isLeft = true;
+      levelOf(level).isDisabled = true;
     },
-    isLeft: (level) => levels.get(level.key)?.isLeft ?? false,
+    isDisabled: (level) => levels.get(level.key)?.isDisabled ?? false,
     inOrder(level, refs) {
-      const placed = refs.flatMap((ref) => {
-        const place = find(level, ref)?.place;
-        return place ? [{ ref, place }] : [];
+      const located = refs.flatMap((ref) => {
+        const location = find(level, ref)?.location;
+        return location ? [{ ref, place: location }] : [];
       });
-      placed.sort(({ place: a }, { place: b }) => (a.file === b.file ? a.offset - b.offset : a.file < b.file ? -1 : 1));
-      return placed.map(({ ref }) => ref);
+      located.sort(({ place: a }, { place: b }) =>
+        a.file === b.file ? a.offset - b.offset : a.file < b.file ? -1 : 1,
+      );
+      return located.map(({ ref }) => ref);
     },
     get bytesWritten() {
       return writer.bytesWritten;
@@ -172,18 +177,18 @@ interface Found {
   readonly sample: string;
   /** The row's bytes, while it is buffered and not yet in a file. */
   readonly buffered: Uint8Array | undefined;
-  readonly place: RowPlace | undefined;
+  readonly location: RowLocation | undefined;
   readonly isTrusted: boolean;
 }
 
 function byFile(found: readonly (Found | null)[]): ReadonlyMap<string, readonly WantedRow[]> {
   const files = new Map<string, WantedRow[]>();
   for (const one of found) {
-    if (!one?.place || one.buffered) continue;
-    const { sample, place } = one;
-    const rows = files.get(place.file) ?? [];
-    rows.push({ sample, place });
-    files.set(place.file, rows);
+    if (!one?.location || one.buffered) continue;
+    const { sample, location } = one;
+    const rows = files.get(location.file) ?? [];
+    rows.push({ sample, place: location });
+    files.set(location.file, rows);
   }
   return files;
 }

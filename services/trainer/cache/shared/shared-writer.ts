@@ -43,7 +43,7 @@ interface Rows {
 export function sharedWriter(options: SharedWriterOptions): SharedWriter {
   const { files, log, now, waitingBytesMax = waitingBytesDefault } = options;
   const waiting = new Map<string, Rows>();
-  const leaving = new Map<Rows, Promise<void>>();
+  const inFlight = new Map<Rows, Promise<void>>();
   let isOpen = true;
   let waitingBytes = 0;
   let waitingSince = 0;
@@ -58,15 +58,15 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
       options.written(level, file);
     } catch (thrown) {
       const reason = thrown instanceof Error ? thrown.message : String(thrown);
-      const place = files.shown;
+      const place = files.displayName;
       if (isOpen) log.warn({ place }, `stopped writing to the shared feature cache: ${reason}; the job continues`);
       isOpen = false;
     }
   };
   const writeAll = (): void => {
     for (const rows of waiting.values()) {
-      const written = write(rows).finally(() => leaving.delete(rows));
-      leaving.set(rows, written);
+      const written = write(rows).finally(() => inFlight.delete(rows));
+      inFlight.set(rows, written);
     }
     waiting.clear();
     waitingBytes = 0;
@@ -81,8 +81,8 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
     },
     rowOf({ key }, sample) {
       const found = waiting.get(key)?.bySample.get(sample);
-      if (found || leaving.size === 0) return found?.row;
-      const left = [...leaving.keys()].find(({ level, bySample }) => level.key === key && bySample.has(sample));
+      if (found || inFlight.size === 0) return found?.row;
+      const left = [...inFlight.keys()].find(({ level, bySample }) => level.key === key && bySample.has(sample));
       return left?.bySample.get(sample)?.row;
     },
     add(level, rows) {
@@ -97,10 +97,10 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
     },
     async publish() {
       writeAll();
-      await Promise.all(leaving.values());
+      await Promise.all(inFlight.values());
     },
     async throttle() {
-      while (leaving.size > writingMax) await Promise.race(leaving.values());
+      while (inFlight.size > writingMax) await Promise.race(inFlight.values());
     },
   };
 }

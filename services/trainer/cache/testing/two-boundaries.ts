@@ -10,7 +10,7 @@ import { diskRows } from '../disk/disk-rows.ts';
 import { levelDirectory, packsOf } from '../disk/pack-folder.ts';
 import { rowClaims } from '../disk/row-claims.ts';
 import { noFeatureCounts } from '../feature-counts.ts';
-import type { FeatureSourceOptions, Way } from '../feature-options.ts';
+import type { FeatureSourceOptions, Route } from '../feature-options.ts';
 import { featureSource } from '../feature-source.ts';
 import { featureStore } from '../feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../input-level.ts';
@@ -30,8 +30,8 @@ export const indicesIn = (some: readonly SampleRef[]): string => some.map(({ ind
 
 export const positionOf = ({ index }: SampleRef): number => index % blockSize;
 
-interface Circumstances
-  extends Partial<Pick<FeatureSourceOptions, 'positionOf' | 'onFull' | 'onChoice' | 'readBefore' | 'checkpoint'>> {
+interface TrainerSetup
+  extends Partial<Pick<FeatureSourceOptions, 'positionOf' | 'onFull' | 'onChoice' | 'readBefore' | 'checkCanceled'>> {
   readonly memoryBytes?: number;
   readonly diskBytes?: number;
   readonly writer?: string;
@@ -40,7 +40,7 @@ interface Circumstances
   /** Index of a sample that cannot be read. */
   readonly bad?: number;
   /** A numerical error that this engine adds at each boundary, as a function of the sample's position in its block. */
-  readonly drift?: (place: number) => number;
+  readonly drift?: (position: number) => number;
 }
 
 interface Machine {
@@ -54,7 +54,7 @@ export async function aMachine(context: TestContext) {
   context.mock.method(performance, 'now', () => machine.clock.milliseconds);
   return {
     ...machine,
-    aTrainer: (circumstances: Circumstances = {}) => aTrainer(machine, circumstances),
+    aTrainer: (setup: TrainerSetup = {}) => aTrainer(machine, setup),
     /** Corrupts a row in the level's only pack. `fromEnd` is 1 for the last row. */
     async damage(level: Level, fromEnd: number): Promise<void> {
       const [pack = ''] = packsOf(levelDirectory(machine.root, level));
@@ -65,8 +65,8 @@ export async function aMachine(context: TestContext) {
   };
 }
 
-function aTrainer({ context, root, clock }: Machine, circumstances: Circumstances) {
-  const { memoryBytes = 1e6, diskBytes = 1e6, writer, sharedRoot, bad, drift = () => 0, ...others } = circumstances;
+function aTrainer({ context, root, clock }: Machine, setup: TrainerSetup) {
+  const { memoryBytes = 1e6, diskBytes = 1e6, writer, sharedRoot, bad, drift = () => 0, ...others } = setup;
   const counts = noFeatureCounts();
   const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
   const opening = { root, keyOf, counts, log: { warn() {}, info() {} }, now: () => new Date(clock.milliseconds) };
@@ -89,12 +89,12 @@ function aTrainer({ context, root, clock }: Machine, circumstances: Circumstance
     input.set(indices.map((index) => (index === bad ? 0 : index + 10)));
     return { input, present: indices.map((index) => index !== bad) };
   };
-  const toEarly = (input: Uint8Array) => Float32Array.from(input, (byte, place) => 2 * byte + drift(place));
-  const toLate = (rows: Float32Array) => rows.map((value, place) => value + 0.5 + drift(place));
+  const toEarly = (input: Uint8Array) => Float32Array.from(input, (byte, position) => 2 * byte + drift(position));
+  const toLate = (rows: Float32Array) => rows.map((value, position) => value + 0.5 + drift(position));
   const board = progressBoard(newBoardBuffer());
   const usual = { ...others, store, counts, board, blockSize, loadBlock, boundaryFloats: 1, inputLevel: null };
-  const stage = (level: Level | null, routes: readonly Way[], changes: Partial<FeatureSourceOptions> = {}) =>
-    aStage({ checkpoint: async () => {}, ...usual, level, routes, ...changes });
+  const stage = (level: Level | null, routes: readonly Route[], changes: Partial<FeatureSourceOptions> = {}) =>
+    aStage({ checkCanceled: async () => {}, ...usual, level, routes, ...changes });
   return {
     ...{ store, disk, claims, counts, board, loaded, announced },
     atEarly: stage(early, [{ from: null, passes: [], run: (input) => [toEarly(input)] }]),

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { kernelMemory } from '@thaw/common/system/instantiate.ts';
 import { roundingKey } from './gradient-sum.ts';
 import { scaleExponent } from './scale.ts';
-import { ditherSum, pagesBytes, workIn } from './vector-kernels.ts';
+import { attachKernelMemory, ditherSum, pagesBytes } from './vector-kernels.ts';
 
 /** The same arithmetic in plain JavaScript. */
 function reference(
@@ -31,7 +31,7 @@ const values = Float32Array.from({ length }, (_, i) => Math.sin(i * 1.7) / (1 + 
 
 describe('stochastically rounded gradients', () => {
   const memory = kernelMemory(pagesBytes + 8 * length);
-  workIn(memory, 0);
+  attachKernelMemory(memory, 0);
   const inMemory = new Float32Array(memory.buffer, pagesBytes, length);
   inMemory.set(values);
   const places = {

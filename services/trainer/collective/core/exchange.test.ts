@@ -25,7 +25,7 @@ function beforeTheSum() {
   assert.deepEqual(claimed, [], 'who takes the step before may still read it');
   exchange.receive({ ...identity, ...announced.frame, isLent: false });
   assert.deepEqual(claimed, [1]);
-  exchange.made(1, 1);
+  exchange.quantized(1, 1);
   const part = { phase: phases.part, step: 1, slice: 0, offset: 0, count: 4, payload: new Uint8Array(0) };
   return { exchange, lent: { ...identity, ...part, isLent: true } satisfies Frame };
 }
@@ -117,7 +117,7 @@ const numbered: Borrowed = { chunk: ({ start }) => Int32Array.of(start), isStill
 
 test('one frame lends several chunks in a row, to a member that reads memory', () => {
   const { exchange, lent, vectors } = amongOthers({}, {});
-  exchange.made(1, 12);
+  exchange.quantized(1, 12);
   const three = { ...lent, offset: 2, count: 3 };
   assert.deepEqual(refusals(exchange.receive(three)), ['unreadable']);
   exchange.receive(three, () => numbered);
@@ -148,7 +148,7 @@ test('a member with all-zero gradients sends parts only if a peer is on another 
 test('a part is retransmitted once sent, or by a sole contributor once quantized', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
-    exchange.made(1, 2);
+    exchange.quantized(1, 2);
     const requests = [0, 1, 2].map((chunk) => ({ ...lent, ...asking({ phase: phases.part, slice: 0, chunk }) }));
     const effects = requests.flatMap((request) => exchange.receive(request));
     return effects.flatMap((effect) => (effect.kind === 'send' ? [effect.frame.offset] : []));
@@ -159,11 +159,11 @@ test('a part is retransmitted once sent, or by a sole contributor once quantized
 test('overlapping or non-increasing steps, and parts without a scale, violate invariants', () => {
   const { exchange, lent } = beforeTheSum();
   assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 started before/);
-  assert.throws(() => exchange.made(2, 1), /step 2 .*scale/);
+  assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
   exchange.receive({ ...lent, isLent: false, payload: new Uint8Array(16) });
   assert.throws(() => exchange.begin(1, announcement, buffers()), /step 1 started before/);
   exchange.begin(2, announcement, buffers());
-  assert.throws(() => exchange.made(2, 1), /step 2 .*scale/);
+  assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
 });
 
 test('of the announcements that come before the first step the newest is kept until its step begins', () => {
@@ -207,7 +207,7 @@ test('the first announcement is repeated once to each member that is heard, and 
 
 test('NACKs are sent only after a quiet period, which each part restarts', () => {
   const { exchange, lent } = amongOthers({}, {});
-  exchange.made(1, 12);
+  exchange.quantized(1, 12);
   const request = (chunk: number) => {
     const { phase, payload } = asking({ phase: phases.part, slice: 0, chunk });
     const frame = { phase, step: 1, slice: 0, offset: 0, count: payload.length, payload };
@@ -221,7 +221,7 @@ test('NACKs are sent only after a quiet period, which each part restarts', () =>
 test('only a sole contributor quantizes parts beyond the window', () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
-    exchange.made(1, 1);
+    exchange.quantized(1, 1);
     return exchange.isNextDue();
   };
   assert.deepEqual([isDue({}), isDue(zeros)], [false, true]);

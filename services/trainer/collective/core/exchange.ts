@@ -14,7 +14,7 @@ import {
 } from '@thaw/common/wire/frames/announcement.ts';
 import { type Frame, type Phase, phases, type Refusal, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
 import { decodeNack, encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
-import { type ChunkBounds, type ChunkPlace, chunkBounds, type Geometry, sendOrder } from './geometry.ts';
+import { type ChunkBounds, type ChunkLocation, chunkBounds, type Geometry, sendOrder } from './geometry.ts';
 import { missingOf, waitingFor } from './missing.ts';
 import { type NackPacer, nackPacer } from './nack-pacer.ts';
 import { type SumBits, scaleOf } from './scale.ts';
@@ -22,15 +22,15 @@ import {
   addPart,
   chunkNumber,
   complete,
-  type Heard,
-  isGiver,
+  isContributor,
   isInWindow,
-  isOnlyGiver,
-  keepOwnPart,
-  keepSum,
+  isSoleContributor,
   newRecord,
+  type ReceivedAnnouncement,
   type StepBuffers,
   type StepRecord,
+  storeOwnPart,
+  storeSum,
   takeNextPart,
 } from './step-record.ts';
 import type { Integers } from './vector-kernels.ts';
@@ -100,7 +100,7 @@ export interface Exchange {
   /** Starts a step; step numbers must increase. Drops the step that previously used these buffers. */
   begin(step: number, announcement: Announcement, buffers: StepBuffers): Effect[];
   /** Reports that the first `chunks` chunks in send order have been quantized. */
-  made(step: number, chunks: number): Effect[];
+  quantized(step: number, chunks: number): Effect[];
   /** Whether the next chunk in send order should be quantized now; chunks beyond the send window can wait. */
   isNextDue(): boolean;
   /** Takes a decoded frame of this generation. Throws ProtocolViolation when a member breaks the protocol. */
@@ -114,7 +114,7 @@ export interface Exchange {
 
 interface State {
   readonly options: ExchangeOptions;
-  readonly order: readonly ChunkPlace[];
+  readonly order: readonly ChunkLocation[];
   current: StepRecord | null;
   previous: StepRecord | null;
   /** Each member's latest announcement for a step that has not started here. */
@@ -136,7 +136,7 @@ export function createExchange(options: ExchangeOptions): Exchange {
   };
   return {
     begin: (step, announcement, buffers) => begin(state, step, { announcement, buffers }),
-    made: (step, chunks) => made(state, step, chunks),
+    quantized: (step, chunks) => onQuantized(state, step, chunks),
     isNextDue: () => isNextDue(state),
     receive: (frame, borrow = borrowNothing) => receive(state, frame, borrow),
     tick: (now) => tick(state, now),
@@ -162,16 +162,16 @@ function begin(state: State, step: number, own: { announcement: Announcement; bu
   const effects: Effect[] = [];
   if (geometry.members > 1) effects.push(send('everyone', announcementFrame(step, bytes)));
   for (const [member, early] of ahead.entries()) {
-    if (early?.step === step) hear(state, record, member, early.bytes);
+    if (early?.step === step) recordAnnouncement(state, record, member, early.bytes);
     if (early && early.step <= step) ahead[member] = null;
   }
-  return effects.concat(scaleWhenAllHeard(state, record));
+  return effects.concat(scaleWhenAllAnnounced(state, record));
 }
 
 function receive(state: State, frame: Frame, borrow: Borrow): Effect[] {
   if (frame.phase === phases.announce) return receiveAnnouncement(state, frame);
   const record = recordOf(state, frame.step);
-  if (frame.phase === phases.nack) return record ? answer(state, record, frame) : [];
+  if (frame.phase === phases.nack) return record ? handleNack(state, record, frame) : [];
   if (!record) return [refuse(state, frame)];
   // A member that has announced a step has all sums of the previous step.
   if (record === state.previous && state.current?.scale) return [];
@@ -193,9 +193,9 @@ function receiveAnnouncement(state: State, frame: Frame): Effect[] {
   const { current, ahead } = state;
   const record = recordOf(state, frame.step);
   if (record) {
-    const isNew = hear(state, record, frame.source, frame.payload);
-    const again = isNew ? announcedBeforeIt(state, record, frame.source) : [];
-    return again.concat(scaleWhenAllHeard(state, record));
+    const isNew = recordAnnouncement(state, record, frame.source, frame.payload);
+    const again = isNew ? resendFirstAnnouncement(state, record, frame.source) : [];
+    return again.concat(scaleWhenAllAnnounced(state, record));
   }
   if (current && (frame.step < current.step || frame.step > current.step + 1)) return [refuse(state, frame)];
   const early = ahead[frame.source];
@@ -204,20 +204,20 @@ function receiveAnnouncement(state: State, frame: Frame): Effect[] {
 }
 
 /** Resends this member's first announcement to a newly heard peer, which may have subscribed too late for it. */
-function announcedBeforeIt({ previous }: State, record: StepRecord, member: number): Effect[] {
+function resendFirstAnnouncement({ previous }: State, record: StepRecord, member: number): Effect[] {
   const own = previous === null ? ownAnnouncement(record) : null;
   return own ? [send(member, own, true)] : [];
 }
 
 /** Records a member's announcement. Returns false for a duplicate. */
-function hear(state: State, record: StepRecord, member: number, bytes: Uint8Array): boolean {
+function recordAnnouncement(state: State, record: StepRecord, member: number, bytes: Uint8Array): boolean {
   const heard = record.heard[member];
   if (heard) {
     if (Buffer.compare(heard.bytes, bytes) === 0) return false;
     throw violation(`member ${member} announced step ${record.step} twice with different content`);
   }
-  const kept = copyOf(bytes);
-  const announcement = decodeAnnouncement(kept);
+  const copy = copyOf(bytes);
+  const announcement = decodeAnnouncement(copy);
   const { tensorSet, tensors } = state.options;
   if (announcement.tensorSet !== tensorSet || announcement.maxima.length !== tensors) {
     throw violation(
@@ -225,13 +225,13 @@ function hear(state: State, record: StepRecord, member: number, bytes: Uint8Arra
         `${announcement.maxima.length} tensors; this member trains ${tensorSet.slice(0, 12)} with ${tensors}`,
     );
   }
-  record.heard[member] = { bytes: kept, announcement };
+  record.heard[member] = { bytes: copy, announcement };
   state.progressed = true;
   return true;
 }
 
-function scaleWhenAllHeard({ options }: State, record: StepRecord): Effect[] {
-  const all = record.heard.filter((heard): heard is Heard => heard !== null);
+function scaleWhenAllAnnounced({ options }: State, record: StepRecord): Effect[] {
+  const all = record.heard.filter((heard): heard is ReceivedAnnouncement => heard !== null);
   if (record.scale || all.length < options.geometry.members) return [];
   const maxima = all.map(({ announcement }) => announcement.maxima);
   requireSameStatistics(record, all);
@@ -243,11 +243,11 @@ function scaleWhenAllHeard({ options }: State, record: StepRecord): Effect[] {
     record.sums.fill(0);
     return [finish(record)];
   }
-  record.contributors = giversOf(all, options.geometry);
-  if (isGiver(record)) return [{ kind: 'scaled', step: record.step, exponents: record.scale.exponents }];
+  record.contributors = contributorsOf(all, options.geometry);
+  if (isContributor(record)) return [{ kind: 'scaled', step: record.step, exponents: record.scale.exponents }];
   const effects: Effect[] = [];
   for (let chunk = 0; chunk < record.contributions.length; chunk++) {
-    if (complete(record, chunk)) passOn(record, placeAt(options.geometry, record.ownSlice, chunk), effects);
+    if (complete(record, chunk)) publishSum(record, locationAt(options.geometry, record.ownSlice, chunk), effects);
   }
   return finishWhenComplete(record, effects);
 }
@@ -257,7 +257,7 @@ function scaleWhenAllHeard({ options }: State, record: StepRecord): Effect[] {
  * because its parts provide flow control: without them, peers would overflow the broker's buffer for that receiver.
  * With two members, the sums provide flow control instead.
  */
-function giversOf(heard: readonly Heard[], { members, sender }: Geometry): number[] {
+function contributorsOf(heard: readonly ReceivedAnnouncement[], { members, sender }: Geometry): number[] {
   const everybody = [...heard.keys()];
   const machines = new Set(heard.map(({ announcement }) => announcement.machine));
   const isOneMachine = machines.size === 1 && !machines.has(0n);
@@ -269,7 +269,7 @@ function giversOf(heard: readonly Heard[], { members, sender }: Geometry): numbe
  * Throws when members announce statistics of different lengths. Either every shard measures in a step or none does; a
  * member without shards announces none.
  */
-function requireSameStatistics({ step }: StepRecord, heard: readonly Heard[]): void {
+function requireSameStatistics({ step }: StepRecord, heard: readonly ReceivedAnnouncement[]): void {
   const lengths = new Set(heard.map(({ announcement }) => announcement.statistics.length).filter((size) => size > 0));
   if (lengths.size <= 1) return;
   throw violation(
@@ -277,26 +277,26 @@ function requireSameStatistics({ step }: StepRecord, heard: readonly Heard[]): v
   );
 }
 
-function made(state: State, step: number, chunks: number): Effect[] {
+function onQuantized(state: State, step: number, chunks: number): Effect[] {
   const record = state.current;
   invariant(record?.step === step && record.scale !== null, `step ${step} was quantized before its scale was known`);
   const effects: Effect[] = [];
-  for (; record.made < chunks; record.made++) {
-    const place = state.order[record.made];
-    invariant(place !== undefined, `quantized more than the ${state.order.length} parts that exist`);
-    record.isMade[chunkNumber(record.geometry, place.slice, place.chunk)] = 1;
-    sendParts(record, place.slice, effects);
-    const part = record.parts.subarray(place.start, place.end);
-    if (place.slice === record.ownSlice) contribute(record, { source: record.self, place, part }, effects);
-    else if (isOnlyGiver(record)) keepOwnPart(record, place);
+  for (; record.quantized < chunks; record.quantized++) {
+    const location = state.order[record.quantized];
+    invariant(location !== undefined, `quantized more than the ${state.order.length} parts that exist`);
+    record.isQuantized[chunkNumber(record.geometry, location.slice, location.chunk)] = 1;
+    sendParts(record, location.slice, effects);
+    const part = record.parts.subarray(location.start, location.end);
+    if (location.slice === record.ownSlice) contribute(record, { source: record.self, place: location, part }, effects);
+    else if (isSoleContributor(record)) storeOwnPart(record, location);
   }
   return finishWhenComplete(record, effects);
 }
 
 function isNextDue({ current: record, order }: State): boolean {
-  const place = record?.scale && !record.done ? order[record.made] : undefined;
-  if (!record || !place) return false;
-  return isOnlyGiver(record) || isInWindow(record, place.slice, place.chunk);
+  const location = record?.scale && !record.done ? order[record.quantized] : undefined;
+  if (!record || !location) return false;
+  return isSoleContributor(record) || isInWindow(record, location.slice, location.chunk);
 }
 
 function receiveChunks(
@@ -305,22 +305,23 @@ function receiveChunks(
   { frame, borrow }: { readonly frame: Frame; readonly borrow: Borrow },
 ): Effect[] {
   const before = record.held;
-  const places = chunksIn(state.options, frame);
+  const locations = chunksIn(state.options, frame);
   if (frame.phase === phases.part && frame.slice !== record.ownSlice) {
     throw violation(`member ${frame.source} sent a part of slice ${frame.slice}, which this member does not own`);
   }
-  const chunks = frame.isLent ? borrow(frame) : sentChunk(frame, state.options);
+  const chunks = frame.isLent ? borrow(frame) : inlineChunk(frame, state.options);
   if ('refused' in chunks) return [{ kind: 'refused', refusal: chunks }];
   const effects: Effect[] = [];
   state.options.claim?.(record.step);
-  for (const place of places) {
-    const chunk = chunks.chunk(place);
+  for (const location of locations) {
+    const chunk = chunks.chunk(location);
     if ('refused' in chunk) {
       effects.push({ kind: 'refused', refusal: chunk });
       break;
     }
-    if (frame.phase === phases.part) contribute(record, { source: frame.source, place, part: chunk }, effects);
-    else if (keepSum(record, place, chunk)) sendParts(record, place.slice, effects);
+    if (frame.phase === phases.part)
+      contribute(record, { source: frame.source, place: location, part: chunk }, effects);
+    else if (storeSum(record, location, chunk)) sendParts(record, location.slice, effects);
   }
   if (!chunks.isStillValid()) return giveUp(state, frame);
   state.progressed ||= record === state.current && (record.held > before || frame.phase === phases.part);
@@ -339,7 +340,7 @@ function giveUp(state: State, { source, step }: Frame): Effect[] {
 }
 
 /** Wraps a chunk that is carried inline in the frame's payload. */
-function sentChunk({ payload, count }: Frame, { bits }: ExchangeOptions): Borrowed {
+function inlineChunk({ payload, count }: Frame, { bits }: ExchangeOptions): Borrowed {
   const { buffer, byteOffset } = payload;
   const chunk = bits === 16 ? new Int16Array(buffer, byteOffset, count) : new Int32Array(buffer, byteOffset, count);
   return { chunk: () => chunk, isStillValid: () => true };
@@ -347,28 +348,28 @@ function sentChunk({ payload, count }: Frame, { bits }: ExchangeOptions): Borrow
 
 function contribute(
   record: StepRecord,
-  { source, place, part }: { source: number; place: ChunkPlace; part: Integers },
+  { source, place: location, part }: { source: number; place: ChunkLocation; part: Integers },
   effects: Effect[],
 ): void {
-  if (addPart(record, source, place, part)) passOn(record, place, effects);
+  if (addPart(record, source, location, part)) publishSum(record, location, effects);
 }
 
 /**
  * Publishes the completed sum of a chunk in this member's slice. If all members own the slice, further parts are sent
  * instead, and only a member without parts sends sums.
  */
-function passOn(record: StepRecord, place: ChunkPlace, effects: Effect[]): void {
+function publishSum(record: StepRecord, location: ChunkLocation, effects: Effect[]): void {
   const { slices, members } = record.geometry;
-  const isAddedByAll = slices[place.slice]?.owners.length === members;
-  if (isAddedByAll && isGiver(record)) sendParts(record, place.slice, effects);
-  else effects.push(send('everyone', chunkFrame(record, phases.sum, place)));
+  const isAddedByAll = slices[location.slice]?.owners.length === members;
+  if (isAddedByAll && isContributor(record)) sendParts(record, location.slice, effects);
+  else effects.push(send('everyone', chunkFrame(record, phases.sum, location)));
 }
 
 function sendParts(record: StepRecord, slice: number, effects: Effect[]): void {
   const others = record.geometry.slices[slice]?.owners.filter((owner) => owner !== record.self) ?? [];
   if (others.length === 0) return;
   for (let chunk = takeNextPart(record, slice); chunk !== null; chunk = takeNextPart(record, slice)) {
-    const part = chunkFrame(record, phases.part, placeAt(record.geometry, slice, chunk));
+    const part = chunkFrame(record, phases.part, locationAt(record.geometry, slice, chunk));
     effects.push(...others.map((owner) => send(owner, part)));
   }
 }
@@ -413,7 +414,7 @@ function tick(state: State, now: number): Effect[] {
 }
 
 /** Retransmits the requested frames that this member has. The rest are sent normally once they are ready. */
-function answer({ options }: State, record: StepRecord, frame: Frame): Effect[] {
+function handleNack({ options }: State, record: StepRecord, frame: Frame): Effect[] {
   if (frame.source === options.self) throw violation(`member ${frame.source} sent a NACK to itself`);
   return decodeNack(frame.payload).flatMap((missing) => {
     const held = missing.phase === phases.announce ? ownAnnouncement(record) : heldChunk(record, missing);
@@ -432,12 +433,13 @@ function heldChunk(record: StepRecord, { phase, slice, chunk }: Missing): Outgoi
   const number = chunkNumber(record.geometry, slice, chunk);
   // A sole contributor replies with any quantized part, even an unsent one: its own step is over, and the NACK shows
   // how far the peer has progressed.
-  const isSent = chunk < (record.sent[slice] as number) || (isOnlyGiver(record) && record.isMade[number] === 1);
+  const isSent =
+    chunk < (record.sent[slice] as number) || (isSoleContributor(record) && record.isQuantized[number] === 1);
   const held = phase === phases.part ? isSent : record.isHeld[number];
-  return held ? chunkFrame(record, phase, placeAt(record.geometry, slice, chunk)) : null;
+  return held ? chunkFrame(record, phase, locationAt(record.geometry, slice, chunk)) : null;
 }
 
-function placeAt(geometry: Geometry, slice: number, chunk: number): ChunkPlace {
+function locationAt(geometry: Geometry, slice: number, chunk: number): ChunkLocation {
   const found = geometry.slices[slice];
   invariant(found !== undefined, `slice ${slice} of ${geometry.slices.length}`);
   return { slice, chunk, ...chunkBounds(geometry, found, chunk) };
@@ -447,26 +449,26 @@ function placeAt(geometry: Geometry, slice: number, chunk: number): ChunkPlace {
  * Locates a frame's chunks: one inline chunk, or several consecutive ones in shared memory. Throws if they do not match
  * the geometry that all members share.
  */
-function chunksIn({ geometry, bits = 32 }: ExchangeOptions, frame: Frame): ChunkPlace[] {
+function chunksIn({ geometry, bits = 32 }: ExchangeOptions, frame: Frame): ChunkLocation[] {
   const { source, slice: index, offset, count } = frame;
   const slice = geometry.slices[index];
   const first = slice ? (offset - slice.start) / geometry.chunkElements : -1;
   if (!slice || !Number.isInteger(first) || first < 0 || first >= slice.chunks) {
     throw violation(`member ${source} sent offset ${offset} of slice ${index}, which is not a chunk boundary`);
   }
-  const places = [placeAt(geometry, index, first)];
-  const end = (): number => places.at(-1)?.end ?? 0;
+  const locations = [locationAt(geometry, index, first)];
+  const end = (): number => locations.at(-1)?.end ?? 0;
   while (frame.isLent && end() < Math.min(slice.end, offset + count)) {
-    places.push(placeAt(geometry, index, first + places.length));
+    locations.push(locationAt(geometry, index, first + locations.length));
   }
   if (offset + count !== end() || (!frame.isLent && frame.payload.length !== (count * bits) / 8)) {
     throw violation(`member ${source} sent ${count} elements for chunks of ${end() - offset}`);
   }
-  return places;
+  return locations;
 }
 
-function chunkFrame(record: StepRecord, phase: Phase, place: ChunkPlace): OutgoingFrame {
-  const { start, end, slice } = place;
+function chunkFrame(record: StepRecord, phase: Phase, location: ChunkLocation): OutgoingFrame {
+  const { start, end, slice } = location;
   const values = (phase === phases.part ? record.parts : record.sums).subarray(start, end);
   const payload = viewBytes(values);
   return { phase, step: record.step, slice, offset: start, count: end - start, payload };

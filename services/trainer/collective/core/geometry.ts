@@ -63,11 +63,11 @@ export function geometryOf(
   const startOf = (slice: number): number => roundDown((length * slice) / owners.length);
   const slices: Slice[] = [];
   let firstChunk = 0;
-  for (const [slice, its] of owners.entries()) {
+  for (const [slice, sliceOwners] of owners.entries()) {
     const start = startOf(slice);
     const end = slice + 1 < owners.length ? startOf(slice + 1) : length;
     const chunks = Math.ceil((end - start) / chunkElements);
-    slices.push({ owners: its, start, end, chunks, firstChunk });
+    slices.push({ owners: sliceOwners, start, end, chunks, firstChunk });
     firstChunk += chunks;
   }
   return { length, members, sender, slices, chunkElements, chunks: firstChunk, windowChunks };
@@ -101,11 +101,11 @@ function roundDown(element: number): number {
 /** The largest frame and window for which 2 (N-1) x window x frame is at most a quarter of the broker's buffer. */
 function windowFor(members: number, options: GeometryOptions): { chunkElements: number; windowChunks: number } {
   const { elementBytes = elementBytesDefault } = options;
-  const underWayBytesMax = options.maxPendingBytes / 4;
+  const inFlightBytesMax = options.maxPendingBytes / 4;
   const peers = Math.max(1, 2 * (members - 1));
   let frameBytes = options.frameBytes;
-  while (frameBytes > frameBytesMin && peers * windowChunksWanted * frameBytes > underWayBytesMax) frameBytes /= 2;
-  const fitting = Math.floor(underWayBytesMax / (peers * frameBytes));
+  while (frameBytes > frameBytesMin && peers * windowChunksWanted * frameBytes > inFlightBytesMax) frameBytes /= 2;
+  const fitting = Math.floor(inFlightBytesMax / (peers * frameBytes));
   const windowChunks = Math.max(1, Math.min(options.windowChunks, fitting));
   return { chunkElements: Math.max(1, Math.floor(frameBytes / elementBytes)), windowChunks };
 }
@@ -120,15 +120,15 @@ export function chunkBounds({ chunkElements }: Geometry, slice: Slice, chunk: nu
   return { start, end: Math.min(slice.end, start + chunkElements) };
 }
 
-export interface ChunkPlace extends ChunkBounds {
+export interface ChunkLocation extends ChunkBounds {
   readonly slice: number;
   readonly chunk: number;
 }
 
 /** The order in which a member quantizes and sends its parts: chunk by chunk over all slices, its own slice last. */
-export function sendOrder(geometry: Geometry, self: number): ChunkPlace[] {
+export function sendOrder(geometry: Geometry, self: number): ChunkLocation[] {
   const { slices } = geometry;
-  const order: ChunkPlace[] = [];
+  const order: ChunkLocation[] = [];
   const rounds = Math.max(0, ...slices.map(({ chunks }) => chunks));
   for (let chunk = 0; chunk < rounds; chunk++) {
     for (let i = 1; i <= slices.length; i++) {

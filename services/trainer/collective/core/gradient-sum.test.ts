@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { dequantise, maximaOf, quantiseRange, roundingKey } from './gradient-sum.ts';
+import { dequantize, maximaOf, quantizeRange, roundingKey } from './gradient-sum.ts';
 
 test('sums become floats by the exponent of their own tensor', () => {
   const layout = tensorLayout([
@@ -9,7 +9,7 @@ test('sums become floats by the exponent of their own tensor', () => {
     { name: 'b', shape: [3] },
   ]);
   const floats = new Float32Array(5);
-  dequantise(layout, Int32Array.of(2, -1), Int32Array.of(1, -6, 3, 4, -5), floats);
+  dequantize(layout, Int32Array.of(2, -1), Int32Array.of(1, -6, 3, 4, -5), floats);
   assert.deepEqual([...floats], [0.25, -1.5, 6, 8, -10]);
 });
 
@@ -19,7 +19,7 @@ test('stochastic rounding rounds 0.25 up for a quarter of the elements, chosen b
   const rounded = (keys: number[] | null): string => {
     const target = new Int32Array(length);
     const gradients = [new Float32Array(length).fill(0.25)];
-    quantiseRange({ layout, exponents: Int32Array.of(0), gradients, keys, target }, 0, length);
+    quantizeRange({ layout, exponents: Int32Array.of(0), gradients, keys, target }, 0, length);
     return target.join('');
   };
   assert.equal(rounded(null), '0'.repeat(length));
@@ -44,7 +44,7 @@ test("a range is quantized with its tensors' exponents, and nothing outside it i
     for (let start = 0; start < 6; start++) {
       for (let end = start + 1; end <= 6; end++) {
         const target = new Int32Array(6).fill(77);
-        quantiseRange({ layout: threePairs, exponents, gradients, keys: null, target }, start, end);
+        quantizeRange({ layout: threePairs, exponents, gradients, keys: null, target }, start, end);
         assert.deepEqual(
           [...target],
           whole.map((sum, i) => (i >= start && i < end ? sum : 77)),

@@ -2,7 +2,7 @@
 // range.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { dequantiseRange, ditherSum, largestMagnitude, quantiseSum } from './vector-kernels.ts';
+import { dequantizeRange, ditherSum, largestMagnitude, quantizeSum } from './vector-kernels.ts';
 
 /** Returns each tensor's largest |g| over the individual shards, as a float32 bit pattern. */
 export function maximaOf(layout: TensorLayout, gradients: readonly Float32Array[]): Uint32Array {
@@ -34,7 +34,7 @@ export function roundingKey(step: number, shard: number): number {
 }
 
 /** Fills target[start, end) with the sum of the shards' integers. */
-export function quantiseRange(sum: GradientSum, start: number, end: number): void {
+export function quantizeRange(sum: GradientSum, start: number, end: number): void {
   const { layout, exponents, gradients, keys, target } = sum;
   if (gradients.length === 0) {
     target.fill(0, start, end);
@@ -49,7 +49,7 @@ export function quantiseRange(sum: GradientSum, start: number, end: number): voi
       exponent: exponents[tensor] as number,
     };
     if (keys) ditherSum(target, gradients, keys, range);
-    else quantiseSum(target, gradients, range);
+    else quantizeSum(target, gradients, range);
   }
 }
 
@@ -75,8 +75,8 @@ function firstTensorAt({ entries }: TensorLayout, element: number): number {
  * Writes the gradient as float32, sum x 2^-exponent, in layout order, for callers that want floats before any update
  * rule.
  */
-export function dequantise(layout: TensorLayout, exponents: Int32Array, sums: Int32Array, target: Float32Array): void {
+export function dequantize(layout: TensorLayout, exponents: Int32Array, sums: Int32Array, target: Float32Array): void {
   for (const [tensor, { offset, length }] of layout.entries.entries()) {
-    dequantiseRange(target, sums, { start: offset, end: offset + length, exponent: exponents[tensor] as number });
+    dequantizeRange(target, sums, { start: offset, end: offset + length, exponent: exponents[tensor] as number });
   }
 }

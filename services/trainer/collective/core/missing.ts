@@ -3,7 +3,7 @@
 
 import { phases } from '@thaw/common/wire/frames/frame.ts';
 import { type Missing, missingPerNackMax } from '@thaw/common/wire/frames/nack.ts';
-import { chunkNumber, isGiver, type StepRecord } from './step-record.ts';
+import { chunkNumber, isContributor, type StepRecord } from './step-record.ts';
 
 /** After this many unanswered NACKs, other members are asked for sums too. */
 const ownerAttempts = 2;
@@ -55,7 +55,7 @@ function eachMissingSum(record: StepRecord, visit: (owner: number, slice: number
   for (const [slice, { owners, chunks }] of slices.entries()) {
     if (slice === record.ownSlice) continue;
     const [owner] = owners as readonly [number];
-    const expected = isGiver(record) ? (record.sent[slice] as number) : chunks;
+    const expected = isContributor(record) ? (record.sent[slice] as number) : chunks;
     for (let chunk = 0; chunk < expected; chunk++) {
       if (!record.isHeld[chunkNumber(record.geometry, slice, chunk)]) visit(owner, slice, chunk);
     }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { phases } from '@thaw/common/wire/frames/frame.ts';
 import { geometryDefaults, geometryOf } from './geometry.ts';
 import { missingOf, waitingFor } from './missing.ts';
-import { addPart, isInWindow, keepSum, newRecord, takeNextPart } from './step-record.ts';
+import { addPart, isInWindow, newRecord, storeSum, takeNextPart } from './step-record.ts';
 
 /** Three members, each with a slice of two chunks, and a window of one chunk. */
 function recordOf(self: number, contributors: readonly number[] | null = [0, 1, 2]) {
@@ -62,17 +62,17 @@ test('one request names 1024 chunks at most', () => {
 test('a part is sent once it is quantized and the previous one is acknowledged', () => {
   const record = recordOf(0);
   assert.equal(takeNextPart(record, 1), null);
-  record.isMade.fill(1);
+  record.isQuantized.fill(1);
   assert.deepEqual([takeNextPart(record, 1), takeNextPart(record, 1)], [0, null]);
   const place = { slice: 1, chunk: 0, start: 4, end: 6 };
   assert.deepEqual(
-    [keepSum(record, place, Int32Array.of(7, 8)), keepSum(record, place, Int32Array.of(9, 9))],
+    [storeSum(record, place, Int32Array.of(7, 8)), storeSum(record, place, Int32Array.of(9, 9))],
     [true, false],
   );
   assert.deepEqual([...record.sums.subarray(4, 6), record.held], [7, 8, 1]);
   assert.deepEqual([isInWindow(record, 1, 1), isInWindow(record, 2, 1)], [true, false]);
   assert.deepEqual([takeNextPart(record, 1), takeNextPart(record, 1)], [1, null]);
-  keepSum(record, { slice: 1, chunk: 1, start: 6, end: 8 }, Int32Array.of(7, 8));
+  storeSum(record, { slice: 1, chunk: 1, start: 6, end: 8 }, Int32Array.of(7, 8));
   assert.equal(takeNextPart(record, 1), null, 'the slice has no further chunk');
 });
 
@@ -100,6 +100,6 @@ test('the sole contributor of two members uses its part as the sum, but waits fo
   const place = { slice: 0, chunk: 0, start: 0, end: 1 };
   assert.equal(addPart(record, 0, place, record.parts.subarray(0, 1)), true);
   assert.deepEqual([record.sums[0], isInWindow(record, 0, 1)], [5, false]);
-  keepSum(record, place, Int32Array.of(5));
+  storeSum(record, place, Int32Array.of(5));
   assert.deepEqual([record.held, isInWindow(record, 0, 1)], [1, true]);
 });

@@ -2,7 +2,7 @@
 // Arrival flags are set before a part is added, so duplicate frames have no effect.
 
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
-import { type ChunkPlace, type Geometry, sliceOf } from './geometry.ts';
+import { type ChunkLocation, type Geometry, sliceOf } from './geometry.ts';
 import type { Scale } from './scale.ts';
 import { type Integers, writeIntegers, writeSum } from './vector-kernels.ts';
 
@@ -13,7 +13,7 @@ export interface StepBuffers {
   readonly sums: Int32Array;
 }
 
-export interface Heard {
+export interface ReceivedAnnouncement {
   readonly bytes: Uint8Array;
   readonly announcement: Announcement;
 }
@@ -25,19 +25,19 @@ export interface StepRecord extends StepBuffers {
   /** Index of the slice that this member sums; -1 where it sums none. */
   readonly ownSlice: number;
   /** Each member's announcement; this member's own is present from the start. */
-  readonly heard: (Heard | null)[];
+  readonly heard: (ReceivedAnnouncement | null)[];
   scale: Scale | null;
   /** Members that send parts, once everybody has announced. */
   contributors: readonly number[] | null;
   /** Number of parts quantized so far, in send order. */
-  made: number;
+  quantized: number;
   /** For each chunk, whether this member's part is quantized. */
-  readonly isMade: Uint8Array;
+  readonly isQuantized: Uint8Array;
   /** For each chunk, whether this member has the complete sum. */
   readonly isHeld: Uint8Array;
   held: number;
   /** For each slice, the number of chunks that its owner has acknowledged. This advances the send window. */
-  readonly taken: Int32Array;
+  readonly acknowledged: Int32Array;
   /** Whether a part has been added, for each chunk of the own slice and each source. */
   readonly arrived: Uint8Array;
   /** How many parts have been added, for each chunk of the own slice. */
@@ -61,11 +61,11 @@ export function newRecord(step: number, self: number, geometry: Geometry, buffer
     heard: Array.from({ length: geometry.members }, () => null),
     scale: null,
     contributors: null,
-    made: 0,
-    isMade: new Uint8Array(geometry.chunks),
+    quantized: 0,
+    isQuantized: new Uint8Array(geometry.chunks),
     isHeld: new Uint8Array(geometry.chunks),
     held: 0,
-    taken: new Int32Array(geometry.slices.length),
+    acknowledged: new Int32Array(geometry.slices.length),
     arrived: new Uint8Array(ownChunks * geometry.members),
     contributions: new Uint16Array(ownChunks),
     sent: new Int32Array(geometry.slices.length),
@@ -78,32 +78,32 @@ export function chunkNumber({ slices }: Geometry, slice: number, chunk: number):
 }
 
 /** Whether the member itself sends parts. */
-export function isGiver({ contributors, self }: StepRecord): boolean {
+export function isContributor({ contributors, self }: StepRecord): boolean {
   return contributors?.includes(self) === true;
 }
 
 /** Whether this member's parts are the sums, because nobody else adds anything. */
-export function isOnlyGiver(record: StepRecord): boolean {
-  return record.contributors?.length === 1 && isGiver(record);
+export function isSoleContributor(record: StepRecord): boolean {
+  return record.contributors?.length === 1 && isContributor(record);
 }
 
 /** Adds a part to this member's slice, once per source. Returns true if it completes the chunk's sum. */
-export function addPart(record: StepRecord, source: number, place: ChunkPlace, part: Integers): boolean {
+export function addPart(record: StepRecord, source: number, location: ChunkLocation, part: Integers): boolean {
   const { self, geometry, arrived, contributions, parts, sums } = record;
-  const bit = place.chunk * geometry.members + source;
+  const bit = location.chunk * geometry.members + source;
   if (arrived[bit]) return false;
   arrived[bit] = 1;
-  const before = contributions[place.chunk] as number;
-  contributions[place.chunk] = before + 1;
+  const before = contributions[location.chunk] as number;
+  contributions[location.chunk] = before + 1;
   if (before === 0) {
-    if (source !== self || isOnlyGiver(record)) writeIntegers(sums.subarray(place.start, place.end), part);
+    if (source !== self || isSoleContributor(record)) writeIntegers(sums.subarray(location.start, location.end), part);
   } else {
     // The local part stays in `parts` until a second part arrives, which saves a copy.
-    const isOwnAlone = before === 1 && source !== self && arrived[place.chunk * geometry.members + self];
-    const sum = sums.subarray(place.start, place.end);
-    writeSum(sum, isOwnAlone ? parts.subarray(place.start, place.end) : sum, part);
+    const isOwnAlone = before === 1 && source !== self && arrived[location.chunk * geometry.members + self];
+    const sum = sums.subarray(location.start, location.end);
+    writeSum(sum, isOwnAlone ? parts.subarray(location.start, location.end) : sum, part);
   }
-  return complete(record, place.chunk);
+  return complete(record, location.chunk);
 }
 
 /** Marks a chunk of this member's slice as complete. Returns false if a part is missing or it was already complete. */
@@ -115,30 +115,30 @@ export function complete(record: StepRecord, chunk: number): boolean {
   // The co-owner's part is an implicit acknowledgment. A sole contributor receives no parts, so the co-owner
   // acknowledges with its sum instead.
   const isAddedElsewhere = (geometry.slices[ownSlice]?.owners.length ?? 0) > 1;
-  if (!isAddedElsewhere || !isOnlyGiver(record)) take(record, ownSlice, chunk);
+  if (!isAddedElsewhere || !isSoleContributor(record)) acknowledge(record, ownSlice, chunk);
   return true;
 }
 
 /** Stores a sole contributor's part as the final sum. The slice's owners reach the same sum, but later. */
-export function keepOwnPart(record: StepRecord, { slice, chunk, start, end }: ChunkPlace): void {
+export function storeOwnPart(record: StepRecord, { slice, chunk, start, end }: ChunkLocation): void {
   record.sums.set(record.parts.subarray(start, end), start);
   hold(record, chunkNumber(record.geometry, slice, chunk));
 }
 
 /** Stores a sum received from its owner or a peer, unless already present. Returns true if the send window advanced. */
-export function keepSum(record: StepRecord, place: ChunkPlace, sum: Integers): boolean {
-  const number = chunkNumber(record.geometry, place.slice, place.chunk);
+export function storeSum(record: StepRecord, location: ChunkLocation, sum: Integers): boolean {
+  const number = chunkNumber(record.geometry, location.slice, location.chunk);
   if (!record.isHeld[number]) {
-    writeIntegers(record.sums.subarray(place.start, place.end), sum);
+    writeIntegers(record.sums.subarray(location.start, location.end), sum);
     hold(record, number);
   }
-  return take(record, place.slice, place.chunk);
+  return acknowledge(record, location.slice, location.chunk);
 }
 
 /** Records a cumulative acknowledgment, so a lost frame cannot stall sending. Returns false if it is not new. */
-function take({ taken }: StepRecord, slice: number, chunk: number): boolean {
-  if (chunk < (taken[slice] as number)) return false;
-  taken[slice] = chunk + 1;
+function acknowledge({ acknowledged }: StepRecord, slice: number, chunk: number): boolean {
+  if (chunk < (acknowledged[slice] as number)) return false;
+  acknowledged[slice] = chunk + 1;
   return true;
 }
 
@@ -152,13 +152,13 @@ export function takeNextPart(record: StepRecord, slice: number): number | null {
   const { geometry, sent } = record;
   const next = sent[slice] as number;
   if (next >= (geometry.slices[slice]?.chunks ?? 0)) return null;
-  if (!record.isMade[chunkNumber(geometry, slice, next)]) return null;
+  if (!record.isQuantized[chunkNumber(geometry, slice, next)]) return null;
   if (!isInWindow(record, slice, next)) return null;
   sent[slice] = next + 1;
   return next;
 }
 
 /** Whether a chunk may be sent, that is, the chunk one window before it has been acknowledged. */
-export function isInWindow({ geometry, taken }: StepRecord, slice: number, chunk: number): boolean {
-  return chunk - geometry.windowChunks < (taken[slice] as number);
+export function isInWindow({ geometry, acknowledged }: StepRecord, slice: number, chunk: number): boolean {
+  return chunk - geometry.windowChunks < (acknowledged[slice] as number);
 }

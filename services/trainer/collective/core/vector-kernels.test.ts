@@ -7,11 +7,11 @@ import fc from 'fast-check';
 import { roundedInteger } from '../../../../test/support/big-sum.ts';
 import { scaleExponent } from './scale.ts';
 import {
-  dequantiseRange,
+  attachKernelMemory,
+  dequantizeRange,
   largestMagnitude,
   pagesBytes,
-  quantiseSum,
-  workIn,
+  quantizeSum,
   writeIntegers,
   writeNarrow,
   writeSum,
@@ -69,7 +69,7 @@ test('quantizing matches BigInt arithmetic at every exponent, including ties and
     seen.add(exponent);
     const gradient = sharedFloats(delicate(exponent, largest));
     const target = new Int32Array(gradient.length);
-    quantiseSum(target, [gradient], { start: 0, end: gradient.length, exponent });
+    quantizeSum(target, [gradient], { start: 0, end: gradient.length, exponent });
     for (const [i, value] of gradient.entries()) {
       assert.equal(BigInt(target[i] as number), roundedInteger(value, exponent), `${value} x 2^${exponent}`);
     }
@@ -82,7 +82,7 @@ test('dequantizing rounds once, at every exponent', () => {
   const signed = Int32Array.from(sums.flatMap((sum) => [sum, -sum]));
   const target = new Float32Array(signed.length);
   for (let exponent = -110; exponent <= 125; exponent++) {
-    dequantiseRange(target, signed, { start: 0, end: signed.length, exponent });
+    dequantizeRange(target, signed, { start: 0, end: signed.length, exponent });
     for (const [i, sum] of signed.entries()) {
       assert.equal(target[i], Math.fround(sum * 2 ** -exponent), `${sum} x 2^-${exponent}`);
     }
@@ -103,7 +103,7 @@ test('several shards add up to the sum of their single integers, whatever their 
       assert.equal(largest, Math.max(...bits.flatMap((shard) => shard.slice(0, length))));
       const exponent = scaleExponent(largest, shards.length);
       const target = new Int32Array(length);
-      quantiseSum(target, shards, { start: 0, end: length, exponent });
+      quantizeSum(target, shards, { start: 0, end: length, exponent });
       const wanted = target.map((_, i) =>
         Number(shards.reduce((sum, shard) => sum + roundedInteger(shard[i] as number, exponent), 0n)),
       );
@@ -117,7 +117,7 @@ test('several shards add up to the sum of their single integers, whatever their 
 const rooms = {
   'where the kernels reach them': (vectors: number, length: number): Float32Array[] => {
     const memory = kernelMemory(pagesBytes + vectors * length * 4);
-    workIn(memory, 1);
+    attachKernelMemory(memory, 1);
     return Array.from(
       { length: vectors },
       (_, i) => new Float32Array(memory.buffer, pagesBytes + i * length * 4, length),
@@ -138,7 +138,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     const inside = (i: number): boolean => i >= start && i < end;
 
     const target = new Int32Array(made.buffer, made.byteOffset, length).fill(-77);
-    quantiseSum(target, [gradient, gradient], { start, end, exponent: 3 });
+    quantizeSum(target, [gradient, gradient], { start, end, exponent: 3 });
     assert.deepEqual(
       [...target],
       [...integers].map((q, i) => (inside(i) ? 2 * q : -77)),
@@ -152,7 +152,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     );
 
     floats.fill(0.25);
-    dequantiseRange(floats, target, { start, end, exponent: 1 });
+    dequantizeRange(floats, target, { start, end, exponent: 1 });
     assert.deepEqual(
       [...floats],
       [...integers].map((q, i) => (inside(i) ? (3 * q) / 2 : 0.25)),

@@ -16,17 +16,25 @@ interface Kernels {
   quantise(from: number, to: number, bytes: number, factor: number): void;
   quantiseAdd(from: number, to: number, bytes: number, factor: number): void;
   dither(
-    ...args: [from: number, to: number, bytes: number, factor: number, key: number, element: number, kept: Kept]
+    ...args: [
+      from: number,
+      to: number,
+      bytes: number,
+      factor: number,
+      key: number,
+      element: number,
+      kept: AccumulateMask,
+    ]
   ): void;
   add(a: number, b: number, to: number, bytes: number): void;
-  addNarrow(a: number, b: number, to: number, bytes: number, kept: Kept): void;
+  addNarrow(a: number, b: number, to: number, bytes: number, accumulate: AccumulateMask): void;
   narrow(from: number, to: number, bytes: number): void;
   dequantise(from: number, to: number, bytes: number, factor: number): void;
 }
 
 /** Bit masks for the previous value: `all` accumulates onto it, `none` overwrites it. */
-const kept = { all: -1, none: 0 } as const;
-type Kept = (typeof kept)[keyof typeof kept];
+const accumulate = { all: -1, none: 0 } as const;
+type AccumulateMask = (typeof accumulate)[keyof typeof accumulate];
 
 type Vector = Float32Array | Int32Array | Int16Array;
 /** Integers received from another member; 16-bit with `train.gradientPrecision: int16`. */
@@ -40,7 +48,7 @@ interface Page {
   readonly narrow: Int16Array;
 }
 
-interface Workplace {
+interface Workspace {
   readonly kernels: Kernels;
   readonly buffer: SharedArrayBuffer;
   readonly pages: { readonly first: Page; readonly second: Page; readonly output: Page };
@@ -57,7 +65,7 @@ export interface ScaledRange extends Range {
 
 const elementBytes = 4;
 const pagesPerThread = 3;
-/** Copies to and from shared memory are fast if both sides have the same offset modulo this many bytes; see leadOf. */
+/** Copies to and from shared memory are fast if both sides have the same offset modulo this many bytes; see alignmentOffset. */
 const alignment = 8;
 /** Elements per block: two fewer than a page holds, to leave room for alignment. */
 const blockElements = pageBytes / elementBytes - 2;
@@ -65,21 +73,21 @@ const blockElements = pageBytes / elementBytes - 2;
 /** Bytes reserved at the start of a shared memory for the scratch pages of both threads. */
 export const pagesBytes = 2 * pagesPerThread * pageBytes;
 
-const workplaces = new WeakMap<ArrayBufferLike, Workplace>();
-let ownWorkplace: Workplace | null = null;
+const workspaces = new WeakMap<ArrayBufferLike, Workspace>();
+let ownWorkspace: Workspace | null = null;
 
 /** Compiles the kernels, once per thread. Throws EngineUnavailable if the CPU has no SIMD that Node can use. */
-export function loadVectorKernels(): Workplace {
-  ownWorkplace ??= workplaceIn(kernelMemory(pagesPerThread * pageBytes), 0);
-  return ownWorkplace;
+export function loadVectorKernels(): Workspace {
+  ownWorkspace ??= workspaceIn(kernelMemory(pagesPerThread * pageBytes), 0);
+  return ownWorkspace;
 }
 
 /** Lets this thread process vectors in `memory` in place. `thread` selects one of the two sets of scratch pages. */
-export function workIn(memory: SharedKernelMemory, thread: 0 | 1): void {
-  if (!workplaces.has(memory.buffer)) workplaces.set(memory.buffer, workplaceIn(memory, thread * pagesPerThread));
+export function attachKernelMemory(memory: SharedKernelMemory, thread: 0 | 1): void {
+  if (!workspaces.has(memory.buffer)) workspaces.set(memory.buffer, workspaceIn(memory, thread * pagesPerThread));
 }
 
-function workplaceIn(memory: SharedKernelMemory, firstPage: number): Workplace {
+function workspaceIn(memory: SharedKernelMemory, firstPage: number): Workspace {
   const { buffer } = memory;
   const page = (number: number): Page => {
     const address = (firstPage + number) * pageBytes;
@@ -95,17 +103,17 @@ function workplaceIn(memory: SharedKernelMemory, firstPage: number): Workplace {
   return { kernels, buffer, pages: { first: page(0), second: page(1), output: page(2) } };
 }
 
-function workplaceOf(vector: Vector): Workplace {
-  return workplaces.get(vector.buffer) ?? loadVectorKernels();
+function workspaceOf(vector: Vector): Workspace {
+  return workspaces.get(vector.buffer) ?? loadVectorKernels();
 }
 
 /** Bits of the largest |g| in the range, NaN and infinity included. */
 export function largestMagnitude(gradient: Float32Array, range: Range): number {
-  const place = workplaceOf(gradient);
-  const { kernels, pages } = place;
+  const workspace = workspaceOf(gradient);
+  const { kernels, pages } = workspace;
   let largest = 0;
   eachBlock(range, (block, bytes) => {
-    const from = addressOf(place, pages.first, gradient, block);
+    const from = addressOf(workspace, pages.first, gradient, block);
     largest = Math.max(largest, kernels.largestMagnitude(from, bytes));
   });
   return largest;
@@ -115,14 +123,14 @@ export function largestMagnitude(gradient: Float32Array, range: Range): number {
  * Writes target = the sum over gradients of roundHalfEven(gradient x 2^exponent) in the range; there has to be a
  * gradient.
  */
-export function quantiseSum(target: Int32Array, gradients: readonly Float32Array[], range: ScaledRange): void {
-  const place = workplaceOf(target);
-  const { kernels, pages } = place;
+export function quantizeSum(target: Int32Array, gradients: readonly Float32Array[], range: ScaledRange): void {
+  const workspace = workspaceOf(target);
+  const { kernels, pages } = workspace;
   const factor = 2 ** range.exponent;
   eachBlock(range, (block, bytes) =>
-    write(place, target, block, (to) => {
+    write(workspace, target, block, (to) => {
       for (const [i, gradient] of gradients.entries()) {
-        const from = addressOf(place, pages.first, gradient, block);
+        const from = addressOf(workspace, pages.first, gradient, block);
         if (i === 0) kernels.quantise(from, to, bytes, factor);
         else kernels.quantiseAdd(from, to, bytes, factor);
       }
@@ -140,14 +148,22 @@ export function ditherSum(
   keys: readonly number[],
   range: ScaledRange,
 ): void {
-  const place = workplaceOf(target);
-  const { kernels, pages } = place;
+  const workspace = workspaceOf(target);
+  const { kernels, pages } = workspace;
   const factor = 2 ** range.exponent;
   eachBlock(range, (block, bytes) =>
-    write(place, target, block, (to) => {
+    write(workspace, target, block, (to) => {
       for (const [i, gradient] of gradients.entries()) {
-        const from = addressOf(place, pages.first, gradient, block);
-        kernels.dither(from, to, bytes, factor, keys[i] as number, block.start, i === 0 ? kept.none : kept.all);
+        const from = addressOf(workspace, pages.first, gradient, block);
+        kernels.dither(
+          from,
+          to,
+          bytes,
+          factor,
+          keys[i] as number,
+          block.start,
+          i === 0 ? accumulate.none : accumulate.all,
+        );
       }
     }),
   );
@@ -158,12 +174,12 @@ export function ditherSum(
  * target.
  */
 export function writeSum(target: Int32Array, a: Int32Array, b: Integers): void {
-  const place = workplaceOf(target);
-  const { kernels, pages } = place;
+  const workspace = workspaceOf(target);
+  const { kernels, pages } = workspace;
   eachBlock({ start: 0, end: target.length }, (block, bytes) => {
-    const [first, second] = [addressOf(place, pages.first, a, block), addressOf(place, pages.second, b, block)];
-    write(place, target, block, (to) => {
-      if (b instanceof Int16Array) kernels.addNarrow(first, second, to, bytes, kept.all);
+    const [first, second] = [addressOf(workspace, pages.first, a, block), addressOf(workspace, pages.second, b, block)];
+    write(workspace, target, block, (to) => {
+      if (b instanceof Int16Array) kernels.addNarrow(first, second, to, bytes, accumulate.all);
       else kernels.add(first, second, to, bytes);
     });
   });
@@ -175,32 +191,32 @@ export function writeIntegers(target: Int32Array, integers: Integers): void {
     target.set(integers);
     return;
   }
-  const place = workplaceOf(target);
-  const { kernels, pages } = place;
+  const workspace = workspaceOf(target);
+  const { kernels, pages } = workspace;
   eachBlock({ start: 0, end: target.length }, (block, bytes) => {
-    const from = addressOf(place, pages.second, integers, block);
-    write(place, target, block, (to) => kernels.addNarrow(to, from, to, bytes, kept.none));
+    const from = addressOf(workspace, pages.second, integers, block);
+    write(workspace, target, block, (to) => kernels.addNarrow(to, from, to, bytes, accumulate.none));
   });
 }
 
 /** Narrows integers to 16 bits; all values must fit. */
 export function writeNarrow(target: Int16Array, integers: Int32Array): void {
-  const place = workplaceOf(integers);
-  const { kernels, pages } = place;
+  const workspace = workspaceOf(integers);
+  const { kernels, pages } = workspace;
   eachBlock({ start: 0, end: integers.length }, (block, bytes) => {
-    const from = addressOf(place, pages.first, integers, block);
-    write(place, target, block, (to) => kernels.narrow(from, to, bytes));
+    const from = addressOf(workspace, pages.first, integers, block);
+    write(workspace, target, block, (to) => kernels.narrow(from, to, bytes));
   });
 }
 
 /** Writes target = sums x 2^-exponent as float32 in the range. */
-export function dequantiseRange(target: Float32Array, sums: Int32Array, range: ScaledRange): void {
-  const place = workplaceOf(sums);
-  const { kernels, pages } = place;
+export function dequantizeRange(target: Float32Array, sums: Int32Array, range: ScaledRange): void {
+  const workspace = workspaceOf(sums);
+  const { kernels, pages } = workspace;
   const factor = 2 ** -range.exponent;
   eachBlock(range, (block, bytes) => {
-    const from = addressOf(place, pages.first, sums, block);
-    write(place, target, block, (to) => kernels.dequantise(from, to, bytes, factor));
+    const from = addressOf(workspace, pages.first, sums, block);
+    write(workspace, target, block, (to) => kernels.dequantise(from, to, bytes, factor));
   });
 }
 
@@ -212,17 +228,17 @@ function eachBlock({ start, end }: Range, work: (block: Range, bytes: number) =>
 }
 
 /** Returns the address of a block in kernel memory, copying it to a scratch page first if necessary. */
-function addressOf({ buffer }: Workplace, page: Page, vector: Vector, { start, end }: Range): number {
+function addressOf({ buffer }: Workspace, page: Page, vector: Vector, { start, end }: Range): number {
   if (vector.buffer === buffer) return vector.byteOffset + start * vector.BYTES_PER_ELEMENT;
-  const lead = leadOf(vector, start);
+  const lead = alignmentOffset(vector, start);
   viewOf(page, vector).set(vector.subarray(start, end), lead);
   return page.address + lead * vector.BYTES_PER_ELEMENT;
 }
 
 /** Writes a block of the target. `make` receives the address to write to. */
-function write({ buffer, pages }: Workplace, target: Vector, { start, end }: Range, make: (to: number) => void): void {
+function write({ buffer, pages }: Workspace, target: Vector, { start, end }: Range, make: (to: number) => void): void {
   if (target.buffer === buffer) return void make(target.byteOffset + start * target.BYTES_PER_ELEMENT);
-  const lead = leadOf(target, start);
+  const lead = alignmentOffset(target, start);
   make(pages.output.address + lead * target.BYTES_PER_ELEMENT);
   target.set(viewOf(pages.output, target).subarray(lead, lead + end - start), start);
 }
@@ -236,6 +252,6 @@ function viewOf({ floats, integers, narrow }: Page, vector: Vector): Vector {
  * A block's offset in its scratch page, in elements. Unless both sides are equally aligned, copies to and from shared
  * memory run byte by byte, ten times slower.
  */
-function leadOf({ byteOffset, BYTES_PER_ELEMENT: bytes }: Vector, start: number): number {
+function alignmentOffset({ byteOffset, BYTES_PER_ELEMENT: bytes }: Vector, start: number): number {
   return ((byteOffset + start * bytes) % alignment) / bytes;
 }

@@ -6,8 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { access, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
-import { knownDigestOf } from '@thaw/common/data/digest-of-file.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import { cachedDigestOf } from '@thaw/common/data/digest-of-file.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface BlobCache {
@@ -20,7 +20,7 @@ export interface BlobCache {
   partOf(digest: string): string;
 }
 
-export function blobCache(directory: string, findings: KeptFindings | null = null): BlobCache {
+export function blobCache(directory: string, findings: DigestCache | null = null): BlobCache {
   const fileOf = (digest: string) => path.join(directory, fileNameOf(digest));
   return {
     fileOf,
@@ -32,7 +32,7 @@ export function blobCache(directory: string, findings: KeptFindings | null = nul
       ),
     async verify(digest) {
       const file = fileOf(digest);
-      const found = await knownDigestOf(file, findings).catch(missing);
+      const found = await cachedDigestOf(file, findings).catch(missing);
       if (found !== null && found !== digest) await rm(file, { force: true });
       return found === digest;
     },

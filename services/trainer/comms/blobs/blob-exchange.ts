@@ -2,7 +2,7 @@
 // trainers on the host, preferably from other trainers, and is then served to peers. The cached blobs are advertised
 // periodically, so the coordinator may lose that list or be replaced.
 
-import { addressOf, hostOf, isEverywhere } from '@thaw/common/environment/address.ts';
+import { addressOf, hostOf, isWildcardHost } from '@thaw/common/environment/address.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { BlobPeer__Output } from '@thaw/proto/gen/thaw/v1/BlobPeer.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
@@ -11,7 +11,7 @@ import { type DropReason, download } from './download.ts';
 import { type GrowingBlob, growingBlob } from './growing-blob.ts';
 import { onePerHost } from './one-per-host.ts';
 import { type PeerAccess, serveBlobs } from './serve-blobs.ts';
-import { type StateStoring, stateStoring } from './state-storing.ts';
+import { type StateUploader, stateUploader } from './state-storing.ts';
 
 export interface BlobExchangeOptions {
   readonly coordinator: BlobsClient;
@@ -45,11 +45,11 @@ export interface BlobExchange {
    */
   fetch(digest: string): Promise<string>;
   /** Stores a state at the coordinator. Throws BlobCorrupt, StorageFailed, AccessDenied and CoordinatorLost. */
-  readonly store: StateStoring['store'];
+  readonly store: StateUploader['store'];
   close(): Promise<void>;
 }
 
-const sayMilliseconds = 10_000;
+const advertiseMilliseconds = 10_000;
 const heldMax = 32;
 /** Closing does not wait for calls in progress; their clients switch to another source. */
 const closingMilliseconds = 0;
@@ -69,15 +69,15 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
     offered: (blob) => states.offered(blob),
     sent: observer.served,
   });
-  const self = { incarnation, name, address: servedAt(listen, server.port) };
-  const states = stateStoring({ coordinator, self, patienceSeconds, unreachable: observer.unreachable });
-  const say = (): void => {
-    const said = { holder: self, held: [...held].slice(-heldMax), fetching: [...growing.keys()] };
-    if (said.held.length + said.fetching.length === 0) return;
+  const self = { incarnation, name, address: advertisedAddress(listen, server.port) };
+  const states = stateUploader({ coordinator, self, patienceSeconds, unreachable: observer.unreachable });
+  const advertise = (): void => {
+    const advertisement = { holder: self, held: [...held].slice(-heldMax), fetching: [...growing.keys()] };
+    if (advertisement.held.length + advertisement.fetching.length === 0) return;
     // A failure does not matter, because the list is sent again.
-    coordinator.hold(said, () => undefined);
+    coordinator.hold(advertisement, () => undefined);
   };
-  const saying = setInterval(say, sayMilliseconds);
+  const advertiseTimer = setInterval(advertise, advertiseMilliseconds);
 
   const get = async (digest: string): Promise<void> => {
     const blob = await growingBlob({ part: cache.partOf(digest), file: cache.fileOf(digest) });
@@ -108,14 +108,14 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
       throw new ThawError('BlobCorrupt', `${cache.fileOf(digest)} does not match its digest after being written`);
     },
     async close() {
-      clearInterval(saying);
+      clearInterval(advertiseTimer);
       await server.close(closingMilliseconds);
     },
   };
 
   function nowHeld(digest: string): string {
     held.add(digest);
-    say();
+    advertise();
     return cache.fileOf(digest);
   }
 }
@@ -124,7 +124,7 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
  * The address to advertise. With a wildcard listen address, the host is left empty and the coordinator fills in the
  * source address of the calls.
  */
-function servedAt(listen: string, port: number): string {
+function advertisedAddress(listen: string, port: number): string {
   const host = hostOf(listen);
-  return addressOf(isEverywhere(host) ? '' : host, port);
+  return addressOf(isWildcardHost(host) ? '' : host, port);
 }

@@ -22,13 +22,13 @@ export interface GrowingBlob {
   read(offset: number, totalBytes: number): AsyncGenerator<Buffer>;
 }
 
-export interface GrowingPlace {
+export interface GrowingBlobPaths {
   readonly part: string;
   readonly file: string;
 }
 
 /** Creates the temporary file of a download. Throws StorageFailed. */
-export async function growingBlob(paths: GrowingPlace): Promise<GrowingBlob> {
+export async function growingBlob(paths: GrowingBlobPaths): Promise<GrowingBlob> {
   try {
     await mkdir(path.dirname(paths.part), { recursive: true });
     return new GrowingFile(paths, await open(paths.part, 'wx+'));
@@ -38,7 +38,7 @@ export async function growingBlob(paths: GrowingPlace): Promise<GrowingBlob> {
 }
 
 class GrowingFile implements GrowingBlob {
-  readonly #paths: GrowingPlace;
+  readonly #paths: GrowingBlobPaths;
   readonly #handle: FileHandle;
   #bytes = 0;
   #abandoned: string | null = null;
@@ -46,7 +46,7 @@ class GrowingFile implements GrowingBlob {
   #readers = 0;
   #waiting: (() => void)[] = [];
 
-  constructor(paths: GrowingPlace, handle: FileHandle) {
+  constructor(paths: GrowingBlobPaths, handle: FileHandle) {
     this.#paths = paths;
     this.#handle = handle;
   }

@@ -3,9 +3,9 @@ import { readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { onePerHost, type Patience } from './one-per-host.ts';
+import { type LockTiming, onePerHost } from './one-per-host.ts';
 
-const patience: Patience = { pollMilliseconds: 5, staleMilliseconds: 250 };
+const patience: LockTiming = { pollMilliseconds: 5, staleMilliseconds: 250 };
 
 test('one of several callers does the work, and the next takes over if it fails', async (context) => {
   const folder = await temporaryFolder(context);

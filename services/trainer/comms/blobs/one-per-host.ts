@@ -7,16 +7,16 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 
-export interface Patience {
+export interface LockTiming {
   readonly pollMilliseconds: number;
   /** How long the lock file may go untouched before its owner is presumed dead. */
   readonly staleMilliseconds: number;
 }
 
-export const usualPatience: Patience = { pollMilliseconds: 200, staleMilliseconds: 10_000 };
+export const defaultLockTiming: LockTiming = { pollMilliseconds: 200, staleMilliseconds: 10_000 };
 
 /** Owners touch the lock file this many times per `staleMilliseconds`. */
-const movesPerStale = 10;
+const touchesPerStale = 10;
 
 export interface HostWork {
   /** Whether another process has already done the work. */
@@ -31,14 +31,14 @@ export interface HostWork {
 export async function onePerHost(
   file: string,
   { isDone, work }: HostWork,
-  patience: Patience = usualPatience,
+  timing: LockTiming = defaultLockTiming,
 ): Promise<void> {
   // The timeout counts polls instead of elapsed time, because a paused machine stalls the owner too.
-  const pollsMax = patience.staleMilliseconds / patience.pollMilliseconds;
+  const pollsMax = timing.staleMilliseconds / timing.pollMilliseconds;
   let seen = { modified: Number.NaN, polls: 0 };
   while (!(await isDone())) {
     if (await create(file)) {
-      await asOwner(file, patience, async () => {
+      await asOwner(file, timing, async () => {
         if (!(await isDone())) await work();
       });
       return;
@@ -46,19 +46,19 @@ export async function onePerHost(
     const modified = (await stat(file).catch(() => null))?.mtimeMs ?? Number.NaN;
     if (modified !== seen.modified) seen = { modified, polls: 0 };
     else if (++seen.polls > pollsMax) await rm(file, { force: true });
-    await delay(patience.pollMilliseconds);
+    await delay(timing.pollMilliseconds);
   }
 }
 
-async function asOwner(file: string, { staleMilliseconds }: Patience, work: () => Promise<void>): Promise<void> {
-  const moving = setInterval(() => {
+async function asOwner(file: string, { staleMilliseconds }: LockTiming, work: () => Promise<void>): Promise<void> {
+  const touchTimer = setInterval(() => {
     const now = new Date();
     utimes(file, now, now).catch(() => undefined);
-  }, staleMilliseconds / movesPerStale);
+  }, staleMilliseconds / touchesPerStale);
   try {
     await work();
   } finally {
-    clearInterval(moving);
+    clearInterval(touchTimer);
     await rm(file, { force: true });
   }
 }

@@ -8,7 +8,7 @@ import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
 import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import { coordinatorWith } from '../../testing/loopback-servers.ts';
-import { stateStoring } from './state-storing.ts';
+import { stateUploader } from './state-storing.ts';
 
 const state = Buffer.from('state');
 const digest = digestOf(state);
@@ -19,7 +19,7 @@ async function aTrainer(context: TestContext, Pull: BlobsHandlers['Pull']) {
   context.after(() => coordinator.close());
   const reasons: string[] = [];
   const unreachable = (reason: string): void => void reasons.push(reason);
-  return { ...stateStoring({ coordinator, self: {}, patienceSeconds: () => undefined, unreachable }), reasons };
+  return { ...stateUploader({ coordinator, self: {}, patienceSeconds: () => undefined, unreachable }), reasons };
 }
 
 test('a state that is stored under another digest is refused, and not on offer any more', async (context) => {

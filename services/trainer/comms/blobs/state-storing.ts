@@ -11,7 +11,7 @@ import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { StoreReply__Output } from '@thaw/proto/gen/thaw/v1/StoreReply.ts';
 import { offeredBlob } from './offered-blob.ts';
 
-export interface StateStoringOptions {
+export interface StateUploaderOptions {
   readonly coordinator: BlobsClient;
   /** This trainer's address, as others reach it. */
   readonly self: BlobPeer;
@@ -21,7 +21,7 @@ export interface StateStoringOptions {
   readonly unreachable: (reason: string) => void;
 }
 
-export interface StateStoring {
+export interface StateUploader {
   /** Stores bytes at the coordinator. Throws BlobCorrupt, StorageFailed, AccessDenied and CoordinatorLost. */
   store(bytes: Uint8Array): Promise<{ readonly digest: string; readonly bytes: number }>;
   /** The blob offered to the coordinator under this name, or null. */
@@ -37,7 +37,12 @@ const declined: ReadonlySet<status> = new Set([
 /** After a failed pull, how long to push before trying again. */
 const sendingMilliseconds = 600_000;
 
-export function stateStoring({ coordinator, self, patienceSeconds, unreachable }: StateStoringOptions): StateStoring {
+export function stateUploader({
+  coordinator,
+  self,
+  patienceSeconds,
+  unreachable,
+}: StateUploaderOptions): StateUploader {
   const offers = new Map<string, Chunks>();
   let offersMade = 0;
   let sendingUntil = 0;

@@ -8,7 +8,7 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
 import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
-import { productInPieces } from './product-in-pieces.ts';
+import { chunkedMatmul } from './product-in-pieces.ts';
 import {
   type Constant,
   copyToMemory,
@@ -17,7 +17,7 @@ import {
   type TensorValues,
   tensorOver,
 } from './tensor-memory.ts';
-import { withoutTurning } from './transposed-matrices.ts';
+import { withFusedTranspose } from './transposed-matrices.ts';
 
 /** An input of an operation: a tensor, a constant, or a list where the operation takes one. */
 export type OperationInput = tf.TensorInfo | Constant | readonly tf.TensorInfo[];
@@ -41,13 +41,13 @@ interface OpenOperation {
 const openOperationsMax = 512;
 
 /** A graph that is being built. */
-export interface Growing {
+export interface Trace {
   readonly graph: GraphBuilder;
   /** Turns a would-be constant into a graph input, or returns undefined to leave it a constant. */
   readonly inputFor?: ((tensor: tf.TensorInfo) => Node | undefined) | undefined;
 }
 
-interface Building extends Growing {
+interface Building extends Trace {
   /** Constants that the graph has already, by the tensor data that they hold. */
   readonly constants: Map<object, Node>;
 }
@@ -131,9 +131,9 @@ export class TensorflowBackend extends tf.KernelBackend {
   }
 
   /** Traces `build` into the graph. With a null graph, `build` runs eagerly. */
-  whileBuilding<T>(growing: Growing | null, build: () => T): T {
+  whileBuilding<T>(trace: Trace | null, build: () => T): T {
     const before = this.#building;
-    this.#building = growing && { ...growing, constants: new Map() };
+    this.#building = trace && { ...trace, constants: new Map() };
     try {
       return build();
     } finally {
@@ -281,10 +281,10 @@ function addTo(
     if ('dataId' in input) return nodeOf(input);
     return 'shape' in input ? graph.constant(input) : input.map(nodeOf);
   });
-  const unturned = withoutTurning(graph, type, nodes, attributes);
-  if (unturned) return [unturned];
-  const inPieces = type === 'MatMul' && productInPieces(graph, nodes as [Node, Node], attributes);
-  return inPieces ? [inPieces] : graph.operation(type, nodes, attributes, outputs);
+  const fused = withFusedTranspose(graph, type, nodes, attributes);
+  if (fused) return [fused];
+  const chunked = type === 'MatMul' && chunkedMatmul(graph, nodes as [Node, Node], attributes);
+  return chunked ? [chunked] : graph.operation(type, nodes, attributes, outputs);
 }
 
 /** Operations with equal keys differ in nothing but the values of their tensors. */

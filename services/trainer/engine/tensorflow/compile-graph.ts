@@ -6,7 +6,7 @@ import type { EngineOptions } from '../engine.ts';
 import { allRowsAtOnce, type Build, type Compile, type TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
 import { buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
-import { rowsInPieces } from './rows-in-pieces.ts';
+import { chunkedRows } from './rows-in-pieces.ts';
 
 interface Program<Argument> {
   /** Makes the value of each of the graph's inputs from the call's argument. */
@@ -93,7 +93,7 @@ function compile<Argument>(
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
     backend.whileBuilding({ graph, inputFor }, () => {
-      const built = [...build(feed, chunksRows ? rowsInPieces(backend, graph) : allRowsAtOnce)];
+      const built = [...build(feed, chunksRows ? chunkedRows(backend, graph) : allRowsAtOnce)];
       // Each output gets its own node, so that even a fed input can be fetched.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));
       return built;

@@ -1,8 +1,8 @@
 // Builds a TensorFlow graph node by node, with shape inference, and runs it in a reusable session.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import type { Products } from '@thaw/common/job/resolved-job.ts';
-import { isLargeProduct } from './half-products.ts';
+import type { MatmulPrecision } from '@thaw/common/job/resolved-job.ts';
+import { isLargeMatmul } from './half-products.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
 import {
   type Constant,
@@ -62,10 +62,10 @@ export interface GraphSession {
 }
 
 /**
- * `products` is the matmul precision. Every matmul still takes and returns float32, so a layer's results do not depend
+ * `matmulPrecision` is the matmul precision. Every matmul still takes and returns float32, so a layer's results do not depend
  * on the position of the cache boundary.
  */
-export function buildGraph(library: Library, products: Products = 'float32'): GraphBuilder {
+export function buildGraph(library: Library, matmulPrecision: MatmulPrecision = 'float32'): GraphBuilder {
   const graph = library.TF_NewGraph();
   const { status } = library;
   let count = 0;
@@ -115,8 +115,8 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
     operation(type, given, attributes = {}, outputs = 1) {
       const all = given.flat();
       // These operations only move data, so they stay in 16 bits and only the embedding rows in use are cast.
-      const kept = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
-      const half = products === 'bfloat16' && isLargeProduct(type, all) ? 'BF16' : kept;
+      const preserved = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
+      const half = matmulPrecision === 'bfloat16' && isLargeMatmul(type, all) ? 'BF16' : preserved;
       const taken = (node: Node): Node => converted(node, half, all);
       const inputs = given.map((input) => ('oper' in input ? taken(input) : input.map(taken)));
       const description = begin(type);
@@ -125,14 +125,14 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
         else library.TF_AddInputList(description, listOf(input), input.length);
       }
       for (const [name, value] of Object.entries(attributes)) setAttribute(library, description, name, value);
-      return finish(description, outputs, half).map((node) => converted(node, kept));
+      return finish(description, outputs, half).map((node) => converted(node, preserved));
     },
     slice(node, part, after) {
-      const places = [part.begin, part.size].map((numbers) =>
+      const bounds = [part.begin, part.size].map((numbers) =>
         builder.constant({ shape: [numbers.length], values: Int32Array.from(numbers) }),
       );
       const description = begin('Slice');
-      for (const input of [node, ...places]) library.TF_AddInput(description, input);
+      for (const input of [node, ...bounds]) library.TF_AddInput(description, input);
       library.TF_AddControlInput(description, after.oper);
       return finish(description, 1, node.half)[0] as Node;
     },

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { createEngine } from '../create-engine.ts';
 import { buildGraph } from './graph.ts';
-import { isLargeProduct, withHalfProducts } from './half-products.ts';
+import { isLargeMatmul, withBfloat16Matmul } from './half-products.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
 
 const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
@@ -33,7 +33,7 @@ test('large matrices are multiplied in bfloat16 and give float32, and thin ones 
 
 test('a bfloat16 engine has its own engine class, and needs hardware support', () => {
   const engine = { engine: 'tensorflow', version: '2', device: 'CPU', threads: 1, gpu: '' } as const;
-  const on = (cpuFeatures: string, gpu = '') => withHalfProducts({ ...engine, cpuFeatures, gpu }).version;
+  const on = (cpuFeatures: string, gpu = '') => withBfloat16Matmul({ ...engine, cpuFeatures, gpu }).version;
   for (const version of [
     on('avx2 avx512_bf16'),
     on('amx_bf16'),
@@ -54,8 +54,8 @@ test('only convolutions, their gradients and large matmuls use bfloat16', () => 
   const products = ['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter', 'MatMul'];
   const types = [...products, 'DepthwiseConv2dNative', 'BatchMatMulV2', 'Add'];
   assert.deepEqual(
-    types.filter((type) => isLargeProduct(type, large)),
+    types.filter((type) => isLargeMatmul(type, large)),
     products,
   );
-  assert.equal(isLargeProduct('MatMul', [{ shape: [16, 16] }, { shape: [16, 15] }]), false);
+  assert.equal(isLargeMatmul('MatMul', [{ shape: [16, 16] }, { shape: [16, 15] }]), false);
 });

@@ -10,7 +10,7 @@ const convolutions = new Set(['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFi
 const sideMin = 16;
 
 /** Whether an operation with these inputs runs in bfloat16. Batched matmuls, as in attention, do not. */
-export function isLargeProduct(type: string, inputs: readonly { readonly shape: readonly number[] }[]): boolean {
+export function isLargeMatmul(type: string, inputs: readonly { readonly shape: readonly number[] }[]): boolean {
   return convolutions.has(type) || (type === 'MatMul' && inputs.every(({ shape }) => Math.min(...shape) >= sideMin));
 }
 
@@ -21,7 +21,7 @@ const capabilityMin = 8;
  * Returns the engine class for bfloat16 matmuls. Its version string is part of cache keys, so its features, stages and
  * determinism checks are never confused with those of float32. Throws EngineUnavailable.
  */
-export function withHalfProducts(engineClass: EngineClass): EngineClass {
+export function withBfloat16Matmul(engineClass: EngineClass): EngineClass {
   const { version, cpuFeatures, gpu } = engineClass;
   const capability = Number(/compute capability (\d+)/.exec(gpu)?.[1]);
   if (gpu === '' ? /\b(avx512|amx)_bf16\b/.test(cpuFeatures) : capability >= capabilityMin)

@@ -8,7 +8,7 @@ import type { EngineOptions } from '../engine.ts';
  * Variables of TensorFlow, XLA, oneDNN (formerly DNNL) and NVIDIA's libraries, which may select other algorithms and so
  * change results.
  */
-const deciding = /^(TF_|XLA_|ONEDNN_|DNNL_|CUBLAS_|CUDNN_|NVIDIA_TF32_OVERRIDE$)/;
+const affectsNumerics = /^(TF_|XLA_|ONEDNN_|DNNL_|CUBLAS_|CUDNN_|NVIDIA_TF32_OVERRIDE$)/;
 /** Variables that only affect logging and GPU memory allocation. */
 const harmless = /^(TF_CPP_|TF_GPU_ALLOCATOR$|ONEDNN_VERBOSE|CUBLAS_LOG|CUDNN_LOG)/;
 
@@ -17,7 +17,7 @@ const harmless = /^(TF_CPP_|TF_GPU_ALLOCATOR$|ONEDNN_VERBOSE|CUBLAS_LOG|CUDNN_LO
  * any log level; the trainer's parent process filters out that line.
  */
 export function setEnvironment(env: NodeJS.ProcessEnv, { threads, gpus, products }: Omit<EngineOptions, 'kind'>): void {
-  for (const name of Object.keys(env)) if (deciding.test(name) && !harmless.test(name)) delete env[name];
+  for (const name of Object.keys(env)) if (affectsNumerics.test(name) && !harmless.test(name)) delete env[name];
   Object.assign(env, {
     TF_NUM_INTRAOP_THREADS: String(threads),
     TF_NUM_INTEROP_THREADS: '1',

@@ -144,7 +144,7 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
  * RTLD_LAZY and RTLD_NODELETE from Linux's <dlfcn.h>. Eager symbol binding would take a third of the library's load
  * time.
  */
-const lazyAndForGood = 0x1001;
+const lazyNoDelete = 0x1001;
 
 /**
  * Loads a shared library for the lifetime of the process; koffi alone would unload it while TensorFlow's threads still
@@ -152,7 +152,7 @@ const lazyAndForGood = 0x1001;
  */
 export function loadPermanently(file: string): ReturnType<typeof import('koffi').load> {
   const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
-  koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, lazyAndForGood);
+  koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, lazyNoDelete);
   return koffi.load(file);
 }
 
@@ -166,7 +166,7 @@ const [block, restore] = [0, 2];
  * the heap and crashes the process later (seen with AVX2). Blocked signals go to another thread or stay pending until
  * the call returns.
  */
-function signalsKeptBack(koffi: typeof import('koffi')): (call: () => void) => void {
+function signalBlocker(koffi: typeof import('koffi')): (call: () => void) => void {
   const system = koffi.load(null);
   const setMask = system.func('pthread_sigmask', 'int', ['int', 'void *', 'void *']);
   const [all, before] = [Buffer.alloc(signalSetBytes, 0xff), Buffer.alloc(signalSetBytes)];
@@ -197,7 +197,7 @@ export function loadLibrary(file: string): Library {
     library.func(name, typeOf(result), parameters.map(typeOf)),
   ]);
   const functions = Object.fromEntries(declared) as Functions;
-  const withoutSignals = signalsKeptBack(koffi);
+  const withoutSignals = signalBlocker(koffi);
   const trim = koffi.load(null).func('malloc_trim', 'int', ['size_t']);
   return {
     ...functions,

@@ -6,7 +6,7 @@ import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { withoutEngine } from '../../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
@@ -14,7 +14,7 @@ import { cpuFeatures } from './cpu-features.ts';
 import { isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
 import { describeGpu } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
-import { withHalfProducts } from './half-products.ts';
+import { withBfloat16Matmul } from './half-products.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
 import { allowsTf32, setEnvironment } from './library-environment.ts';
@@ -24,10 +24,13 @@ const backendName = 'tensorflow';
 
 /** Registers the backend. Throws SetupMissing, or EngineUnavailable if the machine does not meet the job's needs. */
 export async function loadTensorflow({ threads, gpus, products }: EngineOptions): Promise<EngineClass> {
-  invariant(ahead === undefined || (ahead === threads && gpus === 0), `TensorFlow was loaded for ${ahead} threads`);
+  invariant(
+    preloadedThreads === undefined || (preloadedThreads === threads && gpus === 0),
+    `TensorFlow was loaded for ${preloadedThreads} threads`,
+  );
   setEnvironment(process.env, { threads, gpus, products });
   const library = openLibrary(gpus);
-  if (gpus === 0) letThreadsSleep(library);
+  if (gpus === 0) disableSpinning(library);
   const isOnGpu = gpus > 0 && hasGpu(library);
   if (gpus > 0 && !isOnGpu) throw await noGpu(gpus);
   // tfjs-core registers no gradients by itself; importing tfjs-layers does.
@@ -44,21 +47,21 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     threads,
     gpu: isOnGpu ? await describeGpu(loadWithKoffi, { allowsTf32: allowsTf32(products) }) : '',
   };
-  return products === 'bfloat16' ? withHalfProducts(engineClass) : engineClass;
+  return products === 'bfloat16' ? withBfloat16Matmul(engineClass) : engineClass;
 }
 
 /** The number of threads that the library was loaded for before the job was known. */
-let ahead: number | undefined;
+let preloadedThreads: number | undefined;
 
 /** Preloads the library for the CPU during idle time. Errors are ignored here; loadTensorflow() reports them. */
-export async function loadTensorflowAhead(threads: number): Promise<void> {
+export async function preloadTensorflow(threads: number): Promise<void> {
   setEnvironment(process.env, { threads, gpus: 0 });
   try {
     openLibrary(0);
   } catch {
     return; // it may still be installing, or the job may use another engine
   }
-  ahead = threads;
+  preloadedThreads = threads;
   await import('@tensorflow/tfjs-layers');
 }
 
@@ -69,7 +72,7 @@ const withoutSpinning = Uint8Array.of(0x82, 0x01, 0x02, 0x48, 0x01);
  * Disables spin-waiting in idle threads, which takes CPU time from other processes: a fifth of the total for
  * MobileNetV2 on two threads.
  */
-function letThreadsSleep(library: Library): void {
+function disableSpinning(library: Library): void {
   // TF_SetConfig does not reset the status on success, and the shared status may hold an earlier error.
   const status = library.TF_NewStatus();
   library.TF_SetConfig(library.sessionOptions, withoutSpinning, withoutSpinning.length, status);
@@ -81,7 +84,7 @@ let opened: Library | undefined;
 function openLibrary(gpus: number): Library {
   try {
     const file = tensorflowLibrary();
-    if (file === null) throw new Error(withoutEngine(process.env) ?? 'the library is not installed');
+    if (file === null) throw new Error(engineUnavailableReason(process.env) ?? 'the library is not installed');
     if (gpus > 0) loadCudaLibraries(file);
     opened ??= loadLibrary(file);
     return opened;

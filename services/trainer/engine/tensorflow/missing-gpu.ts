@@ -18,7 +18,7 @@ call('TF_NewSession', call('TF_NewGraph'), call('TF_NewSessionOptions'), call('T
 const loadMilliseconds = 60_000;
 /** The prefix of a log line: `W0000 00:00:1797902941.191889   10355 gpu_device.cc:2430] `, or with date and time. */
 const prefix = /^.{0,200}?\w+\.cc:\d+\] /;
-const telling = /not load dynamic library|Cannot dlopen|cuda drivers|cuInit|Ignoring visible gpu/i;
+const reasonPattern = /not load dynamic library|Cannot dlopen|cuda drivers|cuInit|Ignoring visible gpu/i;
 const reasonsMax = 3;
 
 /** Returns TensorFlow's reasons, or null if it logs none, as in a CPU build. `koffi` is the path of the FFI package. */
@@ -34,7 +34,7 @@ export async function whyNoGpu(
   const load = promisify(execFile)(process.execPath, args, { env, timeout: loadMilliseconds });
   // The process may end with an error, and has written its reasons by then.
   const { stderr = '' } = await load.catch((failed: { readonly stderr?: string }) => failed);
-  const said = stderr.split('\n').filter((line) => telling.test(line));
-  const sentences = said.map((line) => line.replace(prefix, '').split('. ')[0]?.replace(/\.$/, ''));
+  const reasonLines = stderr.split('\n').filter((line) => reasonPattern.test(line));
+  const sentences = reasonLines.map((line) => line.replace(prefix, '').split('. ')[0]?.replace(/\.$/, ''));
   return [...new Set(sentences)].slice(0, reasonsMax).join('; ') || null;
 }

@@ -4,7 +4,7 @@ import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { createEngine } from '../create-engine.ts';
 import { buildGraph, type Node } from './graph.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
-import { productInPieces } from './product-in-pieces.ts';
+import { chunkedMatmul } from './product-in-pieces.ts';
 import { tensorOver } from './tensor-memory.ts';
 
 const skip = await skipWithoutTensorflow();
@@ -24,8 +24,8 @@ for (const isTransposed of [false, true]) {
       graph.placeholder('float32', shape, { half: 'BF16' }),
     ];
     const attributes = { transpose_a: false, transpose_b: isTransposed };
-    assert.equal(productInPieces(graph, [left, right], attributes), null, 'a small matrix is converted whole');
-    const inPieces = productInPieces(graph, [left, right], attributes, sizes) as Node;
+    assert.equal(chunkedMatmul(graph, [left, right], attributes), null, 'a small matrix is converted whole');
+    const inPieces = chunkedMatmul(graph, [left, right], attributes, sizes) as Node;
     assert.deepEqual(inPieces.shape, [rows, columns]);
     const session = graph.open([right], [inPieces, ...graph.operation('MatMul', [left, right], attributes)]);
     // These are the bits of numbers between 1 and 2.
@@ -54,7 +54,7 @@ test('chunk widths are multiples of 64, and only large 16-bit matrices are chunk
   ];
   const widthsOf = (inputs: [Node, Node], changes: Partial<typeof sizes>) => {
     slices.resetCalls();
-    productInPieces(graph, inputs, {}, { ...sizes, ...changes });
+    chunkedMatmul(graph, inputs, {}, { ...sizes, ...changes });
     return slices.calls.map(({ result }) => result?.shape[1]);
   };
   assert.deepEqual(widthsOf([left, right], { pieceFloats: 65 * depth }), [128, 72]);

@@ -3,7 +3,7 @@
 
 import type { Attributes, GraphBuilder, Node } from './graph.ts';
 
-const usualSizes = {
+const defaultSizes = {
   /** Maximum elements of a matrix that is converted at once: 268 MB in float32. */
   wholeFloatsMax: 2 ** 26,
   /** Approximate elements per chunk. Smaller chunks save little more memory and are slower. */
@@ -13,34 +13,34 @@ const usualSizes = {
 const columnsStep = 64;
 
 /** Adds the chunked matmul to the graph. Returns null, and adds nothing, if the right matrix needs no chunking. */
-export function productInPieces(
+export function chunkedMatmul(
   graph: GraphBuilder,
   [left, right]: readonly [Node, Node],
   attributes: Attributes = {},
-  sizes = usualSizes,
+  sizes = defaultSizes,
 ): Node | null {
   const axis = attributes.transpose_b === true ? 0 : 1;
   const [columns = 0, depth = 0] = [right.shape[axis], right.shape[1 - axis]];
-  const widths = right.half && !left.half ? columnPieces({ columns, depth }, sizes) : [];
+  const widths = right.half && !left.half ? columnChunks({ columns, depth }, sizes) : [];
   if (widths.length === 0) return null;
-  const products: Node[] = [];
+  const results: Node[] = [];
   let first = 0;
   for (const width of widths) {
     const part = { begin: [0, 0].with(axis, first), size: right.shape.with(axis, width) };
-    const piece = graph.slice(right, part, products.at(-1) ?? left);
-    products.push(...graph.operation('MatMul', [left, piece], attributes));
+    const chunk = graph.slice(right, part, results.at(-1) ?? left);
+    results.push(...graph.operation('MatMul', [left, chunk], attributes));
     first += width;
   }
-  if (products.length === 1) return products[0] as Node;
-  return graph.operation('ConcatV2', [products, graph.constant({ shape: [], values: Int32Array.of(1) })])[0] as Node;
+  if (results.length === 1) return results[0] as Node;
+  return graph.operation('ConcatV2', [results, graph.constant({ shape: [], values: Int32Array.of(1) })])[0] as Node;
 }
 
 /** Returns the width of each chunk of a 16-bit matrix; empty if it is converted at once. */
-export function columnPieces(
+export function columnChunks(
   { columns, depth }: { readonly columns: number; readonly depth: number },
-  { wholeFloatsMax, pieceFloats } = usualSizes,
+  { wholeFloatsMax, pieceFloats } = defaultSizes,
 ): number[] {
   if (columns * depth <= wholeFloatsMax) return [];
   const width = columnsStep * Math.ceil(pieceFloats / depth / columnsStep);
-  return Array.from({ length: Math.ceil(columns / width) }, (_, piece) => Math.min(width, columns - piece * width));
+  return Array.from({ length: Math.ceil(columns / width) }, (_, chunk) => Math.min(width, columns - chunk * width));
 }

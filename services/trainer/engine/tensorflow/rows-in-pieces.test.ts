@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { multiplyPlaces } from '@thaw/common/layers/place-products.ts';
-import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { sequenceMatmul } from '@thaw/common/layers/place-products.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
 import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
 import { llama } from '@thaw/models/transformers/families/llama.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
-import { drawnWeights } from '../../testing/small-network.ts';
+import { randomWeights } from '../../testing/small-network.ts';
 import { createEngine } from '../create-engine.ts';
 import { createStageProgram } from '../stage-program.ts';
 import { compileGraphs } from './compile-graph.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
-import { pieceRows } from './rows-in-pieces.ts';
+import { rowsPerChunk } from './rows-in-pieces.ts';
 
 const skip = (await skipWithoutTensorflow()) || (process.arch !== 'x64' && 'only x64 computes in pieces');
 const columns = 2 ** 14;
@@ -33,7 +33,7 @@ test('chunks have as few rows as possible without making the matmul narrow', () 
     ['Qwen 3, whose last piece has 320 columns', 4096, 151_936, 2560, 4096],
   ] as const;
   for (const [what, rows, columns, depth, expected] of cases)
-    assert.equal(pieceRows({ rows, columns, depth }), expected, what);
+    assert.equal(rowsPerChunk({ rows, columns, depth }), expected, what);
 });
 
 test('chunks are bitwise identical to the whole matmul, at a depth where 512 rows would not be', { skip }, async () => {
@@ -48,7 +48,7 @@ test('chunks are bitwise identical to the whole matmul, at a depth where 512 row
     const [all, matrix] = [feed(() => vectors), feed(() => table) as tf.Tensor2D];
     const compute = ([x]: readonly tf.Tensor[]): tf.Tensor => {
       heights.push(x?.shape[0]);
-      return tf.sum(multiplyPlaces(tf, x as tf.Tensor, matrix, true), 1, true);
+      return tf.sum(sequenceMatmul(tf, x as tf.Tensor, matrix, true), 1, true);
     };
     return [rowByRow([all], columns, compute), compute([all])];
   });
@@ -79,9 +79,9 @@ for (const [task, height, whole] of [
   }, async (context) => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
     const backend = tensorflowBackend();
-    const graph = withTargets(textGraph(facts, { places, isPooled: false }), task);
+    const graph = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), task);
     const weights = new Map(
-      [...drawnWeights(graph)].map(([name, { data, shape }]) => [name, tf.tensor(data, [...shape])]),
+      [...randomWeights(graph)].map(([name, { data, shape }]) => [name, tf.tensor(data, [...shape])]),
     );
     context.after(() => tf.dispose([...weights.values()]));
     const tokens = Int32Array.from({ length: blockSize * places }, (_, i) => (i * i) % columns);
@@ -89,7 +89,7 @@ for (const [task, height, whole] of [
     const evaluatedWith = (gpus: number) => {
       const program = createStageProgram({
         ...{ graph, trainable: ['backbone/norm/scale'], seed: 1, blockSize, microBatch: 1, askedMax, task },
-        ...{ loss: { kind: 'nextToken' }, toInput: texts.toInput({ tokens: places }) },
+        ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: places }) },
         value: (name) => weights.get(name) as tf.Tensor,
         compile: compileGraphs(backend, { gpus }),
       });

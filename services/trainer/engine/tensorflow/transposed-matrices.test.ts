@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { createEngine } from '../create-engine.ts';
-import { operationByOperation } from '../tensor-function.ts';
+import { runEagerly } from '../tensor-function.ts';
 import { compileGraphs } from './compile-graph.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
 
@@ -18,7 +18,7 @@ test('a matrix stored transposed behaves like the original, in graph and eager m
     .engine()
     .makeTensorFromTensorInfo(backend.borrow(tensor, { type: 'F32', bytes, isTransposed: true }));
   context.after(() => lying.dispose());
-  for (const compile of [compileGraphs(backend), operationByOperation]) {
+  for (const compile of [compileGraphs(backend), runEagerly]) {
     const program = compile<null>((feed) => {
       const matrix = feed(() => lying);
       return [

@@ -4,7 +4,7 @@
 import type { Attributes, GraphBuilder, Node, NodeInput } from './graph.ts';
 
 /** Adds an operation that can skip the explicit transpose. Returns null, and adds nothing, for other operations. */
-export function withoutTurning(
+export function withFusedTranspose(
   graph: GraphBuilder,
   type: string,
   inputs: readonly NodeInput[],
@@ -12,8 +12,8 @@ export function withoutTurning(
 ): Node | null {
   const [first, second] = inputs as readonly (Node | undefined)[];
   if (type === 'MatMul' && first && second?.transpose) {
-    const turned = { ...attributes, transpose_b: attributes.transpose_b !== true };
-    return graph.operation(type, [first, second.transpose], turned)[0] as Node;
+    const flipped = { ...attributes, transpose_b: attributes.transpose_b !== true };
+    return graph.operation(type, [first, second.transpose], flipped)[0] as Node;
   }
   if (type !== 'Reshape' || !first?.transpose) return null;
   // tfjs reshapes every matmul operand to a batch of one.
@@ -26,6 +26,6 @@ export function withoutTurning(
  * Whether `transpose_b` and an explicit transpose give bitwise identical results on a CPU with these features. oneDNN
  * sums in the same order for both with AVX-512, but not with AVX2. For other CPUs it is unknown.
  */
-export function keepsBitsTransposed(cpuFeatures: readonly string[]): boolean {
+export function isFusedTransposeExact(cpuFeatures: readonly string[]): boolean {
   return cpuFeatures.includes('avx512f');
 }

@@ -6,8 +6,8 @@ import { composeKernel } from './compose-kernel.ts';
 import {
   convolutionWindow,
   filterCells,
+  gatherAtCell,
   paddedInput,
-  seenFrom,
   spreadGradient,
   type WindowAttributes,
 } from './window.ts';
@@ -30,8 +30,8 @@ function filterGradient(x: tf.Tensor, dy: tf.Tensor, attributes: FilterAttribute
   const window = convolutionWindow({ input: x.shape, filter: filterShape, isDepthwise: false }, attributes);
   const padded = paddedInput(x, window);
   const gradient = tf.reshape(dy, [-1, window.outChannels]) as tf.Tensor2D;
-  const products = filterCells(window).map((place) => {
-    const seen = tf.reshape(seenFrom(place, padded, window), [-1, window.inChannels]) as tf.Tensor2D;
+  const products = filterCells(window).map((cell) => {
+    const seen = tf.reshape(gatherAtCell(cell, padded, window), [-1, window.inChannels]) as tf.Tensor2D;
     return tf.matMul(seen, gradient, true, false);
   });
   return tf.reshape(tf.concat(products, 0), filterShape);

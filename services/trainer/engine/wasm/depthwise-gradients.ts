@@ -5,8 +5,8 @@ import { composeKernel } from './compose-kernel.ts';
 import {
   convolutionWindow,
   filterCells,
+  gatherAtCell,
   paddedInput,
-  seenFrom,
   spreadGradient,
   type WindowAttributes,
 } from './window.ts';
@@ -33,8 +33,8 @@ function filterGradient(x: tf.Tensor, dy: tf.Tensor, attributes: FilterAttribute
   const window = convolutionWindow({ input: x.shape, filter: filterShape, isDepthwise: true }, attributes);
   const padded = paddedInput(x, window);
   const gradient = tf.reshape(dy, [-1, channels, multiplier]);
-  const sums = filterCells(window).map((place) => {
-    const seen = tf.reshape(seenFrom(place, padded, window), [-1, channels, 1]);
+  const sums = filterCells(window).map((cell) => {
+    const seen = tf.reshape(gatherAtCell(cell, padded, window), [-1, channels, 1]);
     return tf.sum(tf.mul(seen, gradient), 0);
   });
   return tf.reshape(tf.concat(sums, 0), filterShape);

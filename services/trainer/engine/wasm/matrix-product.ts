@@ -6,16 +6,16 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { composeKernel, wasmBackend } from './compose-kernel.ts';
 
-interface ProductAttributes {
+interface MatmulAttributes {
   readonly transposeA: boolean;
   readonly transposeB: boolean;
 }
 
-export function replaceMatrixProduct(): void {
+export function replaceMatmul(): void {
   const plain = tf.getKernel('BatchMatMul', wasmBackend);
   invariant(plain !== undefined, 'the wasm backend has a BatchMatMul kernel');
-  composeKernel<ProductAttributes>('BatchMatMul', ({ a, b }, { transposeA, transposeB }) => {
-    const inputs = { a: upright(a as tf.Tensor, transposeA), b: upright(b as tf.Tensor, transposeB) };
+  composeKernel<MatmulAttributes>('BatchMatMul', ({ a, b }, { transposeA, transposeB }) => {
+    const inputs = { a: transposeIf(a as tf.Tensor, transposeA), b: transposeIf(b as tf.Tensor, transposeB) };
     const attrs = { transposeA: false, transposeB: false };
     const product = plain.kernelFunc({ inputs, attrs, backend: tf.backend() });
     return tf.engine().makeTensorFromTensorInfo(product as tf.TensorInfo);
@@ -23,7 +23,7 @@ export function replaceMatrixProduct(): void {
 }
 
 /** Swaps the last two axes if `isTransposed` is set. */
-function upright(matrix: tf.Tensor, isTransposed: boolean): tf.Tensor {
+function transposeIf(matrix: tf.Tensor, isTransposed: boolean): tf.Tensor {
   if (!isTransposed) return matrix;
   const axes = [...matrix.shape.keys()];
   const [rows, columns] = axes.splice(-2) as [number, number];

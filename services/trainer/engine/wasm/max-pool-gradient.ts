@@ -5,10 +5,10 @@ import * as tf from '@tensorflow/tfjs-core';
 import { composeKernel } from './compose-kernel.ts';
 import {
   filterCells,
+  gatherAtCell,
   paddedInput,
   poolingWindow,
-  seenFrom,
-  spreadOver,
+  scatterAtCell,
   unpadded,
   type WindowAttributes,
 } from './window.ts';
@@ -32,11 +32,11 @@ interface Pooled {
 function maxPoolGradient(dy: tf.Tensor, { input, output, window }: Pooled): tf.Tensor {
   const padded = paddedInput(input, window, Number.NEGATIVE_INFINITY);
   let open: tf.Tensor = tf.onesLike(output);
-  const parts = filterCells(window).map((place) => {
-    const isLargest = tf.cast(tf.equal(seenFrom(place, padded, window), output), 'float32');
+  const parts = filterCells(window).map((cell) => {
+    const isLargest = tf.cast(tf.equal(gatherAtCell(cell, padded, window), output), 'float32');
     const chosen = tf.mul(isLargest, open);
     open = tf.sub(open, chosen);
-    return spreadOver(tf.mul(dy, chosen), place, window);
+    return scatterAtCell(tf.mul(dy, chosen), cell, window);
   });
   return unpadded(tf.addN(parts), window);
 }

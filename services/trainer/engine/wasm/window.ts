@@ -40,13 +40,13 @@ export function poolingWindow(
 }
 
 /** A cell within the window, counted from 0. */
-export interface Place {
+export interface FilterCell {
   readonly row: number;
   readonly column: number;
 }
 
 /** All cells of the window in row-major order. */
-export function filterCells({ filterHeight, filterWidth }: Window): Place[] {
+export function filterCells({ filterHeight, filterWidth }: Window): FilterCell[] {
   const columns = [...new Array(filterWidth).keys()];
   return [...new Array(filterHeight).keys()].flatMap((row) => columns.map((column) => ({ row, column })));
 }
@@ -58,21 +58,21 @@ export function paddedInput(x: tf.Tensor, { padInfo }: Window, value = 0): tf.Te
 }
 
 /** Gathers the inputs under one filter cell, for all outputs: [batch, outHeight, outWidth, channels]. */
-export function seenFrom({ row, column }: Place, padded: tf.Tensor, window: Window): tf.Tensor {
+export function gatherAtCell({ row, column }: FilterCell, padded: tf.Tensor, window: Window): tf.Tensor {
   const { batchSize, inChannels, outHeight, outWidth, strideHeight, strideWidth } = window;
   const last = [row + (outHeight - 1) * strideHeight + 1, column + (outWidth - 1) * strideWidth + 1] as const;
   const end = [batchSize, ...last, inChannels];
   return tf.stridedSlice(padded, [0, row, column, 0], end, [1, strideHeight, strideWidth, 1]);
 }
 
-/** The inverse of `seenFrom`: scatters output values to their positions in the padded input, with zeros elsewhere. */
-export function spreadOver(values: tf.Tensor, { row, column }: Place, window: Window): tf.Tensor {
+/** The inverse of `gatherAtCell`: scatters output values to their positions in the padded input, with zeros elsewhere. */
+export function scatterAtCell(values: tf.Tensor, { row, column }: FilterCell, window: Window): tf.Tensor {
   const { inHeight, inWidth, padInfo } = window;
   const strided = zerosBetween(values, window);
   const [, height, width] = strided.shape as Shape4D;
   const below = inHeight + padInfo.top + padInfo.bottom - row - height;
-  const behind = inWidth + padInfo.left + padInfo.right - column - width;
-  return tf.pad(strided, around([row, below], [column, behind]));
+  const right = inWidth + padInfo.left + padInfo.right - column - width;
+  return tf.pad(strided, around([row, below], [column, right]));
 }
 
 /** Cuts the input out of the padded one. */

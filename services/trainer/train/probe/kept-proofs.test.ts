@@ -4,9 +4,9 @@ import { syncBuiltinESMExports } from 'node:module';
 import os, { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { findingsFolder, type KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import { type DigestCache, digestCacheFolder } from '@thaw/common/data/kept-findings.ts';
 import type { EngineClass } from '../../engine/engine.ts';
-import { keptProofs } from './kept-proofs.ts';
+import { probeCache } from './kept-proofs.ts';
 
 const engine: EngineClass = {
   engine: 'tensorflow',
@@ -22,12 +22,12 @@ test('a probe result is reused only for the same inputs, engine and reader, and 
   const cache = await mkdtemp(path.join(tmpdir(), 'thaw-proofs-'));
   t.after(() => rm(cache, { recursive: true }));
   const open = (changes: Partial<EngineClass> = {}, reader = 'decoder 1') =>
-    keptProofs(cache, { ...engine, ...changes }, reader) as KeptFindings;
+    probeCache(cache, { ...engine, ...changes }, reader) as DigestCache;
   const first = open();
   const key = first.keyOf({ graph: 1, weights: ['x'] });
   assert.equal(first.find(key), undefined);
   first.keep(key, one);
-  const file = path.join(cache, findingsFolder, 'probe-1');
+  const file = path.join(cache, digestCacheFolder, 'probe-1');
   await appendFile(file, `${first.keyOf({ graph: 2 })} ${other.slice(1)}`);
   const again = open();
   assert.equal(again.find(again.keyOf({ weights: ['x'], graph: 1 })), one);
@@ -35,11 +35,11 @@ test('a probe result is reused only for the same inputs, engine and reader, and 
   assert.equal(again.find(again.keyOf({ graph: 2 })), undefined, 'its line was cut off');
   for (const newer of [open({ version: '3' }), open({}, 'decoder 2')])
     assert.equal(newer.find(newer.keyOf({ weights: ['x'], graph: 1 })), undefined);
-  assert.equal(keptProofs(cache, { ...engine, gpu: 'NVIDIA H200' }, 'decoder 1'), null);
+  assert.equal(probeCache(cache, { ...engine, gpu: 'NVIDIA H200' }, 'decoder 1'), null);
 });
 
 test('machines that share a cache folder do not share probe results', (context) => {
-  const keyOf = () => keptProofs('/never/opened', engine, 'decoder 1')?.keyOf({ graph: 1 });
+  const keyOf = () => probeCache('/never/opened', engine, 'decoder 1')?.keyOf({ graph: 1 });
   const here = keyOf();
   const hostname = context.mock.method(os, 'hostname', () => 'another machine');
   context.after(() => {

@@ -3,14 +3,14 @@
 // code, and the CPU.
 
 import { hostname } from 'node:os';
-import { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import type { EngineClass } from '../../engine/engine.ts';
 
 /**
  * `reader` is the sample reader's key. Returns null on a GPU, which is checked every time, because it can develop
  * faults or get a new driver while keeping its name.
  */
-export function keptProofs(cacheDirectory: string, engineClass: EngineClass, reader: string): KeptFindings | null {
+export function probeCache(cacheDirectory: string, engineClass: EngineClass, reader: string): DigestCache | null {
   if (engineClass.gpu !== '') return null;
-  return new KeptFindings({ cacheDirectory, name: 'probe-1', scope: { engineClass, reader, host: hostname() } });
+  return new DigestCache({ cacheDirectory, name: 'probe-1', scope: { engineClass, reader, host: hostname() } });
 }

@@ -4,9 +4,9 @@
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
-import { isOnTheWay, prefixComputes, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
+import { isPrefixOf, prefixComputes, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
-import { sameBytes, unstable } from './same-bits.ts';
+import { nondeterminismError, sameBytes } from './same-bits.ts';
 
 /** One block through the frozen layers, up to one boundary or several: [blockSize, boundaryFloats] of each. */
 type Prefix = (input: Uint8Array) => readonly Float32Array[];
@@ -28,7 +28,7 @@ export function prefixFeatures(options: PrefixFeaturesOptions) {
   const { model, partitions, input, hasFixedPositions, tick } = options;
   const blockSize = blockSizeOf(model.graph);
   const stable = (prefix: Prefix) =>
-    stableFeatures(prefix, { input, blockSize }, hasFixedPositions ? otherNeighbours : rearranged);
+    stableFeatures(prefix, { input, blockSize }, hasFixedPositions ? otherNeighbors : rearranged);
   const known = new Map<string, Float32Array>();
   const keyOf = ({ boundary }: Partition): string => boundary.join();
   const ticked = (prefix: Prefix): Prefix => {
@@ -66,7 +66,7 @@ function sharedPasses(model: EngineModel, partitions: readonly Partition[]): Par
   for (const one of deepestFirst) {
     if (groups.flat().some((other) => sameBoundary(one, other))) continue;
     const leadsToIt = (targets: readonly Partition[]): boolean =>
-      isOnTheWay(one, targets[0] as Partition) && model.canPass({ from: null, targets: [...targets, one] });
+      isPrefixOf(one, targets[0] as Partition) && model.canPass({ from: null, targets: [...targets, one] });
     const group = groups.find(leadsToIt);
     if (group) group.push(one);
     else groups.push([one]);
@@ -81,7 +81,7 @@ interface Arrangement {
   readonly part: number;
   /** Only every n-th of those rows is used; 1 by default. */
   readonly stride?: number;
-  readonly placeInBlock: (row: number, blockSize: number) => number;
+  readonly positionInBlock: (row: number, blockSize: number) => number;
 }
 
 interface Block {
@@ -93,21 +93,21 @@ interface Block {
 const rearranged: Arrangement = {
   dependsOn: 'its position in the batch and the other samples',
   part: 1 / 2,
-  placeInBlock: (row, blockSize) => blockSize - 2 - 2 * row,
+  positionInBlock: (row, blockSize) => blockSize - 2 - 2 * row,
 };
 
 /** Every other sample of the first half keeps its position, so both near and distant neighbors change. */
-const otherNeighbours: Arrangement = {
+const otherNeighbors: Arrangement = {
   dependsOn: 'the other samples in the batch',
   part: 1 / 2,
   stride: 2,
-  placeInBlock: (row) => row,
+  positionInBlock: (row) => row,
 };
 
 /** Each change in isolation, to identify the cause of a mismatch. */
 const changes: readonly Arrangement[] = [
-  { dependsOn: 'its position in the batch', part: 1, placeInBlock: (row, blockSize) => blockSize - 1 - row },
-  otherNeighbours,
+  { dependsOn: 'its position in the batch', part: 1, positionInBlock: (row, blockSize) => blockSize - 1 - row },
+  otherNeighbors,
 ];
 
 /**
@@ -122,26 +122,26 @@ function stableFeatures(prefix: Prefix, block: Block, other: Arrangement): reado
   const defect = (other === rearranged && changes.find((change) => !isStableIn(change))) || other;
   const again = [prefix(input), prefix(input)];
   const repeats = again.every((found) => features.every((first, i) => sameBytes(first, found[i] as Float32Array)));
-  if (!repeats) throw unstable('the output of the frozen prefix differs between two runs');
-  throw unstable(`a sample's features depend on ${defect.dependsOn}`);
+  if (!repeats) throw nondeterminismError('the output of the frozen prefix differs between two runs');
+  throw nondeterminismError(`a sample's features depend on ${defect.dependsOn}`);
 }
 
 function isStable(
   prefix: Prefix,
   { input, blockSize, features }: Block & { readonly features: readonly Float32Array[] },
-  { part, stride = 1, placeInBlock }: Arrangement,
+  { part, stride = 1, positionInBlock }: Arrangement,
 ): boolean {
   const rows = Array.from({ length: Math.ceil((part * blockSize) / stride) }, (_, i) => i * stride);
   const rowBytes = input.length / blockSize;
   const arranged = new Uint8Array(input.length);
   for (const row of rows) {
-    arranged.set(input.subarray(row * rowBytes, (row + 1) * rowBytes), placeInBlock(row, blockSize) * rowBytes);
+    arranged.set(input.subarray(row * rowBytes, (row + 1) * rowBytes), positionInBlock(row, blockSize) * rowBytes);
   }
   const found = prefix(arranged);
   return features.every((ofBoundary, i) => {
     const others = found[i] as Float32Array;
     const floats = ofBoundary.length / blockSize;
     const rowOf = (all: Float32Array, row: number) => all.subarray(row * floats, (row + 1) * floats);
-    return rows.every((row) => sameBytes(rowOf(ofBoundary, row), rowOf(others, placeInBlock(row, blockSize))));
+    return rows.every((row) => sameBytes(rowOf(ofBoundary, row), rowOf(others, positionInBlock(row, blockSize))));
   });
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { createEngine } from '../../engine/create-engine.ts';
@@ -15,8 +15,8 @@ import type {
   StageProgramOptions,
 } from '../../engine/engine.ts';
 import {
-  drawnPixels,
-  drawnWeights,
+  randomPixels,
+  randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
@@ -28,7 +28,7 @@ import { type ProbeOptions, probeSamples, runProbe, withWindows } from './probe.
 const side = 4;
 const preprocessing = { ...smallPreprocessing, height: side, width: side };
 const graph = smallGraph(side);
-const source = drawnWeights(graph);
+const source = randomWeights(graph);
 const samples = 40;
 let engine: Engine;
 
@@ -63,7 +63,7 @@ function aContext(stages: readonly Stage[]): JobContext {
 }
 
 async function loadBlock(refs: readonly SampleRef[]) {
-  const rows = refs.map(({ index }) => drawnPixels(`sample ${index}`).subarray(0, side * side * 3));
+  const rows = refs.map(({ index }) => randomPixels(`sample ${index}`).subarray(0, side * side * 3));
   return { input: Buffer.concat(rows), present: [] };
 }
 
@@ -81,7 +81,7 @@ function aModel(spoil: (program: StageProgram) => Partial<StageProgram> = () => 
   model: EngineModel;
   seen: Seen;
 } {
-  const loaded = engine.loadModel(graph, source, pictureInput(preprocessing));
+  const loaded = engine.loadModel(graph, source, imageInput(preprocessing));
   const seen: Seen = { opened: [], boundaries: [], counts: [], passes: 0, disposed: 0 };
   const stageProgram = (options: StageProgramOptions): StageProgram => {
     const program = loaded.stageProgram(options);

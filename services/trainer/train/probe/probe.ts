@@ -8,7 +8,7 @@ import { serialize } from 'node:v8';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
@@ -27,7 +27,7 @@ import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.
 import { type JobContext, programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
 import { prefixFeatures } from './probe-prefix.ts';
-import { twice } from './same-bits.ts';
+import { computeTwice } from './same-bits.ts';
 
 export interface ProbeOptions {
   readonly model: EngineModel;
@@ -36,7 +36,7 @@ export interface ProbeOptions {
   /** Whether a sample's features may depend on its position in a block, as on a GPU. */
   readonly hasFixedPositions?: boolean;
   /** This machine's cached results for the same sample reader. If absent, everything is checked. */
-  readonly cache?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
+  readonly cache?: Pick<DigestCache, 'keyOf' | 'find' | 'keep'> | null;
   /** Called after each block, which may take a minute on a slow machine. */
   readonly tick: () => void;
 }
@@ -64,7 +64,7 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   // Model blocks that are not ranked yet are checked all together, the same way as ranking measures them.
   const stages = job.stages.map((stage) => withEveryBlock(stage, graph));
   const shapes = stages.map((stage) => shapeOf(context, stage));
-  const keys = cache && (await proofKeys(cache, options, { refs, readInput }));
+  const keys = cache && (await cacheKeys(cache, options, { refs, readInput }));
   const digests = new Map(
     shapes.flatMap(({ name }): [string, string][] => {
       const found = keys && cache?.find(keys(name));
@@ -74,11 +74,11 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   const partitions = stageCuts(graph, stages).flatMap(({ partition }, i) =>
     digests.has((shapes[i] as StageShape).name) ? [] : [partition],
   );
-  let prove: ((shape: StageShape) => string) | undefined;
+  let check: ((shape: StageShape) => string) | undefined;
   for (const shape of shapes) {
     if (digests.has(shape.name)) continue;
-    prove ??= prover(options, { refs, input: await readInput(), partitions });
-    const digest = prove(shape);
+    check ??= stageChecker(options, { refs, input: await readInput(), partitions });
+    const digest = check(shape);
     digests.set(shape.name, digest);
     if (keys) cache?.keep(keys(shape.name), digest);
   }
@@ -89,7 +89,7 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   return { digest, stageDigests: shapes.map(({ name }) => found.get(name) as string) };
 }
 
-interface Unproved {
+interface Unchecked {
   readonly refs: readonly SampleRef[];
   /** The block of these samples. */
   readonly input: Uint8Array;
@@ -98,9 +98,9 @@ interface Unproved {
 }
 
 /** Creates a function that checks a stage's program and returns its digest. */
-function prover(
+function stageChecker(
   { model, context, hasFixedPositions = false, tick }: ProbeOptions,
-  { refs, input, partitions }: Unproved,
+  { refs, input, partitions }: Unchecked,
 ): (shape: StageShape) => string {
   const featuresOf = prefixFeatures({ model, partitions, input, hasFixedPositions, tick });
   return ({ trainable, microBatch, statistics }) => {
@@ -128,8 +128,8 @@ function prover(
  * Returns a function from a StageShape name to the cache key of its check. Samples contribute their feature cache keys;
  * if any has none, the samples are read and hashed.
  */
-async function proofKeys(
-  cache: Pick<KeptFindings, 'keyOf'>,
+async function cacheKeys(
+  cache: Pick<DigestCache, 'keyOf'>,
   { context, hasFixedPositions = false }: ProbeOptions,
   { refs, readInput }: { readonly refs: readonly SampleRef[]; readonly readInput: () => Promise<Uint8Array> },
 ): Promise<(name: string) => string> {
@@ -176,7 +176,7 @@ function measuredBlock(model: EngineModel, statistics: StageStatistics['adapted'
   const blockSize = blockSizeOf(model.graph);
   const program = model.momentsProgram({ statistics, blockSize });
   const present = Array.from({ length: blockSize }, () => true);
-  const moments = twice('batch statistics', () => program.moments(input, present));
+  const moments = computeTwice('batch statistics', () => program.moments(input, present));
   program.dispose();
   return viewBytes(moments);
 }
@@ -208,7 +208,7 @@ export function withWindows(
 }
 
 function stableGradient(program: StageProgram, batch: MicroBatch): Float32Array {
-  return twice(`a gradient of ${batch.sampleIds.length} samples`, () => {
+  return computeTwice(`a gradient of ${batch.sampleIds.length} samples`, () => {
     const { gradient, moments } = program.gradients(batch);
     const values = new Float32Array(gradient.length + moments.length);
     values.set(gradient);
@@ -218,11 +218,11 @@ function stableGradient(program: StageProgram, batch: MicroBatch): Float32Array 
 }
 
 function stableEvaluation(program: StageProgram, features: Float32Array, labels: LabelColumn): Float32Array {
-  return twice('an evaluation batch', () => {
-    const { answers, losses } = program.evaluate(features, labels);
-    const both = new Float32Array(answers.length + losses.length);
-    both.set(answers);
-    both.set(losses, answers.length);
+  return computeTwice('an evaluation batch', () => {
+    const { answers: outputs, losses } = program.evaluate(features, labels);
+    const both = new Float32Array(outputs.length + losses.length);
+    both.set(outputs);
+    both.set(losses, outputs.length);
     return both;
   });
 }

@@ -4,13 +4,13 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
 /** Computes a result twice and returns it. Throws EngineUnavailable when the two differ. */
-export function twice(what: string, compute: () => Float32Array): Float32Array {
+export function computeTwice(what: string, compute: () => Float32Array): Float32Array {
   const first = compute();
-  if (!sameBytes(first, compute())) throw unstable(`${what} differs between two runs`);
+  if (!sameBytes(first, compute())) throw nondeterminismError(`${what} differs between two runs`);
   return first;
 }
 
-export function unstable(what: string): ThawError {
+export function nondeterminismError(what: string): ThawError {
   return new ThawError(
     'EngineUnavailable',
     `the engine is not deterministic (${what}), so training would not be reproducible; ` +

@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { PieceList } from '@thaw/common/data/columns.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { packRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
@@ -12,7 +12,7 @@ import { tensorDigest } from '@thaw/common/tensors/weight-findings.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
-import { drawnWeights, smallGraph } from '../../testing/small-network.ts';
+import { randomWeights, smallGraph } from '../../testing/small-network.ts';
 import { fetchJob, programOptions } from './job-context.ts';
 
 const graph = smallGraph();
@@ -29,7 +29,7 @@ const sets = { train: columns('a', 'b', 'c'), validation: columns(), test: colum
 const masks = new PieceList();
 for (const learned of [1, 2, 3]) {
   const size = { kind: 'mask', width: 4, height: 1 } as const;
-  masks.push(packRegions({ ...size, mask: { ...size, classes: new Uint8Array(4).fill(1, 4 - learned) } }));
+  masks.push(packAnnotations({ ...size, mask: { ...size, classes: new Uint8Array(4).fill(1, 4 - learned) } }));
 }
 const replies = { ...sets, train: { ...sets.train, regions: masks.packed() } };
 const oldGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3] }] }] };
@@ -37,7 +37,7 @@ const oldGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3] }] }
 /** Fetches a job whose weights lie in two blobs, the second of which has `more`. Blobs are named by what they hold. */
 async function fetched(context: TestContext, more: Weights, changes: Partial<Welcome__Output> = {}) {
   const cacheDirectory = await temporaryFolder(context);
-  await writeFiles(cacheDirectory, { drawn: writeSafetensors(drawnWeights(graph)), more: writeSafetensors(more) });
+  await writeFiles(cacheDirectory, { drawn: writeSafetensors(randomWeights(graph)), more: writeSafetensors(more) });
   const described: Readonly<Record<string, object>> = { job, graph, oldGraph, chat: { ...job, task: 'chat' } };
   const manifests: Readonly<Record<string, DataManifest['sets']>> = { manifest: sets, replies };
   const link = {
@@ -64,7 +64,7 @@ test('a job has no previous-task model or shared folder unless the welcome names
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data' });
   assert.deepEqual(
     [source.size, manifest.classes, shards.map(({ length }) => length)],
-    [drawnWeights(graph).size, ['only'], [2, 1]],
+    [randomWeights(graph).size, ['only'], [2, 1]],
   );
 });
 

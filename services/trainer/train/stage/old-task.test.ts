@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { smallGraph } from '../../testing/small-network.ts';
-import { openOldTask } from './old-task.ts';
+import { openPreviousTask } from './old-task.ts';
 
 test("the previous task uses its own loss, from the first layer that changes or that the job's model lacks", () => {
   const old = smallGraph();
@@ -10,7 +10,7 @@ test("the previous task uses its own loss, from the first layer that changes or 
   const context = { graph, job: { task: 'regression', train: { seed: 5, loss: { kind: 'huber' } } } };
   const model = { onGraph: (network: Graph) => ({ stageProgram: (options: object) => ({ network, options }) }) };
   const opening = { stage: { microBatch: 4 }, changing: ['backbone/block3_bn/beta', 'head/new/kernel'] };
-  assert.deepEqual(openOldTask({ model, context } as never, old, opening), {
+  assert.deepEqual(openPreviousTask({ model, context } as never, old, opening), {
     network: old,
     options: {
       trainable: ['backbone/block3_bn/beta', 'head/output/kernel', 'head/output/bias'],

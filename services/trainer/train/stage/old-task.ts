@@ -5,12 +5,12 @@
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { oldTaskLoss, oldTaskSuffix } from '@thaw/common/model/old-task.ts';
+import { previousTaskLoss, previousTaskSuffix } from '@thaw/common/model/old-task.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
 import type { JobContext } from './job-context.ts';
 
-export interface OldTaskProgram {
+export interface PreviousTaskProgram {
   readonly program: StageProgram;
   readonly features: FeatureSource;
 }
@@ -25,17 +25,17 @@ interface Opening {
  * Opens the program that measures the previous task. It keeps frozen weights as they are when it opens, like the
  * stage's own program: open and dispose both together.
  */
-export function openOldTask(
+export function openPreviousTask(
   { model, context }: { readonly model: EngineModel; readonly context: JobContext },
   graph: Graph,
   { stage, changing }: Opening,
 ): StageProgram {
   return model.onGraph(graph).stageProgram({
-    trainable: oldTaskSuffix(graph, context.graph, changing),
+    trainable: previousTaskSuffix(graph, context.graph, changing),
     seed: context.job.train.seed,
     blockSize,
     microBatch: stage.microBatch,
     task: 'imageClassification',
-    loss: oldTaskLoss(graph),
+    loss: previousTaskLoss(graph),
   });
 }

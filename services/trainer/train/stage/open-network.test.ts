@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing, smallSide } from '../../testing/small-network.ts';
 import type { JobContext } from './job-context.ts';
-import { openNetwork } from './open-network.ts';
+import { loadJobModel } from './open-network.ts';
 
 const augment = [{ kind: 'brightness', amount: 0.5 }] as const;
 
@@ -16,18 +16,18 @@ function opened(trainers: object, dataRoot = '') {
     ...{ data: { augment }, train: { seed: 5 }, trainers: { engine: 'cpu', threads: 1, gpus: 0, ...trainers } },
   };
   const manifest = { sets: { train: { ids: ['a'], paths: ['a.png'], byteLengths: [] } } };
-  const context = { job, graph: smallGraph(), source: drawnWeights(smallGraph()), manifest, dataRoot };
-  return openNetwork(context as unknown as JobContext, { onBad: () => assert.fail('a bad sample') });
+  const context = { job, graph: smallGraph(), source: randomWeights(smallGraph()), manifest, dataRoot };
+  return loadJobModel(context as unknown as JobContext, { onBad: () => assert.fail('a bad sample') });
 }
 
 test("training samples use the job's augmentation and seed", async (context) => {
   const folder = await temporaryFolder(context);
   const raw = { width: smallSide, height: smallSide, channels: 3 } as const;
-  const bytes = await sharp(drawnPixels('a'), { raw }).png().toBuffer();
+  const bytes = await sharp(randomPixels('a'), { raw }).png().toBuffer();
   await writeFiles(folder, { 'a.png': bytes });
-  const reader = await pictures.open({ settings: smallPreprocessing, augment });
+  const reader = await imageModality.open({ settings: smallPreprocessing, augment });
   const expected = [...(await reader.read({ bytes }, viewStream(5, 2, 'a')))];
-  assert.notDeepEqual(expected, [...drawnPixels('a')]);
+  assert.notDeepEqual(expected, [...randomPixels('a')]);
   const { model, loadBlock } = await opened({}, folder);
   const { input } = await loadBlock([{ set: 'train', index: 0, view: 2 }]);
   model.dispose();

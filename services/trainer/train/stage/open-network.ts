@@ -5,12 +5,12 @@ import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { createRowSource, type RowSourceOptions } from '../../data/row-source.ts';
-import { rowsBeside } from '../../data/rows-beside.ts';
+import { threadedRowSource } from '../../data/rows-beside.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type { Engine, EngineModel } from '../../engine/engine.ts';
 import type { JobContext } from './job-context.ts';
 
-export interface Network {
+export interface LoadedModel {
   readonly engine: Engine;
   readonly model: EngineModel;
   readonly reader: RowReader;
@@ -18,16 +18,16 @@ export interface Network {
   readonly loadBlock: LoadBlock;
 }
 
-export interface NetworkSamples extends Pick<RowSourceOptions, 'samples' | 'lengths' | 'onBad'> {
+export interface SampleOptions extends Pick<RowSourceOptions, 'samples' | 'lengths' | 'onBad'> {
   /** The cache folder for a data loader thread. Set only if all samples are local, which that thread requires. */
   readonly loaderCacheDirectory?: string;
 }
 
 /** Opens the engine and loads the job's model, once per process. Throws SetupMissing or EngineUnavailable. */
-export async function openNetwork(
+export async function loadJobModel(
   { job, graph, source, manifest, dataRoot }: JobContext,
-  { loaderCacheDirectory, ...samples }: NetworkSamples,
-): Promise<Network> {
+  { loaderCacheDirectory, ...samples }: SampleOptions,
+): Promise<LoadedModel> {
   const { engine: kind, threads, gpus, products } = job.trainers;
   const engine = await createEngine({ kind, threads, gpus, products });
   const modality = modalityOf(job.task);
@@ -38,7 +38,7 @@ export async function openNetwork(
   const reading = { manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
   const rows =
     loaderCacheDirectory !== undefined && reader.opensFiles
-      ? rowsBeside({
+      ? threadedRowSource({
           ...{ ...reading, task: job.task, settings, augment, cacheDirectory: loaderCacheDirectory },
           onBad: samples.onBad,
         })

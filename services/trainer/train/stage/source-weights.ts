@@ -10,7 +10,7 @@ import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { settledLook } from '@thaw/common/system/file-look.ts';
+import { settledStamp } from '@thaw/common/system/file-look.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { readAt } from '@thaw/common/system/read-at.ts';
 import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
@@ -43,7 +43,7 @@ interface OpenBlob {
 function weightsIn({ file, descriptor }: OpenBlob, { job, graph, ...reading }: SourceOptions): Weights {
   const [fed, trained] = [fedWeights(graph), trainedWeights(graph, job.stages)];
   const whole = bytesOf(file, reading);
-  const look = whole.length > smallFloatsMax ? settledLook(descriptor) : null;
+  const stamp = whole.length > smallFloatsMax ? settledStamp(descriptor) : null;
   return new Map(
     floatEntries(whole, whole.length, { what: file }).map(({ name, type, shape, range }): [string, Tensor] => {
       const bytes = whole.subarray(...range);
@@ -55,7 +55,7 @@ function weightsIn({ file, descriptor }: OpenBlob, { job, graph, ...reading }: S
         if (!readAt(descriptor, copy, range[0])) throw new ThawError('ModelInvalid', `${file} is truncated in ${name}`);
         return [name, { shape, data: floatsOfBytes(copy, type) }];
       }
-      const origin = look === null ? undefined : `${look} ${name}`;
+      const origin = stamp === null ? undefined : `${stamp} ${name}`;
       return [name, largeTensor(shape, { type, bytes, origin }, () => floatsOfBytes(bytes, type))];
     }),
   );

@@ -12,10 +12,10 @@ import type { Level, SampleRef } from '../../cache/level.ts';
 import { memoryRows } from '../../cache/memory-rows.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import type { PrefixPass, StageProgram } from '../../engine/engine.ts';
-import { drawnWeights, smallGraph } from '../../testing/small-network.ts';
+import { randomWeights, smallGraph } from '../../testing/small-network.ts';
 import { type FeatureOptions, stageFeatures } from './stage-features.ts';
 
-const weights = drawnWeights(smallGraph());
+const weights = randomWeights(smallGraph());
 /** What stages train, by the layer that their features come from. */
 const behind = {
   input: ['**'],
@@ -91,7 +91,7 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
       partition,
       features: () => run({ from: null, targets: [partition] })[0],
     } as unknown as StageProgram;
-    const callbacks = { checkpoint: async () => undefined, onFull: () => undefined };
+    const callbacks = { checkCanceled: async () => undefined, onFull: () => undefined };
     const { source, dispose } = factory.open({ index, stages }, { program, oldTask: null }, callbacks);
     await source.fill([sample]);
     await source.prepare([sample]);

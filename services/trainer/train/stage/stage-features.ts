@@ -6,14 +6,14 @@ import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import {
-  boundariesOfOthers,
-  boundariesToCome,
-  inputServesAgain,
-  isOnTheWay,
+  boundariesOfOtherJobs,
+  isPrefixOf,
+  needsInputAgain,
   prefixComputes,
   type StageCut,
   sameBoundary,
   stageCuts,
+  upcomingBoundaries,
 } from '@thaw/common/model/stages/feature-levels.ts';
 import { beforeStoredFeatures } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -23,7 +23,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/disk/proof.ts';
 import type { FeatureCounts } from '../../cache/feature-counts.ts';
-import type { FeatureSourceOptions, Way } from '../../cache/feature-options.ts';
+import type { FeatureSourceOptions, Route } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-level.ts';
@@ -60,14 +60,14 @@ export interface StageFeatures {
   dispose(): void;
 }
 
-type Callbacks = Required<Pick<FeatureSourceOptions, 'checkpoint' | 'onFull'>>;
+type Callbacks = Required<Pick<FeatureSourceOptions, 'checkCanceled' | 'onFull'>>;
 
 export interface StageFeaturesFactory {
-  open(place: StagePlace, programs: StagePrograms, callbacks: Callbacks): StageFeatures;
+  open(position: StagePosition, programs: StagePrograms, callbacks: Callbacks): StageFeatures;
 }
 
 /** A stage's position in the schedule, as currently resolved. */
-export interface StagePlace {
+export interface StagePosition {
   readonly index: number;
   readonly stages: readonly ResolvedStage[];
 }
@@ -104,16 +104,19 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
   const readBefore = probeSamples(context);
 
   /** Returns a level for each boundary, keyed by the current weights. */
-  const levelsAt = (network: Graph, wanted: readonly Partition[]): LevelOf[] => {
+  const levelsAt = (modelGraph: Graph, wanted: readonly Partition[]): LevelOf[] => {
     const partitions = wanted.filter(prefixComputes);
     const inPrefix = new Set(partitions.flatMap(({ prefix }) => prefix));
-    const names = network.layers.filter(({ path }) => inPrefix.has(path)).flatMap(({ weights }) => weights);
+    const names = modelGraph.layers.filter(({ path }) => inPrefix.has(path)).flatMap(({ weights }) => weights);
     const digest = weightDigests(model.readWeights(names.map(({ name }) => name)));
     return partitions.map((partition) => {
-      const facts = { graph: network, preprocessing, rules, engineClass, blockSize };
+      const facts = { graph: modelGraph, preprocessing, rules, engineClass, blockSize };
       const key = prefixKey(facts, partition, digest);
-      const level = { key, name: partition.boundary.join(' + '), rowBytes: rowBytesOf(network, partition) };
-      return { partition, level: precisionOf(network, partition) === 'float16' ? { ...level, isHalf: true } : level };
+      const level = { key, name: partition.boundary.join(' + '), rowBytes: rowBytesOf(modelGraph, partition) };
+      return {
+        partition,
+        level: precisionOf(modelGraph, partition) === 'float16' ? { ...level, isHalf: true } : level,
+      };
     });
   };
 
@@ -124,13 +127,13 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         graph,
         stages.map((stage) => withEveryBlock(stage, graph)),
       );
-      const ofOthers = boundariesOfOthers(graph, program.partition, job.trainers.cache?.alsoFor ?? []);
+      const ofOthers = boundariesOfOtherJobs(graph, program.partition, job.trainers.cache?.alsoFor ?? []);
       const finer = beforeStoredFeatures(graph);
       const known = [...cuts.map(({ partition }) => partition), ...ofOthers, ...(finer ? [finer] : [])];
       const levels = levelsAt(graph, distinct(known));
       const [old] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
       store.retain([...levels, ...(old ? [old] : [])].map(({ level }) => level).concat(input));
-      const opened = waysTo(program, { model, levels, toCome: [...boundariesToCome(cuts, index), ...ofOthers] });
+      const opened = routesTo(program, { model, levels, toCome: [...upcomingBoundaries(cuts, index), ...ofOthers] });
       const level = levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null;
       const source = featureSource({
         ...options,
@@ -143,12 +146,12 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         level,
         boundaryFloats: program.partition.boundaryFloats,
         routes: opened.routes,
-        inputLevel: inputServesAgain(cuts, index) ? input : null,
+        inputLevel: needsInputAgain(cuts, index) ? input : null,
         onChoice: (choice) => options.log.info({ level: choice.level }, choiceText(choice)),
       });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.
-      const ofOldTask = (one: StageProgram): FeatureSource =>
+      const previousTaskSource = (one: StageProgram): FeatureSource =>
         featureSource({
           ...options,
           ...callbacks,
@@ -162,7 +165,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         });
       return {
         source: windows ? featuresOfWindows(source, windows) : source,
-        oldTask: oldTask && ofOldTask(oldTask),
+        oldTask: oldTask && previousTaskSource(oldTask),
         loadBlock,
         dispose: opened.dispose,
       };
@@ -174,7 +177,7 @@ function distinct(partitions: readonly Partition[]): Partition[] {
   return partitions.filter((one, i) => partitions.findIndex((other) => sameBoundary(one, other)) === i);
 }
 
-interface WayOptions {
+interface RouteOptions {
   readonly model: EngineModel;
   readonly levels: readonly LevelOf[];
   /** Boundaries to cache for later use when a route passes them. */
@@ -185,22 +188,22 @@ interface WayOptions {
  * Builds the routes to a program's boundary: from every earlier boundary, deepest first, and from the samples. A
  * route's program is compiled on first use.
  */
-function waysTo(program: StageProgram, { model, levels, toCome }: WayOptions) {
+function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions) {
   const { partition } = program;
   const onTheWay = levels
-    .filter((other) => !sameBoundary(other.partition, partition) && isOnTheWay(other.partition, partition))
+    .filter((other) => !sameBoundary(other.partition, partition) && isPrefixOf(other.partition, partition))
     .sort((a, b) => b.partition.prefix.length - a.partition.prefix.length);
   const own = levels.find((other) => sameBoundary(other.partition, partition))?.level ?? null;
   const opened: PrefixProgram[] = [];
-  const way = (from: LevelOf | null): Way | null => {
+  const route = (from: LevelOf | null): Route | null => {
     const passed = levels.filter(
       (other) =>
         toCome.some((wanted) => sameBoundary(wanted, other.partition)) &&
-        (from === null || (from !== other && isOnTheWay(from.partition, other.partition))),
+        (from === null || (from !== other && isPrefixOf(from.partition, other.partition))),
     );
-    return openWay({ program, model, own, from, passed, opened });
+    return openRoute({ program, model, own, from, passed, opened });
   };
-  const routes = [...onTheWay, null].map(way).filter((found) => found !== null);
+  const routes = [...onTheWay, null].map(route).filter((found) => found !== null);
   return {
     routes,
     dispose() {
@@ -209,7 +212,7 @@ function waysTo(program: StageProgram, { model, levels, toCome }: WayOptions) {
   };
 }
 
-interface WayParts {
+interface RouteParts {
   readonly program: StageProgram;
   readonly model: EngineModel;
   /** The level of the program's boundary; null where its prefix computes nothing. */
@@ -224,7 +227,7 @@ interface WayParts {
  * Opens one route. It outputs only those intermediate boundaries that are bitwise identical to their own stage's
  * output. Returns null if the final boundary would not be.
  */
-function openWay({ program, model, own, from, passed, opened }: WayParts): Way | null {
+function openRoute({ program, model, own, from, passed, opened }: RouteParts): Route | null {
   const { partition } = program;
   const start = from?.partition ?? null;
   const leadsTo = (...targets: Partition[]): boolean => model.canPass({ from: start, targets });

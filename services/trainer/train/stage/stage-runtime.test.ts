@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
@@ -16,8 +16,8 @@ import type { CommsLink } from '../../comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import {
-  drawnPixels,
-  drawnWeights,
+  randomPixels,
+  randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
@@ -28,7 +28,7 @@ import { stageFeatures } from './stage-features.ts';
 import { createStages, type StageRuntime, type Stages } from './stage-runtime.ts';
 
 const graph = smallGraph();
-const source = drawnWeights(graph);
+const source = randomWeights(graph);
 
 function aStage(
   name: string,
@@ -57,15 +57,15 @@ function aStage(
 const headThenWhole = [aStage('head', ['head/**']), aStage('whole', ['**'])];
 
 async function loadBlock(refs: readonly SampleRef[]) {
-  const input = new Uint8Array(blockSize * drawnPixels('').length);
-  input.set(Buffer.concat(refs.map(({ index }) => drawnPixels(`sample ${index}`))));
+  const input = new Uint8Array(blockSize * randomPixels('').length);
+  input.set(Buffer.concat(refs.map(({ index }) => randomPixels(`sample ${index}`))));
   return { input, present: refs.map(() => true) };
 }
 
 /** By default stage 0 trains the head, stage 1 everything. */
 async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featureBytes = 1e9, train: object = {}) {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, source, pictureInput(smallPreprocessing));
+  const model = engine.loadModel(graph, source, imageInput(smallPreprocessing));
   const context = {
     job: {
       trainers: {},
@@ -86,7 +86,7 @@ async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featu
   const counts = noFeatureCounts();
   const store = featureStore(memoryRows(featureBytes));
   const { engineClass } = engine;
-  const reader = { key: 'drawn', rowBytes: drawnPixels('').length };
+  const reader = { key: 'drawn', rowBytes: randomPixels('').length };
   const reading = { reader, loadBlock, board: link.board };
   const features = stageFeatures({ context, model, engineClass, store, counts, log, ...reading });
   return { model, warnings, store, counts, link, stages: createStages({ context, model, link, features, log }) };

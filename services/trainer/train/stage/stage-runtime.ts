@@ -13,7 +13,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { useOnce } from '@thaw/common/tensors/first-use.ts';
+import { prefault } from '@thaw/common/tensors/first-use.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
@@ -21,7 +21,12 @@ import type { StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
 import { sameBytes } from '../probe/same-bits.ts';
-import { moveStatistics, pooledMoments, type StatisticsRule, shardStatistics } from '../state/batch-statistics.ts';
+import {
+  pooledMoments,
+  type StatisticsRule,
+  shardStatistics,
+  updateRunningStatistics,
+} from '../state/batch-statistics.ts';
 import { flipBit } from '../state/flipped-bit.ts';
 import { copyPart, outlinedState, outlineOf } from '../state/state-parts.ts';
 import {
@@ -38,7 +43,7 @@ import { type Applied, applyUpdate, type HeldPart, type UpdateRule } from '../st
 import { averagesOf, settleAverages } from '../state/weight-averages.ts';
 import type { TransferredState } from '../step/state-transfer.ts';
 import { type JobContext, programOptions } from './job-context.ts';
-import { type OldTaskProgram, openOldTask } from './old-task.ts';
+import { openPreviousTask, type PreviousTaskProgram } from './old-task.ts';
 import type { StageFeatures, StageFeaturesFactory } from './stage-features.ts';
 
 export interface StageRuntime {
@@ -47,7 +52,7 @@ export interface StageRuntime {
   readonly layout: TensorLayout;
   readonly features: FeatureSource;
   /** Evaluates the previous task; null without retention. */
-  readonly oldTask: OldTaskProgram | null;
+  readonly oldTask: PreviousTaskProgram | null;
   readonly loadBlock: LoadBlock;
   /** The spatial layout of an input row and of a boundary feature row; empty for a boundary without spatial axes. */
   readonly grids: { readonly input: readonly Grid[]; readonly boundary: readonly Grid[] };
@@ -112,7 +117,7 @@ export function createStages(options: StagesOptions): Stages {
   let revision = 0;
   let stages = context.job.stages;
   let changes = 0;
-  const checkpoint = async (): Promise<void> => {
+  const checkCanceled = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
     link.check(revision);
   };
@@ -139,8 +144,8 @@ export function createStages(options: StagesOptions): Stages {
     );
     const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
     const changing = [...trainable, ...statisticsNames(statistics.moved)];
-    const oldTask = context.oldGraph ? openOldTask(options, context.oldGraph, { stage, changing }) : null;
-    const features = options.features.open({ index, stages }, { program, oldTask }, { checkpoint, onFull });
+    const oldTask = context.oldGraph ? openPreviousTask(options, context.oldGraph, { stage, changing }) : null;
+    const features = options.features.open({ index, stages }, { program, oldTask }, { checkCanceled, onFull });
     const changed = (): void => {
       changes += 1;
     };
@@ -178,7 +183,7 @@ export function createStages(options: StagesOptions): Stages {
       const { adapted } = runtime.statistics;
       const names = statisticsNames(adapted);
       holdStatistics(state, names, context.source);
-      moveStatistics(state, adapted, { pooled, set: true });
+      updateRunningStatistics(state, adapted, { pooled, set: true });
       model.writeWeights(valuesOf(state, names));
       return open(index, false);
     },
@@ -282,7 +287,7 @@ function stageRuntime(parts: RuntimeParts): StageRuntime {
     tensorSet: tensorSetOf(layout),
     measure: (moments, samples) => (moved.length === 0 ? null : shardStatistics(statisticsRule(), moments, samples)),
     warmUp() {
-      for (const { slots } of state.values()) for (const slot of slots.values()) useOnce(slot);
+      for (const { slots } of state.values()) for (const slot of slots.values()) prefault(slot);
       model.writeWeights(valuesOf(state, names));
     },
     apply(reduced, learningRate, part = null) {
@@ -290,7 +295,7 @@ function stageRuntime(parts: RuntimeParts): StageRuntime {
       const applied = applyUpdate(state, layout, { rule, reduced, learningRate, part });
       if (moved.length > 0) {
         const pooled = pooledMoments(statisticsRule(), reduced.statistics, reduced.count);
-        moveStatistics(state, moved, { pooled, set: false });
+        updateRunningStatistics(state, moved, { pooled, set: false });
       }
       // A member that holds only a part of the state computes nothing with it: `arrived` writes the weights.
       if (!part) model.writeWeights(valuesOf(state, names));
@@ -348,7 +353,7 @@ function sourceValues(source: Weights, names: readonly string[]): Weights {
 }
 
 /** The program and the features with which the previous task is evaluated. */
-export function oldTaskOf({ oldTask }: StageRuntime): OldTaskProgram {
+export function previousTaskOf({ oldTask }: StageRuntime): PreviousTaskProgram {
   invariant(oldTask !== null, 'only a job with retention evaluates the previous task');
   return oldTask;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differentViews } from '@thaw/common/job/alike-views.ts';
+import { distinctViews } from '@thaw/common/job/alike-views.ts';
 import { rowsNewIn, trainRefs } from './train-refs.ts';
 
 const ids = Array.from({ length: 40 }, (_, i) => `${i}.png`);
@@ -25,7 +25,7 @@ test('with only flips, a sample has two distinct views, each named by its first 
   assert.deepEqual([...named].sort(), [...fresh].sort());
   // Eight views of forty samples: all but a few of them have both outcomes.
   assert.ok(named.size > 70 && named.size <= 80, `${named.size}`);
-  assert.equal(differentViews(data.job), 2);
+  assert.equal(distinctViews(data.job), 2);
 });
 
 test('with another augmentation every view is one of its own', () => {
@@ -35,5 +35,5 @@ test('with another augmentation every view is one of its own', () => {
     [0, 1].map((index) => ({ set: 'train', index, view: 5 })),
   );
   assert.equal(rowsNewIn(data)(rows, 5).length, 40);
-  assert.equal(differentViews(data.job), 8);
+  assert.equal(distinctViews(data.job), 8);
 });

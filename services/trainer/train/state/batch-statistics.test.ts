@@ -4,11 +4,11 @@ import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistic
 import { notANumber, sumVectors } from '@thaw/common/wire/frames/announcement.ts';
 import fc from 'fast-check';
 import {
-  moveStatistics,
+  invalidStatistics,
   pooledMoments,
   type StatisticsRule,
   shardStatistics,
-  unsoundStatistics,
+  updateRunningStatistics,
 } from './batch-statistics.ts';
 import { holdStatistics, type TrainState } from './train-state.ts';
 
@@ -84,11 +84,11 @@ test('the sums are the same integers in any order and grouping', () => {
 test('non-finite or out-of-range statistics name their layer', () => {
   const rule = aRule(0, 1);
   const sound = shardStatistics(rule, Float32Array.of(0, 60_000, 1, 1), 8);
-  assert.deepEqual(unsoundStatistics(layout, sound), []);
+  assert.deepEqual(invalidStatistics(layout, sound), []);
   for (const bad of [Number.NaN, Number.POSITIVE_INFINITY, 1e6]) {
     const sums = shardStatistics(rule, Float32Array.of(0, bad, 1, 1), 8);
     assert.equal(sums[1] === notANumber || sums[3] === notANumber, true);
-    assert.deepEqual(unsoundStatistics(layout, sumVectors([sums, new BigInt64Array(4)])), ['bn']);
+    assert.deepEqual(invalidStatistics(layout, sumVectors([sums, new BigInt64Array(4)])), ['bn']);
   }
 });
 
@@ -101,9 +101,9 @@ test('running statistics are updated with momentum, or replaced', () => {
   holdStatistics(state, [...source.keys()], source);
   const values = () => [...state.values()].flatMap(({ value }) => [...value]);
   const pooled = Float64Array.of(11, 12, 13, 14);
-  moveStatistics(state, layout, { pooled, set: false });
+  updateRunningStatistics(state, layout, { pooled, set: false });
   assert.deepEqual(values(), [2, 3, 4, 5]);
-  moveStatistics(state, layout, { pooled, set: true });
+  updateRunningStatistics(state, layout, { pooled, set: true });
   assert.deepEqual(values(), [11, 12, 13, 14]);
   assert.deepEqual(
     [...state.values()].map(({ updates, slots }) => [updates, slots.size]),

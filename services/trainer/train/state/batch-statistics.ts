@@ -54,7 +54,7 @@ function toInteger(value: number, contributionsMax: number): bigint {
 }
 
 /** Paths of layers with an invalid sum: NaN, or 65,000 reference standard deviations out of range. */
-export function unsoundStatistics({ entries }: StatisticsLayout, sums: BigInt64Array): string[] {
+export function invalidStatistics({ entries }: StatisticsLayout, sums: BigInt64Array): string[] {
   return entries
     .filter(({ offset, channels }) => sums.subarray(offset, offset + 2 * channels).includes(notANumber))
     .map(({ path }) => path);
@@ -79,7 +79,7 @@ export function pooledMoments(rule: StatisticsRule, sums: BigInt64Array, samples
 }
 
 /** Updates running statistics as Keras does: running x momentum + pooled x (1 − momentum). `set` replaces them. */
-export function moveStatistics(
+export function updateRunningStatistics(
   state: TrainState,
   { entries }: StatisticsLayout,
   { pooled, set }: { readonly pooled: Float64Array; readonly set: boolean },

@@ -57,18 +57,18 @@ export function updateTensor(optimizer: Optimizer, tensor: TensorUpdate): string
     return { name, values: tensor.slots.get(name) as Float32Array, part: block.slots[i] as Float32Array };
   });
   const all = [{ name: 'value', values: tensor.value, part: block.value }, ...slots];
-  const unsound = new Set<string>();
+  const nonFinite = new Set<string>();
   for (const range of blocksOf(tensor.count)) {
     const { start, end } = range;
     for (const { values, part } of all) part.set(values.subarray(start, end));
     tensor.readGradient(range);
     step(block.kernels, bytesIn(range));
     for (const { name, values, part } of all) {
-      if (!areFinite(block, part, end - start)) unsound.add(name);
+      if (!areFinite(block, part, end - start)) nonFinite.add(name);
       values.set(part.subarray(0, end - start), start);
     }
   }
-  return all.find(({ name }) => unsound.has(name))?.name ?? null;
+  return all.find(({ name }) => nonFinite.has(name))?.name ?? null;
 }
 
 type Step = (kernels: UpdateBlock['kernels'], bytes: number) => void;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { copyPart, outlinedState, outlineOf, partLayout, StateParts } from './state-parts.ts';
-import type { Place, TensorState, TrainState } from './train-state.ts';
+import type { StatePosition, TensorState, TrainState } from './train-state.ts';
 
 /** Floats with the bits of these integers. */
 const bits = (...words: number[]) => new Float32Array(Int32Array.from(words).buffer);
@@ -20,7 +20,7 @@ const state: TrainState = new Map<string, TensorState>([
 
 test('a part has value, slots and average of its elements together, in the order of their names', () => {
   const parts: number[][] = [];
-  for (let next: Place | null = { tensor: '', element: 0 }; next; ) {
+  for (let next: StatePosition | null = { tensor: '', element: 0 }; next; ) {
     const words = new Int32Array(5);
     next = copyPart(state, next, words, 'words');
     parts.push([...words]);

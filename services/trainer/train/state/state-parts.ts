@@ -5,10 +5,10 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
-import { elementsBefore, type Place, type TensorState, type TrainState } from './train-state.ts';
+import { elementsBefore, type StatePosition, type TensorState, type TrainState } from './train-state.ts';
 import type { HeldPart, Measured } from './update-rule.ts';
 
-const beginning: Place = { tensor: '', element: 0 };
+const beginning: StatePosition = { tensor: '', element: 0 };
 
 /** A tensor's state without its values. `averagedIn` is the stage of its moving average, or null. */
 type Outline = readonly [
@@ -48,7 +48,12 @@ export function outlinedState(outline: Uint8Array, before: TrainState): TrainSta
  * Copies as much as fits between the state, from `from` on, and `words`. Returns where the next part begins; null after
  * the last one.
  */
-export function copyPart(state: TrainState, from: Place, words: Int32Array, to: 'words' | 'state'): Place | null {
+export function copyPart(
+  state: TrainState,
+  from: StatePosition,
+  words: Int32Array,
+  to: 'words' | 'state',
+): StatePosition | null {
   let at = 0;
   for (const tensor of [...state.keys()].sort(compareNames)) {
     const vectors = vectorsOf(state.get(tensor) as TensorState);
@@ -77,11 +82,11 @@ function vectorsOf({ value, slots, average }: TensorState): readonly Int32Array[
 }
 
 /** A state that parts are copied from, or to. */
-export interface PassedState {
+export interface TransferableState {
   outline(): Uint8Array;
   /** Replaces the state with one of the outlined structure, to be filled later. */
   takeOver(outline: Uint8Array): void;
-  copyPart(from: Place, words: Int32Array, to: 'words' | 'state'): Place | null;
+  copyPart(from: StatePosition, words: Int32Array, to: 'words' | 'state'): StatePosition | null;
 }
 
 /**
@@ -105,11 +110,11 @@ export function partLayout({ bytes, partBytes }: Sizes): TensorLayout {
 export class StateParts {
   /** The current part, as 32-bit words. */
   readonly words: Int32Array<ArrayBuffer>;
-  readonly #state: PassedState;
-  #next: Place | null = beginning;
+  readonly #state: TransferableState;
+  #next: StatePosition | null = beginning;
   #isFirst = true;
 
-  constructor(state: PassedState, sizes: Sizes) {
+  constructor(state: TransferableState, sizes: Sizes) {
     this.#state = state;
     this.words = new Int32Array(partLayout(sizes).length);
   }

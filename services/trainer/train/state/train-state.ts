@@ -41,15 +41,15 @@ export interface TensorState {
 export type TrainState = Map<string, TensorState>;
 
 /** A position in a state, with tensors in byte order of their names. */
-export interface Place {
+export interface StatePosition {
   readonly tensor: string;
   readonly element: number;
 }
 
 /** Number of the tensor's elements that precede the position. */
-export function elementsBefore(place: Place, tensor: string, length: number): number {
-  const order = compareNames(tensor, place.tensor);
-  if (order === 0) return place.element;
+export function elementsBefore(position: StatePosition, tensor: string, length: number): number {
+  const order = compareNames(tensor, position.tensor);
+  if (order === 0) return position.element;
   return order < 0 ? length : 0;
 }
 

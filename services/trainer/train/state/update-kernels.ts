@@ -44,8 +44,8 @@ export function updateBlock(): UpdateBlock {
   if (loaded) return loaded;
   const kernels = instantiateKernels<Kernels>(updateKernelsBase64);
   const { buffer } = kernels.memory;
-  const floats = (place: number): Float32Array =>
-    new Float32Array(buffer, place * blockElements * elementBytes, blockElements);
+  const floats = (slot: number): Float32Array =>
+    new Float32Array(buffer, slot * blockElements * elementBytes, blockElements);
   const gradient = new Float64Array(buffer, 4 * blockElements * elementBytes, blockElements);
   const sums = new Int32Array(buffer, 6 * blockElements * elementBytes, blockElements + 2);
   loaded = { kernels, value: floats(0), anchor: floats(1), slots: [floats(2), floats(3)], gradient, sums };

@@ -7,7 +7,7 @@ import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import type { WeightRole, Weights } from '@thaw/common/model/graph.ts';
 import type { LayoutEntry, TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { decayOf, updateTensor } from './optimizers.ts';
-import { elementsBefore, type Place, type TensorState, type TrainState } from './train-state.ts';
+import { elementsBefore, type StatePosition, type TensorState, type TrainState } from './train-state.ts';
 import { blocksOf, bytesIn, type Range, readSums, updateBlock } from './update-kernels.ts';
 import { updateAverage } from './weight-averages.ts';
 
@@ -52,7 +52,7 @@ export type Measured = Pick<Applied, 'gradientNorm' | 'penalty'>;
 /** How much of the state a receiver has during a state transfer, plus the sender's measurements over all of it. */
 export interface HeldPart extends Measured {
   /** Elements from this position on have not arrived yet and are not updated. */
-  readonly until: Place;
+  readonly until: StatePosition;
 }
 
 /**
@@ -78,7 +78,7 @@ export function applyUpdate(
     const { held, name } = tensor;
     held.updates += 1;
     const count = part ? elementsBefore(part.until, name, held.value.length) : held.value.length;
-    const unsound = updateTensor(rule.optimizer, {
+    const nonFinite = updateTensor(rule.optimizer, {
       count,
       value: held.value,
       slots: held.slots,
@@ -91,7 +91,7 @@ export function applyUpdate(
       },
     });
     // Optimizer slots are checked too, because an infinite slot would silently stop its tensor from training.
-    if (unsound !== null) throw becameNonFinite(name, unsound, options);
+    if (nonFinite !== null) throw becameNonFinite(name, nonFinite, options);
     if (rule.emaDecay !== null) updateAverage(held, count, { stage: rule.stage.index, decay: rule.emaDecay });
   }
   return { learningRate, gradientNorm, penalty };
@@ -141,7 +141,7 @@ function measure(tensors: readonly Trained[]): Measured {
   for (const tensor of tensors) {
     let ofTensor = 0;
     for (const range of blocksOf(tensor.sums.length)) {
-      if (isPenalised(tensor)) value.set(tensor.held.value.subarray(range.start, range.end));
+      if (isPenalized(tensor)) value.set(tensor.held.value.subarray(range.start, range.end));
       ofTensor = readGradient(tensor, range, ofTensor);
       squares = kernels.addSquares(bytesIn(range), squares);
     }
@@ -159,13 +159,13 @@ function readGradient(tensor: Trained, range: Range, penalty = 0): number {
   const bytes = bytesIn(range);
   const lead = readSums(block, tensor.sums, range);
   block.kernels.readGradient(bytes, lead, tensor.scale, tensor.weight);
-  if (!isPenalised(tensor)) return penalty;
+  if (!isPenalized(tensor)) return penalty;
   if (tensor.pretrained) block.anchor.set(tensor.pretrained.subarray(range.start, range.end));
   else block.anchor.fill(0);
   return block.kernels.addPenalties(bytes, tensor.l2, tensor.l2sp, penalty);
 }
 
-function isPenalised({ l2, l2sp }: Trained): boolean {
+function isPenalized({ l2, l2sp }: Trained): boolean {
   return l2 !== 0 || l2sp !== 0;
 }
 

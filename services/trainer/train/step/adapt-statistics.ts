@@ -13,7 +13,7 @@ import type { ShardContribution } from '../../collective/collective.ts';
 import type { EngineModel, MomentsProgram } from '../../engine/engine.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { trainRefs } from '../stage/train-refs.ts';
-import { pooledMoments, type StatisticsRule, shardStatistics, unsoundStatistics } from '../state/batch-statistics.ts';
+import { invalidStatistics, pooledMoments, type StatisticsRule, shardStatistics } from '../state/batch-statistics.ts';
 import { hostedShards } from './epoch.ts';
 import type { EpochWork } from './epoch-work.ts';
 
@@ -45,12 +45,12 @@ export async function adaptStatistics(work: AdaptWork): Promise<Float64Array> {
   }
   link.board.enter('exchange');
   const result = await link.interruptible(collective.exchange({ step, acknowledgedPlan: 0, shards: contributions }));
-  const place = `stage "${runtime.stage.name}", adapting batch normalization`;
+  const where = `stage "${runtime.stage.name}", adapting batch normalization`;
   const data = { stage: directive.stage, step: directive.firstStep };
-  if (result.count === 0) throw new ThawError('TooManyBadSamples', `${place}: no sample could be read`, { data });
-  const [unsound] = unsoundStatistics(adapted, result.statistics);
-  if (unsound !== undefined) {
-    throw new ThawError('NonFinite', `${place}: the statistics of ${unsound} contain NaN or infinity`, { data });
+  if (result.count === 0) throw new ThawError('TooManyBadSamples', `${where}: no sample could be read`, { data });
+  const [invalid] = invalidStatistics(adapted, result.statistics);
+  if (invalid !== undefined) {
+    throw new ThawError('NonFinite', `${where}: the statistics of ${invalid} contain NaN or infinity`, { data });
   }
   return pooledMoments(rule, result.statistics, result.count);
 }

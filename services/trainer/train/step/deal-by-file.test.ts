@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { dealByFile } from './deal-by-file.ts';
+import { assignByFile } from './deal-by-file.ts';
 
 const files = 300;
 const samplesOfFile = 5;
@@ -10,7 +10,7 @@ const fileOf = (sample: number): string => `${sample % files}.mp4`;
 const members = ['1f', '9c', '52', 'e0', '77'];
 
 function ownersIn(some: readonly string[]): string[] {
-  return Array.from(dealByFile(new Uint8Array(samples).fill(1), fileOf, some), (owner) => some[owner] as string);
+  return Array.from(assignByFile(new Uint8Array(samples).fill(1), fileOf, some), (owner) => some[owner] as string);
 }
 
 test('each member gets as many samples, and nearly each file goes to one of them', () => {
@@ -33,14 +33,14 @@ test('a member that joins or leaves moves few files besides its own', () => {
 test('samples are weighted by their cost', () => {
   const work = Uint8Array.from({ length: samples }, (_, sample) => (sample % 3 === 0 ? 6 : 1));
   const done = [0, 0, 0];
-  for (const [sample, owner] of dealByFile(work, fileOf, members.slice(0, 3)).entries()) {
+  for (const [sample, owner] of assignByFile(work, fileOf, members.slice(0, 3)).entries()) {
     (done[owner] as number) += work[sample] as number;
   }
   assert.ok(Math.max(...done) - Math.min(...done) <= 3 * 6, done.join());
 });
 
 test("a file larger than one member's share is split", () => {
-  const owners = dealByFile(new Uint8Array(90).fill(1), () => 'match.mp4', members.slice(0, 3));
+  const owners = assignByFile(new Uint8Array(90).fill(1), () => 'match.mp4', members.slice(0, 3));
   assert.deepEqual(
     [0, 1, 2].map((member) => owners.filter((owner) => owner === member).length),
     [30, 30, 30],

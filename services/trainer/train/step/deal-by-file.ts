@@ -9,7 +9,7 @@ import { hashOrder } from '@thaw/common/data/hash-order.ts';
  * Returns each sample's member index. When a member is full, the rest of a file goes to the next one. `work` is each
  * sample's cost, in any unit.
  */
-export function dealByFile(
+export function assignByFile(
   work: ArrayLike<number>,
   fileOf: (sample: number) => string,
   members: readonly string[],
@@ -22,10 +22,10 @@ export function dealByFile(
   const owners = new Uint16Array(samples);
   let [file, number, owner] = ['', 0, 0];
   // This order keeps a file's samples adjacent, and does not depend on the members.
-  for (const [place, sample] of hashOrder(samples, fileOf).entries()) {
+  for (const [position, sample] of hashOrder(samples, fileOf).entries()) {
     const own = fileOf(sample);
-    const isNext = place === 0 || own !== file;
-    if (isNext) [file, number] = [own, place];
+    const isNext = position === 0 || own !== file;
+    if (isNext) [file, number] = [own, position];
     if (isNext || (room[owner] as number) <= 0) owner = firstWithRoom(number, hashes, room);
     owners[sample] = owner;
     (room[owner] as number) -= work[sample] as number;

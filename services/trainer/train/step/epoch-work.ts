@@ -5,7 +5,7 @@ import type { Collective, Generation, StepResult } from '../../collective/collec
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
-import type { Snapshots, StepDone } from './snapshots.ts';
+import type { Checkpoints, StepDone } from './snapshots.ts';
 import type { StateTransfer } from './state-transfer.ts';
 import type { StepGradients } from './step-gradients.ts';
 
@@ -21,7 +21,7 @@ export interface EpochWork {
   readonly collective: Pick<Collective, 'exchange'>;
   readonly gradients: StepGradients;
   readonly link: Pick<CommsLink, 'board' | 'check' | 'interruptible' | 'observe'>;
-  readonly snapshots: Pick<Snapshots, 'known' | 'afterStep' | 'isHaltAgreed'>;
+  readonly checkpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'>;
   readonly handOver: StateTransfer;
   /** Called after each step with the step that the state has reached, and the sums of its epoch. */
   readonly applied: (step: number, sums: StepDone['sums']) => void;

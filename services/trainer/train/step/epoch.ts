@@ -6,7 +6,7 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { joinFigures, noSums, splitFigures } from '@thaw/common/evaluation/step-figures.ts';
+import { noSums, packMetrics, unpackMetrics } from '@thaw/common/evaluation/step-figures.ts';
 import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -14,7 +14,7 @@ import type { SampleRef } from '../../cache/level.ts';
 import type { ShardContribution, StepResult } from '../../collective/collective.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
-import { unsoundStatistics } from '../state/batch-statistics.ts';
+import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { Applied, HeldPart } from '../state/update-rule.ts';
 import { type EpochBatches, epochBatches } from './epoch-batches.ts';
 import type { EpochWork, SummedStep } from './epoch-work.ts';
@@ -36,7 +36,7 @@ export interface EpochResult {
 }
 
 export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
-  const { directive, link, collective, snapshots, handOver } = work;
+  const { directive, link, collective, checkpoints, handOver } = work;
   const shareAt = sharesOf(work);
   const clock = stepClock(() => performance.now());
   let sums = directive.soFar ?? noSums;
@@ -60,9 +60,9 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     const contributions = await contribute(work, shareAt(step), { step, upcoming, clock });
     clock.enter('exchange');
     link.board.enter('exchange');
-    const acknowledgedPlan = snapshots.known();
+    const acknowledgedPlan = checkpoints.known();
     const exchange = collective.exchange({ step, acknowledgedPlan, shards: contributions });
-    const result = withFigures(await link.interruptible(exchange));
+    const result = withMetrics(await link.interruptible(exchange));
     reducedBytes += result.bytes.sent + result.bytes.received;
     const applied = await handOver.afterStep(step, (part) => {
       clock.enter('apply');
@@ -76,8 +76,8 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     });
     observeStep(work, { result, applied, contributions, seconds: clock.lap() });
     const done = stepDone(work, result, sums);
-    await snapshots.afterStep(done);
-    isHalted = snapshots.isHaltAgreed(done);
+    await checkpoints.afterStep(done);
+    isHalted = checkpoints.isHaltAgreed(done);
     appliedStep = step;
   }
   if (sums.count === 0 && appliedStep === directive.lastStep) throw nothingMeasured(work, sums);
@@ -106,8 +106,8 @@ function stepDone(
   };
 }
 
-function withFigures(result: StepResult): SummedStep {
-  return { ...result, ...splitFigures(result.statistics) };
+function withMetrics(result: StepResult): SummedStep {
+  return { ...result, ...unpackMetrics(result.statistics) };
 }
 
 interface Share {
@@ -131,12 +131,12 @@ export function hostedShards({ generation, self }: Pick<EpochWork, 'generation' 
   return [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === self);
 }
 
-export type Filling = Pick<EpochWork, 'directive' | 'context' | 'runtime' | 'generation' | 'self'>;
+export type FillWork = Pick<EpochWork, 'directive' | 'context' | 'runtime' | 'generation' | 'self'>;
 
 /**
  * Computes the features that the stage will read and the cache lacks, as a phase of its own, up to the cache's budget.
  */
-export async function fillFeatures(work: Filling): Promise<void> {
+export async function fillFeatures(work: FillWork): Promise<void> {
   const { context, directive, runtime } = work;
   const batches = epochBatches(work, hostedShards(work));
   const read: number[] = [];
@@ -146,21 +146,21 @@ export async function fillFeatures(work: Filling): Promise<void> {
   const rows = Uint32Array.from(read);
   const refsOf = trainRefs(context);
   const newIn = rowsNewIn(context);
-  const [ofEpoch = [], ...ofOtherViews] = viewsToCome(work).map((view) => refsOf(newIn(rows, view), view));
+  const [ofEpoch = [], ...ofOtherViews] = remainingViews(work).map((view) => refsOf(newIn(rows, view), view));
   const toEvaluate = evaluatedRefs(work, 'validation');
   const toTest = inViews(evaluatedRefs(work, 'test').slice(0, blockSizeOf(context.graph)), context.job.data.testViews);
   await runtime.features.fill([...ofEpoch, ...toEvaluate, ...ofOtherViews.flat()], toTest);
 }
 
 /** The samples of a split that this member will evaluate, unless the membership changes first. */
-function evaluatedRefs({ context, generation, self }: Filling, set: 'validation' | 'test'): SampleRef[] {
+function evaluatedRefs({ context, generation, self }: FillWork, set: 'validation' | 'test'): SampleRef[] {
   const parts = evaluationParts(context.manifest.sets[set].ids.length, blockSizeOf(context.graph));
   const owned = partsOwnedBy(self, assignParts(parts.length, generation.members.length), parts);
   return [...owned.values()].flat().map((index) => ({ set, index, view: 0 }));
 }
 
 /** The augmented views of this epoch and the stage's remaining epochs, in order. */
-export function viewsToCome({ directive, runtime, context }: Filling): number[] {
+export function remainingViews({ directive, runtime, context }: FillWork): number[] {
   const { views } = context.job.data;
   const stageEnd = directive.stageFirstStep + runtime.stageSteps;
   const epochs = Math.ceil((stageEnd - directive.epochFirstStep) / runtime.stepsPerEpoch);
@@ -205,10 +205,10 @@ async function computeGradient(
   if (count === 0) {
     // A shard without readable samples contributes zeros, with the same length as the other shards.
     const nothing = new BigInt64Array(runtime.statistics.moved.length);
-    return { shard, gradient: null, count, weight: 0, loss: 0, statistics: joinFigures(null, nothing) };
+    return { shard, gradient: null, count, weight: 0, loss: 0, statistics: packMetrics(null, nothing) };
   }
-  const { gradient, loss, figures, moments } = runtime.program.gradients(batch, gradients.next());
-  const statistics = joinFigures(figures, runtime.measure(moments, count) ?? new BigInt64Array(0));
+  const { gradient, loss, figures: metrics, moments } = runtime.program.gradients(batch, gradients.next());
+  const statistics = packMetrics(metrics, runtime.measure(moments, count) ?? new BigInt64Array(0));
   link.board.tick(count);
   // Keras' rule: the sum of weighted gradients over the number of samples, whatever their weights.
   return { shard, gradient, count, weight: count, loss, statistics };
@@ -233,14 +233,14 @@ function takeStep(work: EpochWork, result: SummedStep, { sums, part }: Applying)
     stepInStage: result.step - directive.stageFirstStep,
     stageSteps: runtime.stageSteps,
   });
-  const place = { stageName: stage.name, stage: directive.stage, step: result.step };
+  const location = { stageName: stage.name, stage: directive.stage, step: result.step };
   const bad = nonFiniteParts(result, runtime);
-  if (bad.length > 0 && context.job.train.onNonFinite === 'fail') throw nonFiniteStep(place, bad);
+  if (bad.length > 0 && context.job.train.onNonFinite === 'fail') throw nonFiniteStep(location, bad);
   const applied = bad.length > 0 || result.weight === 0 ? null : runtime.apply(result, learningRate, part);
   const stepsSkipped = sums.stepsSkipped + (applied ? 0 : 1);
   if (bad.length > 0) return { sums: { ...sums, learningRate, stepsSkipped }, applied: null };
-  const figures = { loss: result.loss, penalty: applied?.penalty ?? 0, ...result.figures };
-  const totals = addedTo(sums.totals, figures, place);
+  const metrics = { loss: result.loss, penalty: applied?.penalty ?? 0, ...result.figures };
+  const totals = addedTo(sums.totals, metrics, location);
   return { sums: { count: sums.count + result.count, stepsSkipped, learningRate, totals }, applied };
 }
 
@@ -255,20 +255,23 @@ function nonFiniteParts({ nonFinite, loss, statistics }: StepResult, runtime: St
     const tensor = runtime.layout.entries[entry]?.name ?? `tensor ${entry}`;
     return { tensor, description: `the gradient of ${tensor}` };
   });
-  const measured = unsoundStatistics(runtime.statistics.moved, statistics).map((path) => ({
+  const measured = invalidStatistics(runtime.statistics.moved, statistics).map((path) => ({
     tensor: path,
     description: `the batch statistics of ${path}`,
   }));
   return [...gradients, ...measured, ...(Number.isFinite(loss) ? [] : [{ description: 'the loss' }])];
 }
 
-interface Place {
+interface StepLocation {
   readonly stageName: string;
   readonly stage: number;
   readonly step: number;
 }
 
-function nonFiniteStep({ stageName, stage, step }: Place, [first, ...others]: readonly NonFinitePart[]): ThawError {
+function nonFiniteStep(
+  { stageName, stage, step }: StepLocation,
+  [first, ...others]: readonly NonFinitePart[],
+): ThawError {
   const more = others.length > 0 ? ` and ${others.length} more` : '';
   return new ThawError(
     'NonFinite',
@@ -281,11 +284,11 @@ function nonFiniteStep({ stageName, stage, step }: Place, [first, ...others]: re
 /** Adds a step's metrics to the epoch's sums. Throws NonFinite if divergence makes a sum too large to be exact. */
 function addedTo(
   totals: EpochSums__Output['totals'],
-  figures: Readonly<Record<string, number>>,
-  { stageName, stage, step }: Place,
+  metrics: Readonly<Record<string, number>>,
+  { stageName, stage, step }: StepLocation,
 ): EpochSums__Output['totals'] {
   const sums = { ...totals };
-  for (const [name, value] of Object.entries(figures)) {
+  for (const [name, value] of Object.entries(metrics)) {
     const added = (sums[name] ?? 0) + Math.round(value * fixedPointScale);
     if (!Number.isSafeInteger(added)) {
       throw new ThawError(

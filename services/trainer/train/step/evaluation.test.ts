@@ -4,7 +4,7 @@ import { evaluationParts } from '@thaw/common/data/evaluation-parts.ts';
 import { addSparse, denseOf, sparseOf, totalOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import { noCounts } from '@thaw/common/evaluation/totals.ts';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import { classLosses, plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
@@ -15,8 +15,8 @@ import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type { StageProgram } from '../../engine/engine.ts';
 import {
-  drawnPixels,
-  drawnWeights,
+  randomPixels,
+  randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
@@ -32,7 +32,7 @@ const parts = evaluationParts(samples, blockSize);
 
 async function loadBlock(refs: readonly SampleRef[]) {
   const images = refs.map(({ index, framing }) =>
-    drawnPixels(`sample ${index}${framing ? JSON.stringify(framing) : ''}`),
+    randomPixels(`sample ${index}${framing ? JSON.stringify(framing) : ''}`),
   );
   const input = new Uint8Array(blockSize * (images[0]?.length ?? 0));
   input.set(Buffer.concat(images));
@@ -50,7 +50,7 @@ async function aProgram(loss: Loss = plainCrossEntropy): Promise<StageProgram> {
   );
   const graph = { ...small, layers };
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, drawnWeights(graph), pictureInput(smallPreprocessing));
+  const model = engine.loadModel(graph, randomWeights(graph), imageInput(smallPreprocessing));
   const trainable = ['head/output/kernel', 'head/output/bias'];
   return model.stageProgram({
     trainable,
@@ -71,12 +71,12 @@ interface Asked {
 function evaluate(program: StageProgram, wanted: readonly number[], asked: Asked = {}) {
   const { set = 'validation', temperatures = [], views } = asked;
   const board = progressBoard(newBoardBuffer());
-  const checkpoint = async () => {};
-  const features = programSource({ program, blockSize, memoryBytes: 1e9, board, checkpoint, loadBlock });
+  const checkCanceled = async () => {};
+  const features = programSource({ program, blockSize, memoryBytes: 1e9, board, checkCanceled, loadBlock });
   const own = new Map(wanted.map((part) => [part, parts[part] as readonly number[]]));
   const labelsOf = (refs: readonly { readonly index: number }[]) => refs.map(({ index }) => labels[index] as number);
   const options = { set, parts: own, samples: labels.length, labels: labelsOf, temperatures, views } as const;
-  return evaluateParts({ ...options, blockSize, program, features, board, checkpoint });
+  return evaluateParts({ ...options, blockSize, program, features, board, checkCanceled });
 }
 
 /** Evaluates every sample alone in a block, in plain arithmetic. */
@@ -164,7 +164,7 @@ test('parts are reported in the order of their numbers, and one may have several
   };
   const board = progressBoard(newBoardBuffer());
   const own = new Map([[10, [7]], [9, [1, 2, 3]]]); // biome-ignore format: a table
-  const options = { set: 'test', parts: own, labels: () => [0], blockSize: 2, checkpoint: async () => undefined };
+  const options = { set: 'test', parts: own, labels: () => [0], blockSize: 2, checkCanceled: async () => undefined };
   const found = await evaluateParts({ ...options, program, features, board } as never);
   const sums = found.parts.map(({ part, count, sums }) => [part, count, Number(sums.loss) / fixedPointScale]);
   assert.deepEqual(sums, [[9, 3, 6], [10, 1, 7]]); // biome-ignore format: a table
@@ -263,7 +263,13 @@ test('each block prefetches the next, and is followed by a cancellation check', 
   };
   const program = { counting: () => ({ counts: () => ({}) }), evaluate: () => ({ answers: [] }) };
   const options = { set: 'test', parts: new Map([[0, [1, 2, 3, 4, 5]]]), labels: () => [0], blockSize: 2 };
-  const checkpoint = async () => void did.push('check');
-  await evaluateParts({ ...options, program, features, checkpoint, board: progressBoard(newBoardBuffer()) } as never);
+  const checkCanceled = async () => void did.push('check');
+  await evaluateParts({
+    ...options,
+    program,
+    features,
+    checkCanceled,
+    board: progressBoard(newBoardBuffer()),
+  } as never);
   assert.deepEqual(did, ['fill 1,2,3,4,5', '1,2 then 3,4', 'check', '3,4 then 5', 'check', '5 then ', 'check']);
 });

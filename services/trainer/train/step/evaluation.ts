@@ -7,7 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import { framingsOf, meanAnswer, type TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Label, LabelColumn } from '@thaw/common/objectives/label.ts';
-import type { Counting } from '@thaw/common/objectives/objective.ts';
+import type { Accumulator } from '@thaw/common/objectives/objective.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
@@ -36,7 +36,7 @@ export interface EvaluationOptions {
   readonly program: StageProgram;
   readonly features: FeatureSource;
   readonly board: ProgressBoard;
-  readonly checkpoint: () => Promise<void>;
+  readonly checkCanceled: () => Promise<void>;
 }
 
 export async function evaluateParts(options: EvaluationOptions): Promise<Evaluated__Output> {
@@ -55,7 +55,7 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
 interface Part {
   readonly part: number;
   readonly rows: readonly number[];
-  readonly counting: Counting;
+  readonly counting: Accumulator;
 }
 
 async function evaluatePart(
@@ -70,21 +70,21 @@ async function evaluatePart(
     const upcoming = refsOf(set, rows.slice(start + blockSize, start + 2 * blockSize));
     const known = labels(refs);
     const truths = Array.from({ length: blockSize }, (_, row): Label => known[row] ?? (known[0] as Label));
-    const { answers, losses, present } = await evaluateBlock({ refs, upcoming, truths }, options);
-    const size = answers.length / blockSize;
+    const { answers: predictions, losses, present } = await evaluateBlock({ refs, upcoming, truths }, options);
+    const size = predictions.length / blockSize;
     for (const [row, { index: sample }] of refs.entries()) {
       if (!present[row]) {
         badSamples += 1;
         continue;
       }
       count += 1;
-      const loss = soundLoss(losses[row] as number, `${set} sample ${sample}`);
+      const loss = checkedLoss(losses[row] as number, `${set} sample ${sample}`);
       tally.add('loss', loss);
-      const outputs = answers.subarray(row * size, (row + 1) * size);
+      const outputs = predictions.subarray(row * size, (row + 1) * size);
       counting.add(tally, { sample, label: truths[row] as Label, loss, outputs });
     }
     options.board.tick(refs.length);
-    await options.checkpoint();
+    await options.checkCanceled();
   }
   return { part, count, badSamples, ...tally.totals() };
 }
@@ -100,7 +100,7 @@ interface Block {
 /** Computes a block's predictions and losses, view by view. A sample is present only if all its views are readable. */
 async function evaluateBlock(
   { refs, upcoming, truths }: Block,
-  { views, features: source, program, blockSize, checkpoint }: EvaluationOptions,
+  { views, features: source, program, blockSize, checkCanceled }: EvaluationOptions,
 ): Promise<Evaluated & { readonly present: readonly boolean[] }> {
   const framings = framingsOf(views);
   const blocks = framings.map((framing) => refs.map((ref) => framedRef(ref, framing)));
@@ -113,10 +113,10 @@ async function evaluateBlock(
     if (!views) return { ...program.evaluate(rows.features, truths), present: rows.present };
     ofViews.push(program.answers(rows.features));
     present = present.map((isPresent, row) => isPresent && rows.present[row] === true);
-    await checkpoint();
+    await checkCanceled();
   }
-  const answers = meanAnswer(ofViews);
-  return { answers, losses: program.lossesOf(answers, truths), present };
+  const predictions = meanAnswer(ofViews);
+  return { answers: predictions, losses: program.lossesOf(predictions, truths), present };
 }
 
 /** Expands samples to all their test-time views. A sample's views are adjacent, so its file is downloaded once. */
@@ -125,7 +125,7 @@ export function inViews(refs: readonly SampleRef[], views: TestViews | undefined
   return refs.flatMap((ref) => framings.map((framing) => framedRef(ref, framing)));
 }
 
-function soundLoss(loss: number, what: string): number {
+function checkedLoss(loss: number, what: string): number {
   if (Number.isNaN(loss)) throw new ThawError('NonFinite', `the output for ${what} is NaN`);
   if (loss <= sampleLossMax) return loss;
   throw new ThawError(

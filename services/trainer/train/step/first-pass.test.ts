@@ -4,8 +4,8 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
 import { probeSamples } from '../probe/probe.ts';
-import { type Filling, fillFeatures } from './epoch.ts';
-import { dealtRefs } from './first-pass.ts';
+import { type FillWork, fillFeatures } from './epoch.ts';
+import { assignedRefs } from './first-pass.ts';
 
 const validation = 70;
 const shards = [100, 90].map((length, i) => Uint32Array.from({ length }, (_, row) => 100 * i + row));
@@ -21,7 +21,7 @@ interface Given {
 }
 
 /** A member's work in a stage over two shards, whose samples have two views by default. */
-function workOf(self: number, members: number, given: Given): Filling {
+function workOf(self: number, members: number, given: Given): FillWork {
   const { lastStep = perEpoch, data = { views: 2, augment: [] }, stretches = 1, sampleBytes } = given;
   const columns = (set: string, length: number) => ({
     ids: Array.from({ length }, (_, i) => String(i)),
@@ -55,12 +55,12 @@ function workOf(self: number, members: number, given: Given): Filling {
     },
     self,
   };
-  return work as unknown as Filling;
+  return work as unknown as FillWork;
 }
 
 /** The samples that the first pass assigns to the member. */
 function dealt(self: number, members: number, given: Given = {}): string[] {
-  return dealtRefs(workOf(self, members, given)).map(refKey);
+  return assignedRefs(workOf(self, members, given)).map(refKey);
 }
 
 test('each sample is assigned to one member, with all its views', () => {

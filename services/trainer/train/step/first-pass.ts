@@ -5,40 +5,42 @@
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
-import { assumedBytes, type SamplePlace } from '@thaw/common/data/sample-file.ts';
+import { assumedBytes, type SamplePosition } from '@thaw/common/data/sample-file.ts';
 import type { SampleRef } from '../../cache/level.ts';
-import { usualLimits } from '../../data/fetched-samples.ts';
+import { defaultFetchLimits } from '../../data/fetched-samples.ts';
 import { probeSamples } from '../probe/probe.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
-import { dealByFile } from './deal-by-file.ts';
-import { type Filling, viewsToCome } from './epoch.ts';
+import { assignByFile } from './deal-by-file.ts';
+import { type FillWork, remainingViews } from './epoch.ts';
 import { epochBatches } from './epoch-batches.ts';
 
 /** Maximum file bytes per group. A group's files stay in memory while its views are computed. */
-const turnBytes = usualLimits.windowBytes / 2;
+const groupBytesMax = defaultFetchLimits.windowBytes / 2;
 
 /** The samples that the first pass assigns to this member, in the order in which it computes them. */
-export function dealtRefs(work: Filling): SampleRef[] {
+export function assignedRefs(work: FillWork): SampleRef[] {
   const { context, generation, self } = work;
-  const places = samplesRead(work);
-  const togetherOf = fileNames(context);
+  const locations = samplesRead(work);
+  const fileOf = fileNames(context);
   const members = generation.members.map(({ incarnation }) => incarnation);
-  const views = viewsToCome(work);
-  const passes = Uint32Array.from(places, ({ set }) => (set === 'train' ? views.length : 1));
-  const owners = dealByFile(passes, (sample) => togetherOf(places[sample] as SamplePlace), members);
-  const own = places.filter((_, sample) => owners[sample] === self);
+  const views = remainingViews(work);
+  const passes = Uint32Array.from(locations, ({ set }) => (set === 'train' ? views.length : 1));
+  const owners = assignByFile(passes, (sample) => fileOf(locations[sample] as SamplePosition), members);
+  const own = locations.filter((_, sample) => owners[sample] === self);
   const refsOf = trainRefs(context);
   const newIn = rowsNewIn(context);
-  return turnsOf(sideBySide(own, togetherOf), context).flatMap((turn) => {
-    const rows = Uint32Array.from(turn.flatMap(({ set, index }) => (set === 'train' ? [index] : [])));
-    const evaluated = turn.filter(({ set }) => set !== 'train').map((place): SampleRef => ({ ...place, view: 0 }));
+  return groupsOf(groupByFile(own, fileOf), context).flatMap((group) => {
+    const rows = Uint32Array.from(group.flatMap(({ set, index }) => (set === 'train' ? [index] : [])));
+    const evaluated = group
+      .filter(({ set }) => set !== 'train')
+      .map((location): SampleRef => ({ ...location, view: 0 }));
     return [...views.flatMap((view) => refsOf(newIn(rows, view), view)), ...evaluated];
   });
 }
 
 /** The samples that a stage reads in its first epoch, then those of the validation set. */
-function samplesRead(work: Filling): SamplePlace[] {
+function samplesRead(work: FillWork): SamplePosition[] {
   const { context, directive } = work;
   const { train, validation } = context.manifest.sets;
   const batches = epochBatches(work, [...context.shards.keys()]);
@@ -46,49 +48,49 @@ function samplesRead(work: Filling): SamplePlace[] {
   for (let step = directive.firstStep; step <= directive.lastStep; step++) {
     for (const { index } of batches.cached(step)) isLeft[index] = 1;
   }
-  const places: SamplePlace[] = [];
+  const locations: SamplePosition[] = [];
   const take = (index: number): void => {
-    if (isLeft[index] === 1) places.push({ set: 'train', index });
+    if (isLeft[index] === 1) locations.push({ set: 'train', index });
     isLeft[index] = 0;
   };
   // The probe's samples come first, because every trainer has read them and uses them to verify shared features.
   for (const { index } of probeSamples(context)) take(index);
   for (const shard of context.shards) for (const index of shard) take(index);
-  for (let index = 0; index < validation.ids.length; index++) places.push({ set: 'validation', index });
-  return places;
+  for (let index = 0; index < validation.ids.length; index++) locations.push({ set: 'validation', index });
+  return locations;
 }
 
-type NameOf = (place: SamplePlace) => string;
+type NameOf = (location: SamplePosition) => string;
 
 function fileNames({ manifest }: JobContext): NameOf {
   return ({ set, index }) => fileNameOf(columnsOf(manifest, set), index);
 }
 
 /** Groups samples with the same file name, in order of first appearance. */
-function sideBySide(places: readonly SamplePlace[], nameOf: NameOf): SamplePlace[] {
-  const named = new Map<string, SamplePlace[]>();
-  for (const place of places) {
-    const name = nameOf(place);
+function groupByFile(locations: readonly SamplePosition[], nameOf: NameOf): SamplePosition[] {
+  const named = new Map<string, SamplePosition[]>();
+  for (const location of locations) {
+    const name = nameOf(location);
     const others = named.get(name);
-    if (others) others.push(place);
-    else named.set(name, [place]);
+    if (others) others.push(location);
+    else named.set(name, [location]);
   }
   return [...named.values()].flat();
 }
 
 /** Splits samples into groups that are processed view by view: one block each, or fewer samples if files are large. */
-function turnsOf(places: readonly SamplePlace[], { graph, manifest }: JobContext): SamplePlace[][] {
+function groupsOf(locations: readonly SamplePosition[], { graph, manifest }: JobContext): SamplePosition[][] {
   const blockSize = blockSizeOf(graph);
-  const turns: SamplePlace[][] = [];
-  let [turn, bytes]: [SamplePlace[], number] = [[], 0];
-  for (const place of places) {
-    const own = columnsOf(manifest, place.set).byteLengths[place.index] ?? assumedBytes;
-    if (turn.length === 0 || turn.length === blockSize || bytes + own > turnBytes) {
-      [turn, bytes] = [[], 0];
-      turns.push(turn);
+  const groups: SamplePosition[][] = [];
+  let [group, bytes]: [SamplePosition[], number] = [[], 0];
+  for (const location of locations) {
+    const own = columnsOf(manifest, location.set).byteLengths[location.index] ?? assumedBytes;
+    if (group.length === 0 || group.length === blockSize || bytes + own > groupBytesMax) {
+      [group, bytes] = [[], 0];
+      groups.push(group);
     }
-    turn.push(place);
+    group.push(location);
     bytes += own;
   }
-  return turns;
+  return groups;
 }

@@ -9,7 +9,7 @@ import type { Grid } from '@thaw/common/model/grid.ts';
 import { symmetricBeta } from '@thaw/common/random/beta.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
 
-export interface MixPlace {
+export interface MixKey {
   readonly step: number;
   readonly shard: number;
 }
@@ -28,7 +28,7 @@ type Rules = Pick<ResolvedTrain, 'seed' | 'mixup' | 'cutmix'>;
  * Samples a micro-batch's mixing parameters; null without mixing. If both methods are enabled, each has probability
  * 0.5.
  */
-export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixPlace): Mix | null {
+export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixKey): Mix | null {
   if (!mixup && !cutmix) return null;
   const stream = keyedStream(seed, 'mixup', 'share', step, shard);
   const cuts = mixup && cutmix ? stream.uniform() < 0.5 : cutmix !== null;
@@ -38,7 +38,7 @@ export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixPlace)
 }
 
 /** The row of every row's partner; a row without a sample is its own partner. */
-export function partnersOf({ seed }: Rules, { step, shard }: MixPlace, present: readonly boolean[]): Int32Array {
+export function partnersOf({ seed }: Rules, { step, shard }: MixKey, present: readonly boolean[]): Int32Array {
   const rows = present.flatMap((isThere, row) => (isThere ? [row] : []));
   const order = permutation(keyedStream(seed, 'mixup', 'partner', step, shard), rows.length);
   const partners = Int32Array.from(present, (_, row) => row);
@@ -101,8 +101,8 @@ function pasteBoxes(
 /** A box around the center that covers about 1 − share of the area, clipped at the borders, as in the paper. */
 function boxOf({ share, cut }: Mix, { height, width }: Grid) {
   const side = Math.sqrt(1 - share);
-  const span = (size: number, centre: number): readonly [number, number] => {
-    const [middle, half] = [Math.floor(centre * size), Math.trunc(size * side) / 2];
+  const span = (size: number, center: number): readonly [number, number] => {
+    const [middle, half] = [Math.floor(center * size), Math.trunc(size * side) / 2];
     return [Math.max(0, Math.floor(middle - half)), Math.min(size, Math.floor(middle + half))];
   };
   const [left, right] = span(width, cut?.x ?? 0);

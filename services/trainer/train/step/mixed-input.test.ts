@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SampleRef } from '../../cache/level.ts';
-import { sameBytes, twice } from '../probe/same-bits.ts';
+import { computeTwice, sameBytes } from '../probe/same-bits.ts';
 import { mixedInput } from './mixed-input.ts';
 
 const refs = (...indices: readonly number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
@@ -43,9 +43,9 @@ test('samples are mixed before the frozen part runs, also beyond one block, and 
 });
 
 test('a nondeterministic engine is rejected, even if only the sign of a zero differs', () => {
-  assert.equal(twice('x', () => Float32Array.of(1))[0], 1);
+  assert.equal(computeTwice('x', () => Float32Array.of(1))[0], 1);
   const zeros = [0, -0];
   const changing = () => Float32Array.of(zeros.pop() as number);
-  assert.throws(() => twice('a block', changing), { code: 'EngineUnavailable', message: /a block differs/ });
+  assert.throws(() => computeTwice('a block', changing), { code: 'EngineUnavailable', message: /a block differs/ });
   assert.ok(!sameBytes(Float32Array.of(1), Float32Array.of(1, 0)));
 });

@@ -2,7 +2,7 @@
 // every step reads, mixes and runs them through the frozen prefix. The next micro-batch is prefetched.
 
 import type { Grid } from '@thaw/common/model/grid.ts';
-import { blockAhead } from '../../cache/block-ahead.ts';
+import { blockPrefetcher } from '../../cache/block-ahead.ts';
 import type { FeatureRows } from '../../cache/feature-source.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
@@ -38,7 +38,7 @@ export interface MixedInput {
 export function mixedInput(options: MixedInputOptions): MixedInput {
   const { grids } = options;
   const rowBytes = grids.reduce((sum, { height, width, channels }) => sum + height * width * channels, 0);
-  const samples = blockAhead((refs) => load(options, refs, rowBytes));
+  const samples = blockPrefetcher((refs) => load(options, refs, rowBytes));
   return {
     async rows(refs, { mix, partnersOf, rows, upcoming }) {
       const { input, present } = await samples.take(refs);

@@ -17,9 +17,9 @@ interface DoneStep {
 export function observeStep(work: EpochWork, { result, applied, contributions, seconds }: DoneStep): void {
   const stepSeconds = Object.values(seconds).reduce((sum, part) => sum + part, 0);
   const { link, directive, generation, context, runtime } = work;
-  const hasRightAnswers = objectiveOf(context.job.task).learning.isRight !== undefined;
+  const hasAccuracy = objectiveOf(context.job.task).learning.isCorrect !== undefined;
   link.board.set({
-    ...pace(work, seconds),
+    ...smoothedTimes(work, seconds),
     gradientBytes: runtime.layout.length * Float32Array.BYTES_PER_ELEMENT,
     generation: generation.number,
     stage: directive.stage,
@@ -30,7 +30,7 @@ export function observeStep(work: EpochWork, { result, applied, contributions, s
     ...(result.count > 0 &&
       Number.isFinite(result.loss) && {
         loss: result.loss / result.count + (applied?.penalty ?? 0),
-        accuracy: hasRightAnswers ? (result.figures.correct ?? 0) / result.count : Number.NaN,
+        accuracy: hasAccuracy ? (result.figures.correct ?? 0) / result.count : Number.NaN,
       }),
     ...(applied && { learningRate: applied.learningRate, gradientNorm: applied.gradientNorm }),
   });
@@ -51,7 +51,7 @@ const newestShare = 0.2;
  * Moving averages of the local and exchange time per step. The first step of a generation or stage is skipped, because
  * it includes compilation.
  */
-function pace({ link: { board }, directive, generation }: EpochWork, seconds: DoneStep['seconds']) {
+function smoothedTimes({ link: { board }, directive, generation }: EpochWork, seconds: DoneStep['seconds']) {
   const isFirst = board.get('generation') !== generation.number || board.get('stage') !== directive.stage;
   if (isFirst) return { ownSeconds: 0, exchangeSeconds: 0 };
   const { exchange, ...own } = seconds;

@@ -4,19 +4,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
-import { collectiveAlone, generationAlone } from '../../collective/alone.ts';
+import { singleMemberCollective, singleMemberGeneration } from '../../collective/alone.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type { EngineModel } from '../../engine/engine.ts';
 import {
-  drawnPixels,
-  drawnWeights,
+  randomPixels,
+  randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
@@ -29,7 +29,7 @@ import { measureBlocks, type RankWork } from './rank-blocks.ts';
 const side = 4;
 const preprocessing = { ...smallPreprocessing, height: side, width: side };
 const graph = smallGraph(side);
-const source = drawnWeights(graph);
+const source = randomWeights(graph);
 /** The third shard has no sample. */
 const shards = [Uint32Array.from({ length: 20 }, (_, i) => i), Uint32Array.of(20, 21, 22), new Uint32Array(0)];
 const ids = Array.from({ length: 23 }, (_, i) => `sample ${i}`);
@@ -47,14 +47,14 @@ const rowBytes = side * side * 3;
 const pixelsOf = (refs: readonly SampleRef[], bad: number): Uint8Array => {
   const input = new Uint8Array(blockSize * rowBytes);
   for (const [row, { index }] of refs.entries()) {
-    if (index !== bad) input.set(drawnPixels(ids[index] as string).subarray(0, rowBytes), row * rowBytes);
+    if (index !== bad) input.set(randomPixels(ids[index] as string).subarray(0, rowBytes), row * rowBytes);
   }
   return input;
 };
 
 async function measured(model: EngineModel, bad = -1, changes: Partial<RankWork> = {}) {
-  const collective = collectiveAlone();
-  const generation = generationAlone(shards.length, 'alone');
+  const collective = singleMemberCollective();
+  const generation = singleMemberGeneration(shards.length, 'alone');
   const link = {
     board: progressBoard(newBoardBuffer()),
     check: () => {},
@@ -129,7 +129,7 @@ for (const [what, bad] of [
 ] as const) {
   test(`the norm of a block is that of its mean gradient, ${what}`, async () => {
     const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-    const model = engine.loadModel(graph, source, pictureInput(preprocessing));
+    const model = engine.loadModel(graph, source, imageInput(preprocessing));
     const { blocks, count, ticks } = await measured(model, bad);
     assert.equal(count, bad < 0 ? 23 : 22);
     assert.equal(ticks, 3, 'a sign of life for each micro-batch, not for each shard');

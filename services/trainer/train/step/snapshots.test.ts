@@ -4,7 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { SnapshotTaken } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import type { Observation } from '../../comms/messages.ts';
-import { createSnapshots, type StepDone } from './snapshots.ts';
+import { createCheckpoints, type StepDone } from './snapshots.ts';
 
 const sums = { count: 3, stepsSkipped: 0, learningRate: 0.1, totals: { loss: 1, penalty: 2, correct: 4 } };
 
@@ -23,7 +23,7 @@ function aTrainer() {
       const finish = (): void => resolve({ digest: `digest ${bytes[0]}`, bytes: bytes.length });
       storing.push({ isKept, finish, fail: reject });
     });
-  const snapshots = createSnapshots(
+  const checkpoints = createCheckpoints(
     {
       plan: () => plan,
       store: blob(true),
@@ -40,7 +40,7 @@ function aTrainer() {
   const after = (step: number, more: Partial<StepDone> = {}): Promise<void> => {
     const acknowledgedPlan = plan?.number ?? 0;
     changes += 1;
-    return snapshots.afterStep({
+    return checkpoints.afterStep({
       term: 1,
       revision: 5,
       step,
@@ -61,14 +61,14 @@ function aTrainer() {
   const lose = (): void => {
     isThere = false;
   };
-  return { snapshots, after, open, halt, sent, failures, observed, storing, lose, copies: () => copies };
+  return { checkpoints, after, open, halt, sent, failures, observed, storing, lose, copies: () => copies };
 }
 
 test('a plan runs once, after all members acknowledge it, and the chosen member stores the checkpoint', async () => {
-  const { snapshots, after, open, sent, storing } = aTrainer();
+  const { checkpoints, after, open, sent, storing } = aTrainer();
   await after(1);
   open(7, 1);
-  assert.equal(snapshots.known(), 7);
+  assert.equal(checkpoints.known(), 7);
   await after(2, { acknowledgedPlan: 0 });
   assert.equal(storing.length, 0);
   await after(3);
@@ -132,9 +132,9 @@ test('a failed upload is reported immediately, even if no other follows', async 
 });
 
 test('store() uploads the current state, not an earlier checkpoint', async () => {
-  const { snapshots, after, storing } = aTrainer();
+  const { checkpoints, after, storing } = aTrainer();
   const storedNow = async (): Promise<string> => {
-    const stored = snapshots.store();
+    const stored = checkpoints.store();
     await new Promise(setImmediate);
     for (const { finish } of storing) finish();
     return (await stored).digest;
@@ -148,20 +148,20 @@ test('store() uploads the current state, not an earlier checkpoint', async () =>
 });
 
 test('a checkpoint upload is reused while the state is unchanged and the store still has it', async () => {
-  const { snapshots, after, storing, lose } = aTrainer();
+  const { checkpoints, after, storing, lose } = aTrainer();
   await after(1, { endStoredBy: 1 });
-  const same = snapshots.store();
+  const same = checkpoints.store();
   assert.equal(storing.length, 1);
   storing[0]?.finish();
   assert.deepEqual(await same, { digest: 'digest 1', bytes: 2 });
   lose();
-  void snapshots.store();
+  void checkpoints.store();
   await new Promise(setImmediate);
   assert.equal(storing.length, 2);
   await after(2);
-  void snapshots.store();
+  void checkpoints.store();
   await after(3, { endStoredBy: 0 });
-  void snapshots.store();
+  void checkpoints.store();
   assert.deepEqual(
     storing.map(({ isKept }) => isKept),
     [true, true, true, false, true],
@@ -186,10 +186,10 @@ test('the pause and the size of a copy go to the metrics', async (context) => {
 });
 
 test('a halt needs all members to acknowledge it, applies only to its directive, and takes no checkpoint', async () => {
-  const { snapshots, after, halt, copies } = aTrainer();
+  const { checkpoints, after, halt, copies } = aTrainer();
   halt(3, 5);
   const isAgreed = (revision: number, acknowledgedPlan: number) =>
-    snapshots.isHaltAgreed({ revision, acknowledgedPlan });
+    checkpoints.isHaltAgreed({ revision, acknowledgedPlan });
   assert.deepEqual([isAgreed(5, 2), isAgreed(5, 3), isAgreed(6, 3)], [false, true, false]);
   await after(1);
   assert.equal(copies(), 0);

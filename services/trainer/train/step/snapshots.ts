@@ -10,7 +10,7 @@ import type { CommsLink } from '../../comms/comms-link.ts';
 import type { Blob } from '../../comms/messages.ts';
 import type { Stages } from '../stage/stage-runtime.ts';
 
-export interface Snapshots {
+export interface Checkpoints {
   /** The number of the highest plan that this member knows, and acknowledges. */
   known(): number;
   /** Takes a checkpoint if one is due. Waits only if two earlier ones are still being stored. */
@@ -38,17 +38,17 @@ export interface StepDone {
 }
 
 /** How many copies of the state may wait to be stored. */
-const underWayMax = 2;
+const inFlightMax = 2;
 
 /**
  * Creates this member's checkpointing. A failed upload fails the link immediately, because there may be no later
  * checkpoint that could report it.
  */
-export function createSnapshots(
+export function createCheckpoints(
   link: Pick<CommsLink, 'plan' | 'store' | 'keep' | 'digest' | 'send' | 'observe' | 'fail'>,
   stages: Pick<Stages, 'encode' | 'changes'>,
-): Snapshots {
-  const underWay = new Set<Promise<void>>();
+): Checkpoints {
+  const inFlight = new Set<Promise<void>>();
   let carriedOut = 0;
   let newest: { readonly changes: number; readonly blob: Promise<Blob> } | null = null;
 
@@ -57,20 +57,20 @@ export function createSnapshots(
     const taken = { term, revision, step, plan: carriedOut, sums: { ...sums } };
     if (done.isPartial) return link.send({ snapshotTaken: { ...taken, digest: '', bytes: 0, pauseSeconds: 0 } });
     const started = performance.now();
-    while (underWay.size >= underWayMax) await Promise.race(underWay);
+    while (inFlight.size >= inFlightMax) await Promise.race(inFlight);
     const bytes = stages.encode();
     const { length } = bytes;
     const stored = isStoring ? link.store(bytes) : link.digest(bytes);
     newest = isStoring ? { changes: stages.changes(), blob: stored } : null;
     const pauseSeconds = (performance.now() - started) / 1000;
     link.observe({ kind: 'snapshot', pauseSeconds, bytes: length });
-    const told = stored
+    const reported = stored
       .then(
         ({ digest }) => link.send({ snapshotTaken: { ...taken, digest, bytes: isStoring ? length : 0, pauseSeconds } }),
         (thrown: unknown) => link.fail(toThawError(thrown)),
       )
-      .finally(() => underWay.delete(told));
-    underWay.add(told);
+      .finally(() => inFlight.delete(reported));
+    inFlight.add(reported);
   };
 
   return {
@@ -99,7 +99,7 @@ export function isHaltAgreed(
 }
 
 /** Disables checkpoints, for training outside a job. */
-export const noSnapshots: Pick<Snapshots, 'known' | 'afterStep' | 'isHaltAgreed'> = {
+export const noCheckpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'> = {
   known: () => 0,
   afterStep: async () => undefined,
   isHaltAgreed: () => false,

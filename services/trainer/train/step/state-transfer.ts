@@ -6,7 +6,7 @@ import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Collective, Generation, OpenOptions } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
-import { type PassedState, StateParts } from '../state/state-parts.ts';
+import { StateParts, type TransferableState } from '../state/state-parts.ts';
 import type { Applied, HeldPart } from '../state/update-rule.ts';
 
 export interface StateTransfer {
@@ -26,7 +26,7 @@ export const noStateTransfer: StateTransfer = {
 };
 
 /** The state that a member sends or receives. */
-export interface TransferredState extends PassedState {
+export interface TransferredState extends TransferableState {
   /** Whether the state contains exactly the stage's trainable tensors, so that it can be updated elementwise. */
   isElementwiseIn(stage: number): boolean;
   /** Called when the last part has arrived. */
@@ -73,8 +73,8 @@ export function wholeFrom(
   { handOver, stage, firstStep, stageFirstStep }: StateTransferWork['train'],
   state: Pick<TransferredState, 'isElementwiseIn'>,
 ): number {
-  const isBeside = firstStep > stageFirstStep && state.isElementwiseIn(stage);
-  return isBeside && handOver ? handOver.wholeFrom : firstStep;
+  const overlapsTraining = firstStep > stageFirstStep && state.isElementwiseIn(stage);
+  return overlapsTraining && handOver ? handOver.wholeFrom : firstStep;
 }
 
 /** The sender and the receivers, as a separate generation. */
@@ -110,7 +110,7 @@ async function transferState(work: StateTransferWork, handOver: HandOver__Output
     lastSent.catch(() => undefined); // the next part waits for it and throws, and a lost broker fails every exchange
     return applied;
   };
-  const takePart = async (apply: (part: HeldPart | null) => Applied | null): Promise<Applied | null> => {
+  const receivePart = async (apply: (part: HeldPart | null) => Applied | null): Promise<Applied | null> => {
     link.board.enter('exchange');
     await link.interruptible(broadcastPart());
     link.board.tick();
@@ -118,7 +118,7 @@ async function transferState(work: StateTransferWork, handOver: HandOver__Output
     parts.read();
     return applied;
   };
-  const movePart = isSender ? sendPart : takePart;
+  const movePart = isSender ? sendPart : receivePart;
   /** Moves as many parts as are due, and all that are left before a step that needs the whole state. */
   const moveParts = async (due: number, nextStep: number, from: number): Promise<void> => {
     for (let i = 0; !parts.isWhole() && (i < due || hasToBeWhole(train, nextStep, from)); i++)

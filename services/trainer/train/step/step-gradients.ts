@@ -20,10 +20,10 @@ export function createStepGradients(collective: Pick<Collective, 'gradientAt'>):
   const held = new Map<number, ShardContribution>();
   return {
     begin(stage, step, shards) {
-      const place = `${stage}/${step}`;
-      const isKept = (shard: number): boolean => place === at && shards.includes(shard);
-      for (const shard of [...held.keys()]) if (!isKept(shard)) held.delete(shard);
-      at = place;
+      const key = `${stage}/${step}`;
+      const isValid = (shard: number): boolean => key === at && shards.includes(shard);
+      for (const shard of [...held.keys()]) if (!isValid(shard)) held.delete(shard);
+      at = key;
     },
     found: (shard) => held.get(shard) ?? null,
     next() {

@@ -2,7 +2,7 @@
 // is lost is lost below TCP, between real processes: connections stand, and nobody is told.
 
 import { randomBytes } from 'node:crypto';
-import type { Chance } from '../../../sim/chance.ts';
+import type { SeededRandom } from '../../../sim/chance.ts';
 import type { Fault } from '../fault.ts';
 import { canBreakNetworks, inNetworkOf } from '../network.ts';
 import type { RunUnderTest } from '../run-under-test.ts';
@@ -46,7 +46,7 @@ export const slowNetwork: Fault = {
 };
 
 /** `rules` may name the set of the ports that one trainer's connections come from. */
-function ofPackets(kind: string, rules: (set: string, chance: Chance) => string): Fault {
+function ofPackets(kind: string, rules: (set: string, chance: SeededRandom) => string): Fault {
   return {
     kind,
     isPossible: canBreakNetworks,

@@ -3,11 +3,11 @@ import { before, test } from 'node:test';
 import sharp from 'sharp';
 import { keyedStream } from '../../../random/stream.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { decodePicture, type PictureGeometry } from '../decoding/decode-picture.ts';
-import { augmentedPicture } from './augment.ts';
+import { decodeImage, type ImageGeometry } from '../decoding/decode-picture.ts';
+import { augmentedImage } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';
 
-const geometry: PictureGeometry = { height: 6, width: 6, resize: 'squash' };
+const geometry: ImageGeometry = { height: 6, width: 6, resize: 'squash' };
 const ids = Array.from({ length: 60 }, (_, i) => `sample-${i}`);
 let bytes: Uint8Array;
 let original: Uint8Array;
@@ -18,7 +18,7 @@ before(async () => {
   bytes = await sharp(pixels, { raw: { width: 6, height: 6, channels: 3 } })
     .png()
     .toBuffer();
-  original = await decodePicture(bytes, geometry);
+  original = await decodeImage(bytes, geometry);
 });
 
 function augmented(
@@ -26,7 +26,7 @@ function augmented(
   sampleId: string,
   { seed = 1, view = 0 } = {},
 ): Promise<Uint8Array> {
-  return augmentedPicture(bytes, { geometry, augment, stream: keyedStream(seed, 'augment', view, sampleId) });
+  return augmentedImage(bytes, { geometry, augment, stream: keyedStream(seed, 'augment', view, sampleId) });
 }
 
 /** Returns the pixel at (x, y) after a geometric transform. */
@@ -103,7 +103,7 @@ test('rotation by right angles moves pixels and fills with black', async () => {
     .toBuffer();
   const options = { geometry, augment: [{ kind: 'rotate', degrees: 180 }] as const };
   const stream = keyedStream(1, 'augment', 0, nearest(45));
-  const turned = await augmentedPicture(white, { ...options, stream });
+  const turned = await augmentedImage(white, { ...options, stream });
   assert.deepEqual([...turned.subarray(0, 3)], [0, 0, 0]);
   assert.deepEqual([...turned.subarray((2 * 6 + 2) * 3, (2 * 6 + 2) * 3 + 3)], [255, 255, 255]);
 });
@@ -122,14 +122,14 @@ async function coordinates(width: number, height: number): Promise<Uint8Array> {
 
 test('a crop has the sampled area and aspect ratio, anywhere in the image', async () => {
   const [width, height] = [200, 100];
-  const picture = await coordinates(width, height);
-  const large: PictureGeometry = { height: 50, width: 50, resize: 'squash' };
+  const image = await coordinates(width, height);
+  const large: ImageGeometry = { height: 50, width: 50, resize: 'squash' };
   const crop: Augmentation = { kind: 'crop', area: [0.2, 0.5], aspect: [0.8, 1.25] };
   const areas: number[] = [];
   const centres: number[] = [];
   for (const sampleId of Array.from({ length: 80 }, (_, i) => `crop-${i}`)) {
     const stream = keyedStream(1, 'augment', 0, sampleId);
-    const found = await augmentedPicture(picture, { geometry: large, augment: [crop], stream });
+    const found = await augmentedImage(image, { geometry: large, augment: [crop], stream });
     const corner = (x: number, y: number): readonly [number, number] => {
       const at = (y * 50 + x) * 3;
       return [((found[at] as number) / 250) * (width - 1), ((found[at + 1] as number) / 250) * (height - 1)];
@@ -177,6 +177,6 @@ test('non-image bytes are a bad sample, with or without a crop', async () => {
     [{ kind: 'flip', axis: 'horizontal' }],
     [{ kind: 'crop', area: [1, 1], aspect: [1, 1] }],
   ] satisfies Augmentation[][]) {
-    await assert.rejects(augmentedPicture(Buffer.from('no picture'), { ...options, augment }), BadSample);
+    await assert.rejects(augmentedImage(Buffer.from('no picture'), { ...options, augment }), BadSample);
   }
 });

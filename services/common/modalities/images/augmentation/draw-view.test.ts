@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RandomStream } from '../../../random/stream.ts';
 import { augmentationOf } from './augmentation.ts';
-import { drawView } from './draw-view.ts';
+import { sampleView } from './draw-view.ts';
 import { rotation } from './warp.ts';
 
 /** A stream that returns these values in order. */
@@ -25,7 +25,7 @@ test('samples the crop first, then the steps in job order', () => {
   const ofWindow = [0.75, 0.5, 0.99, 0.5];
   const ofSteps = [0.5, 0.75, 0.25, 0.75, 0.49];
   const ofOperations = [0.25, 0.5, 0.99, 0.49];
-  assert.deepEqual(drawView(augment, drawing(...ofWindow, ...ofSteps, ...ofOperations), { width: 100, height: 80 }), {
+  assert.deepEqual(sampleView(augment, drawing(...ofWindow, ...ofSteps, ...ofOperations), { width: 100, height: 80 }), {
     // A quarter of 8000 pixels, twice as wide as high, at the right edge and halfway down.
     window: { left: 37, top: 24, width: 63, height: 32 },
     steps: [
@@ -45,7 +45,7 @@ test('a window has at least one pixel, and stays within the image', () => {
     [1, { width: 4, height: 9 }, { left: 0, top: 3, width: 4, height: 6 }],
     [0.001, { width: 9, height: 4 }, { left: 8, top: 3, width: 1, height: 1 }],
   ] as const) {
-    const { window } = drawView(
+    const { window } = sampleView(
       [{ kind: 'crop', area: [area, area], aspect: [1, 1] }],
       drawing(0, 0, 0.99, 0.99),
       size,

@@ -6,7 +6,7 @@ import { assertNever, invariant } from '../../../errors/thaw-error.ts';
 import type { RandomStream } from '../../../random/stream.ts';
 import type { SampleSize } from '../../placement.ts';
 import type { Augmentation } from './augmentation.ts';
-import { type DrawnOperation, drawnOperations } from './rand-augment.ts';
+import { type SampledOperation, sampleOperations } from './rand-augment.ts';
 import { rotation, type Warp } from './warp.ts';
 
 export interface View {
@@ -26,14 +26,14 @@ export type Step =
   | { readonly kind: 'mirror'; readonly axis: 'horizontal' | 'vertical' }
   | { readonly kind: 'warp'; readonly warp: Warp }
   | { readonly kind: 'brightness' | 'contrast'; readonly factor: number }
-  | { readonly kind: 'operation'; readonly drawn: DrawnOperation };
+  | { readonly kind: 'operation'; readonly drawn: SampledOperation };
 
 /** Samples a view. `size` is the size of the upright image, required only for a crop. */
-export function drawView(augment: readonly Augmentation[], stream: RandomStream, size: SampleSize | null): View {
+export function sampleView(augment: readonly Augmentation[], stream: RandomStream, size: SampleSize | null): View {
   const crop = cropOf(augment);
   invariant(crop === undefined || size !== null, 'sampling a crop requires the image size');
-  const window = crop && size ? drawWindow(crop, stream, size) : null;
-  return { window, steps: augment.flatMap((augmentation) => drawSteps(augmentation, stream)) };
+  const window = crop && size ? sampleCrop(crop, stream, size) : null;
+  return { window, steps: augment.flatMap((augmentation) => sampleSteps(augmentation, stream)) };
 }
 
 type Crop = Extract<Augmentation, { kind: 'crop' }>;
@@ -43,10 +43,10 @@ export function cropOf(augment: readonly Augmentation[]): Crop | undefined {
 }
 
 /** Samples a random resized crop, with a uniform area fraction and a log-uniform aspect ratio. */
-function drawWindow(crop: Crop, stream: RandomStream, size: SampleSize): Window {
-  const area = between(stream, crop.area) * size.width * size.height;
+function sampleCrop(crop: Crop, stream: RandomStream, size: SampleSize): Window {
+  const area = uniformBetween(stream, crop.area) * size.width * size.height;
   const [low, high] = crop.aspect;
-  const aspect = Math.exp(between(stream, [Math.log(low), Math.log(high)]));
+  const aspect = Math.exp(uniformBetween(stream, [Math.log(low), Math.log(high)]));
   const limited = (value: number, most: number): number => Math.min(most, Math.max(1, Math.round(value)));
   const width = limited(Math.sqrt(area * aspect), size.width);
   const height = limited(Math.sqrt(area / aspect), size.height);
@@ -55,19 +55,19 @@ function drawWindow(crop: Crop, stream: RandomStream, size: SampleSize): Window 
   return { left, top, width, height };
 }
 
-function drawSteps(augmentation: Augmentation, stream: RandomStream): Step[] {
+function sampleSteps(augmentation: Augmentation, stream: RandomStream): Step[] {
   switch (augmentation.kind) {
     case 'flip':
       return stream.uniform() < 0.5 ? [] : [{ kind: 'mirror', axis: augmentation.axis }];
     case 'rotate':
-      return [{ kind: 'warp', warp: rotation(between(stream, [-augmentation.degrees, augmentation.degrees])) }];
+      return [{ kind: 'warp', warp: rotation(uniformBetween(stream, [-augmentation.degrees, augmentation.degrees])) }];
     case 'brightness':
     case 'contrast': {
       const { kind, amount } = augmentation;
-      return [{ kind, factor: between(stream, [1 - amount, 1 + amount]) }];
+      return [{ kind, factor: uniformBetween(stream, [1 - amount, 1 + amount]) }];
     }
     case 'randAugment':
-      return drawnOperations(augmentation, stream).map((drawn) => ({ kind: 'operation', drawn }));
+      return sampleOperations(augmentation, stream).map((drawn) => ({ kind: 'operation', drawn }));
     case 'crop':
       return []; // a crop is the window
     default:
@@ -76,6 +76,6 @@ function drawSteps(augmentation: Augmentation, stream: RandomStream): Step[] {
 }
 
 /** Samples uniformly from a range. */
-export function between(stream: RandomStream, [low, high]: readonly [number, number]): number {
+export function uniformBetween(stream: RandomStream, [low, high]: readonly [number, number]): number {
   return low + (high - low) * stream.uniform();
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewStream } from '../../../data/epoch-order.ts';
-import { alikeViews, differentViews } from '../../../job/alike-views.ts';
+import { distinctViews, duplicateViews } from '../../../job/alike-views.ts';
 import { augmentationOf } from './augmentation.ts';
-import { drawView } from './draw-view.ts';
+import { sampleView } from './draw-view.ts';
 
 const job = { task: 'imageClassification', train: { seed: 5 } } as const;
 const [across, upright] = [
@@ -13,9 +13,9 @@ const [across, upright] = [
 
 test('a view reuses the first view with the same flips', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
-    const alike = alikeViews({ ...job, data: { augment, views: 8 } });
+    const alike = duplicateViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {
-      const { steps } = drawView(augment, viewStream(5, view, id), null);
+      const { steps } = sampleView(augment, viewStream(5, view, id), null);
       const times = (axis: string): number =>
         steps.filter((step) => step.kind === 'mirror' && step.axis === axis).length;
       return [times('horizontal') % 2, times('vertical') % 2].join();
@@ -32,8 +32,8 @@ test('a view reuses the first view with the same flips', () => {
 });
 
 test("flips give two distinct views for one axis and four for both; other augmentations give the job's count", () => {
-  const views = (augment: Parameters<typeof differentViews>[0]['data']['augment'], most = 8): number =>
-    differentViews({ ...job, data: { augment, views: most } });
+  const views = (augment: Parameters<typeof distinctViews>[0]['data']['augment'], most = 8): number =>
+    distinctViews({ ...job, data: { augment, views: most } });
   assert.deepEqual([views([across]), views([across, upright]), views([across], 1)], [2, 4, 1]);
   assert.equal(views([across, augmentationOf({ rotate: { degrees: 5 } })]), 8);
   assert.equal(views([], 1), 1);

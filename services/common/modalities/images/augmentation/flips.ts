@@ -4,7 +4,7 @@ import type { Variation } from '../../../job/resolved-job.ts';
 import type { RandomStream } from '../../../random/stream.ts';
 import type { FewOutcomes } from '../../modality.ts';
 import type { Augmentation } from './augmentation.ts';
-import { drawView } from './draw-view.ts';
+import { sampleView } from './draw-view.ts';
 
 type Flip = Extract<Augmentation, { kind: 'flip' }>;
 
@@ -14,7 +14,7 @@ const bits = { horizontal: 1, vertical: 2 } as const;
 export function flipOutcomes(augment: readonly Variation[]): FewOutcomes | null {
   if (augment.length === 0 || !augment.every(isFlip)) return null;
   const axes = new Set(augment.map(({ axis }) => axis));
-  return { count: 2 ** axes.size, of: (vary) => outcomeOf(augment, vary) };
+  return { count: 2 ** axes.size, of: (stream) => outcomeOf(augment, stream) };
 }
 
 function isFlip(one: Variation): one is Flip {
@@ -22,7 +22,7 @@ function isFlip(one: Variation): one is Flip {
 }
 
 /** Returns a bit mask of the axes that end up mirrored. Two flips along the same axis cancel. */
-function outcomeOf(flips: readonly Flip[], vary: RandomStream): number {
-  const { steps } = drawView(flips, vary, null);
+function outcomeOf(flips: readonly Flip[], stream: RandomStream): number {
+  const { steps } = sampleView(flips, stream, null);
   return steps.reduce((mirrored, step) => (step.kind === 'mirror' ? mirrored ^ bits[step.axis] : mirrored), 0);
 }

@@ -3,20 +3,20 @@ import { it } from 'node:test';
 import sharp from 'sharp';
 import { keyedStream } from '../../../random/stream.ts';
 import { assertNear } from '../../../testing/assert-near.ts';
-import { movedBoxes, movedMask } from '../../moved-labels.ts';
-import { pointOf } from '../../placement.ts';
-import { decodePicture } from '../decoding/decode-picture.ts';
-import { augmentedPicture } from './augment.ts';
+import { transformBoxes, transformMask } from '../../moved-labels.ts';
+import { transformPoint } from '../../placement.ts';
+import { decodeImage } from '../decoding/decode-picture.ts';
+import { augmentedImage } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';
-import { drawView, type Step } from './draw-view.ts';
-import { picturePlacing } from './placing.ts';
+import { type Step, sampleView } from './draw-view.ts';
+import { imageTransformer } from './placing.ts';
 import { operations, warpOf } from './rand-augment.ts';
 
 const size = { width: 300, height: 200 };
 /** A white block on gray, at the labeled position. */
 const edges = [90, 60, 170, 120] as const;
 
-async function picture(): Promise<Buffer> {
+async function image(): Promise<Buffer> {
   const pixels = Buffer.alloc(size.width * size.height * 3, 60);
   for (let y = edges[1]; y < edges[3]; y++)
     pixels.fill(250, (y * size.width + edges[0]) * 3, (y * size.width + edges[2]) * 3);
@@ -57,7 +57,7 @@ function blockIn(row: Uint8Array, classes: ArrayLike<number>, width: number) {
 }
 
 it('moves boxes and masks to where the pixels went', async () => {
-  const bytes = await picture();
+  const bytes = await image();
   let compared = 0;
   for (const resize of ['squash', 'crop', 'pad'] as const) {
     const geometry = { width: 160, height: 120, resize };
@@ -67,14 +67,14 @@ it('moves boxes and masks to where the pixels went', async () => {
         const stream = () => (augment.length === 0 ? null : keyedStream(1, 'augment', view, 'a'));
         const vary = stream();
         const row = vary
-          ? await augmentedPicture(bytes, { geometry, augment, stream: vary })
-          : await decodePicture(bytes, geometry);
-        const placement = picturePlacing(geometry, augment)(size, stream());
+          ? await augmentedImage(bytes, { geometry, augment, stream: vary })
+          : await decodeImage(bytes, geometry);
+        const placement = imageTransformer(geometry, augment)(size, stream());
         const classes = new Uint8Array(size.width * size.height);
         for (let y = edges[1]; y < edges[3]; y++) classes.fill(1, y * size.width + edges[0], y * size.width + edges[2]);
-        const mask = movedMask({ kind: 'mask', ...size, classes }, placement);
+        const mask = transformMask({ kind: 'mask', ...size, classes }, placement);
         const { common, union, left } = blockIn(row, mask.classes, geometry.width);
-        const [box] = movedBoxes([{ label: 0, edges, isIgnored: false }], placement).boxes;
+        const [box] = transformBoxes([{ label: 0, edges, isIgnored: false }], placement).boxes;
         assert.ok(common / union > 0.9, `${resize} ${JSON.stringify(augment)} view ${view}: ${common} of ${union}`);
         assert.ok(box && Math.abs(box.edges[0] - left) < 2.5, `${resize} ${view}: ${box?.edges} ${left}`);
         compared += 1;
@@ -97,8 +97,8 @@ it('fits an unaugmented image to the input by squashing, padding or center-cropp
     [{ resize: 'crop', cropFraction: 0.7 }, wide, [-22, -6, 62, 36]],
     [{ resize: 'crop', cropFraction: 0.7 }, high, [-8.5, -42, 48.5, 72]],
   ] as const) {
-    const { map, ...placed } = picturePlacing({ ...input, ...fit }, [whole])(from, null);
-    assertNear([...pointOf(map, 0, 0), ...pointOf(map, from.width, from.height)], corners);
+    const { map, ...placed } = imageTransformer({ ...input, ...fit }, [whole])(from, null);
+    assertNear([...transformPoint(map, 0, 0), ...transformPoint(map, from.width, from.height)], corners);
     assert.deepEqual(placed, input);
   }
 });
@@ -109,7 +109,7 @@ function sourceOf([x, y]: readonly [number, number], step: Step): readonly [numb
   const ofOperation = step.kind === 'operation' ? warpOf(step.drawn, { ...input, resize: 'squash' }) : null;
   const warp = step.kind === 'warp' ? step.warp : ofOperation;
   if (!warp) return [x, y];
-  const [across, down] = pointOf(warp, x - input.width / 2, y - input.height / 2);
+  const [across, down] = transformPoint(warp, x - input.width / 2, y - input.height / 2);
   return [across + input.width / 2, down + input.height / 2];
 }
 
@@ -124,10 +124,10 @@ it("undoing a view's steps in reverse returns a point to its origin", () => {
   ];
   for (let view = 0; view < 20; view++) {
     const stream = () => keyedStream(1, 'augment', view, 'a');
-    const { map } = picturePlacing({ ...input, resize: 'pad' }, augment)(size, stream());
-    const { window, steps } = drawView(augment, stream(), size);
+    const { map } = imageTransformer({ ...input, resize: 'pad' }, augment)(size, stream());
+    const { window, steps } = sampleView(augment, stream(), size);
     assert.ok(window);
-    const [x, y] = steps.reduceRight(sourceOf, pointOf(map, 70, 110));
+    const [x, y] = steps.reduceRight(sourceOf, transformPoint(map, 70, 110));
     assertNear(
       [window.left + (x * window.width) / input.width, window.top + (y * window.height) / input.height],
       [70, 110],

@@ -2,29 +2,29 @@
 // augmentation of the pixels, from the same sampled view.
 
 import { assertNever } from '../../../errors/thaw-error.ts';
-import { type Affine, chained, inverse, type Placing, type SampleSize } from '../../placement.ts';
-import type { PictureSettings } from '../settings.ts';
+import { type Affine, type CoordinateTransformer, composeAffine, inverse, type SampleSize } from '../../placement.ts';
+import type { ImageSettings } from '../settings.ts';
 import type { Augmentation } from './augmentation.ts';
-import { drawView, type Step, type Window } from './draw-view.ts';
+import { type Step, sampleView, type Window } from './draw-view.ts';
 import { warpOf } from './rand-augment.ts';
-import { unmoved, type Warp } from './warp.ts';
+import { identityWarp, type Warp } from './warp.ts';
 
-type Geometry = Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
+type Geometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
 
-export function picturePlacing(geometry: Geometry, augment: readonly Augmentation[]): Placing {
+export function imageTransformer(geometry: Geometry, augment: readonly Augmentation[]): CoordinateTransformer {
   const { width, height } = geometry;
   return (size, stream) => {
-    if (stream === null) return { width, height, map: fitted(size, geometry) };
-    const { window, steps } = drawView(augment, stream, size);
-    const start = window ? windowed(window, geometry) : fitted(size, geometry);
-    return { width, height, map: steps.map((step) => moved(step, geometry)).reduce(chained, start) };
+    if (stream === null) return { width, height, map: resizeTransform(size, geometry) };
+    const { window, steps } = sampleView(augment, stream, size);
+    const start = window ? cropTransform(window, geometry) : resizeTransform(size, geometry);
+    return { width, height, map: steps.map((step) => stepTransform(step, geometry)).reduce(composeAffine, start) };
   };
 }
 
 const scaled = (xx: number, yy: number, left = 0, top = 0): Affine => ({ xx, xy: 0, yx: 0, yy, left, top });
 
 /** Returns the transform that resizeTo applies: squash, center crop or letterbox. */
-function fitted(size: SampleSize, { width, height, resize, cropFraction = 1 }: Geometry): Affine {
+function resizeTransform(size: SampleSize, { width, height, resize, cropFraction = 1 }: Geometry): Affine {
   const [across, down] = [width / size.width, height / size.height];
   if (resize === 'squash') return scaled(across, down);
   const [wider, higher] =
@@ -33,20 +33,20 @@ function fitted(size: SampleSize, { width, height, resize, cropFraction = 1 }: G
   return scaled(scale, scale, (width - scale * size.width) / 2, (height - scale * size.height) / 2);
 }
 
-function windowed({ left, top, ...window }: Window, { width, height }: Geometry): Affine {
+function cropTransform({ left, top, ...window }: Window, { width, height }: Geometry): Affine {
   const [across, down] = [width / window.width, height / window.height];
   return scaled(across, down, -left * across, -top * down);
 }
 
-function moved(step: Step, geometry: Geometry): Affine {
+function stepTransform(step: Step, geometry: Geometry): Affine {
   const { width, height } = geometry;
   switch (step.kind) {
     case 'mirror':
       return step.axis === 'horizontal' ? scaled(-1, 1, width, 0) : scaled(1, -1, 0, height);
     case 'warp':
-      return undone(step.warp, geometry);
+      return invertWarp(step.warp, geometry);
     case 'operation':
-      return undone(warpOf(step.drawn, geometry) ?? unmoved, geometry);
+      return invertWarp(warpOf(step.drawn, geometry) ?? identityWarp, geometry);
     case 'brightness':
     case 'contrast':
       return scaled(1, 1);
@@ -56,7 +56,7 @@ function moved(step: Step, geometry: Geometry): Affine {
 }
 
 /** Inverts a warp, which maps output pixels to source pixels relative to the image center. */
-function undone({ left, top, ...warp }: Warp, { width, height }: Geometry): Affine {
+function invertWarp({ left, top, ...warp }: Warp, { width, height }: Geometry): Affine {
   const [x, y] = [width / 2, height / 2];
   const from = { ...warp, left: x + left - warp.xx * x - warp.xy * y, top: y + top - warp.yx * x - warp.yy * y };
   return inverse(from);

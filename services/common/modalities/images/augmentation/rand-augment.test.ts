@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '../../../random/stream.ts';
 import { magnitudeMax, operations, randAugmented, warpOf } from './rand-augment.ts';
-import { rotation, unmoved } from './warp.ts';
+import { identityWarp, rotation } from './warp.ts';
 
 const side = 8;
 const geometry = { height: side, width: side, resize: 'squash' } as const;
@@ -116,11 +116,11 @@ test('sampling depends only on the stream, and covers every operation', () => {
 test('labels are moved by the operations that move pixels, and by no others', () => {
   const wide = { ...geometry, width: 331, height: 662 };
   const warp = (name: string) => warpOf({ name, strength: 0.51, sign: -1 }, wide);
-  assert.deepEqual(warp('translateX'), { ...unmoved, left: -76 });
-  assert.deepEqual(warp('shearY'), { ...unmoved, yx: -0.3 * 0.51 });
+  assert.deepEqual(warp('translateX'), { ...identityWarp, left: -76 });
+  assert.deepEqual(warp('shearY'), { ...identityWarp, yx: -0.3 * 0.51 });
   assert.equal(warp('solarize'), null);
-  assert.deepEqual(warp('translateY'), { ...unmoved, top: -153 });
-  assert.deepEqual(warp('shearX'), { ...unmoved, xy: -0.3 * 0.51 });
+  assert.deepEqual(warp('translateY'), { ...identityWarp, top: -153 });
+  assert.deepEqual(warp('shearX'), { ...identityWarp, xy: -0.3 * 0.51 });
   assert.deepEqual(warp('rotate'), rotation(-30 * 0.51));
 });
 

@@ -3,41 +3,41 @@
 // on the bytes of an already resized image [height, width, 3]. Geometric operations are bilinear and fill with black.
 
 import type { RandomStream } from '../../../random/stream.ts';
-import type { PictureGeometry } from '../decoding/decode-picture.ts';
-import { rotation, unmoved, type Warp, warped } from './warp.ts';
+import type { ImageGeometry } from '../decoding/decode-picture.ts';
+import { identityWarp, rotation, type Warp, warped } from './warp.ts';
 
 export const magnitudeMax = 30;
 
 /** How strongly, and in which direction, one operation is applied. */
-interface Drawn {
+interface Magnitude {
   /** Strength of the operation, 0..1. */
   readonly strength: number;
   /** Direction of the operation, 1 or -1. */
   readonly sign: number;
 }
 
-export interface DrawnOperation extends Drawn {
+export interface SampledOperation extends Magnitude {
   readonly name: string;
 }
 
-interface Placed extends Drawn {
-  readonly geometry: PictureGeometry;
+interface OperationArguments extends Magnitude {
+  readonly geometry: ImageGeometry;
 }
 
-type Operation = (pixels: Uint8Array, drawn: Placed) => Uint8Array;
+type Operation = (pixels: Uint8Array, sampled: OperationArguments) => Uint8Array;
 
 /** Maximum translation as a fraction of the width or height, from the paper's 331-pixel images. */
 const shiftMax = 150 / 331;
 
 /** The geometric operations and their transforms. */
-const warps: Readonly<Record<string, (drawn: Placed) => Warp>> = {
-  shearX: ({ strength, sign }) => ({ ...unmoved, xy: 0.3 * strength * sign }),
-  shearY: ({ strength, sign }) => ({ ...unmoved, yx: 0.3 * strength * sign }),
+const warps: Readonly<Record<string, (sampled: OperationArguments) => Warp>> = {
+  shearX: ({ strength, sign }) => ({ ...identityWarp, xy: 0.3 * strength * sign }),
+  shearY: ({ strength, sign }) => ({ ...identityWarp, yx: 0.3 * strength * sign }),
   translateX: ({ geometry, strength, sign }) => {
-    return { ...unmoved, left: sign * Math.trunc(shiftMax * geometry.width * strength) };
+    return { ...identityWarp, left: sign * Math.trunc(shiftMax * geometry.width * strength) };
   },
   translateY: ({ geometry, strength, sign }) => {
-    return { ...unmoved, top: sign * Math.trunc(shiftMax * geometry.height * strength) };
+    return { ...identityWarp, top: sign * Math.trunc(shiftMax * geometry.height * strength) };
   },
   rotate: ({ strength, sign }) => rotation(30 * strength * sign),
 };
@@ -47,14 +47,14 @@ export const operations: Readonly<Record<string, Operation>> = {
   identity: (pixels) => pixels,
   ...Object.fromEntries(
     Object.entries(warps).map(([name, warpOf]): [string, Operation] => {
-      return [name, (pixels, drawn) => warped(pixels, drawn.geometry, warpOf(drawn))];
+      return [name, (pixels, sampled) => warped(pixels, sampled.geometry, warpOf(sampled))];
     }),
   ),
-  brightness: (pixels, drawn) => blended(pixels, new Float64Array(pixels.length), factorOf(drawn)),
-  color: (pixels, drawn) => blended(pixels, greyOf(pixels), factorOf(drawn)),
-  contrast: (pixels, drawn) =>
-    blended(pixels, new Float64Array(pixels.length).fill(mean(greyOf(pixels))), factorOf(drawn)),
-  sharpness: (pixels, drawn) => blended(pixels, smoothed(pixels, drawn.geometry), factorOf(drawn)),
+  brightness: (pixels, sampled) => blended(pixels, new Float64Array(pixels.length), factorOf(sampled)),
+  color: (pixels, sampled) => blended(pixels, grayscale(pixels), factorOf(sampled)),
+  contrast: (pixels, sampled) =>
+    blended(pixels, new Float64Array(pixels.length).fill(mean(grayscale(pixels))), factorOf(sampled)),
+  sharpness: (pixels, sampled) => blended(pixels, smoothed(pixels, sampled.geometry), factorOf(sampled)),
   posterize(pixels, { strength }) {
     const dropped = Math.round(4 * strength);
     return pixels.map((byte) => (byte >> dropped) << dropped);
@@ -63,19 +63,19 @@ export const operations: Readonly<Record<string, Operation>> = {
     const threshold = 255 * (1 - strength);
     return pixels.map((byte) => (byte >= threshold ? 255 - byte : byte));
   },
-  autoContrast: (pixels) => byChannel(pixels, stretched),
-  equalize: (pixels) => byChannel(pixels, equalized),
+  autoContrast: (pixels) => byChannel(pixels, autoContrastTable),
+  equalize: (pixels) => byChannel(pixels, equalizeTable),
 };
 
 const names = Object.keys(operations);
 
-interface Rule {
+interface RandAugmentOptions {
   readonly operations: number;
   /** Strength of all operations, 0..magnitudeMax. */
   readonly magnitude: number;
 }
 
-export function drawnOperations(rule: Rule, stream: RandomStream): DrawnOperation[] {
+export function sampleOperations(rule: RandAugmentOptions, stream: RandomStream): SampledOperation[] {
   return Array.from({ length: rule.operations }, () => {
     const name = names[stream.below(names.length)] as string;
     const sign = stream.uniform() < 0.5 ? -1 : 1;
@@ -83,28 +83,28 @@ export function drawnOperations(rule: Rule, stream: RandomStream): DrawnOperatio
   });
 }
 
-export function operated(
+export function applyOperation(
   pixels: Uint8Array,
-  { name, ...drawn }: DrawnOperation,
-  geometry: PictureGeometry,
+  { name, ...sampled }: SampledOperation,
+  geometry: ImageGeometry,
 ): Uint8Array {
-  return (operations[name] as Operation)(pixels, { ...drawn, geometry });
+  return (operations[name] as Operation)(pixels, { ...sampled, geometry });
 }
 
 /** Returns the warp of a geometric operation, or null for any other operation. */
-export function warpOf({ name, ...drawn }: DrawnOperation, geometry: PictureGeometry): Warp | null {
-  return warps[name]?.({ ...drawn, geometry }) ?? null;
+export function warpOf({ name, ...sampled }: SampledOperation, geometry: ImageGeometry): Warp | null {
+  return warps[name]?.({ ...sampled, geometry }) ?? null;
 }
 
 export function randAugmented(
   pixels: Uint8Array,
-  rule: Rule,
-  { geometry, stream }: { readonly geometry: PictureGeometry; readonly stream: RandomStream },
+  rule: RandAugmentOptions,
+  { geometry, stream }: { readonly geometry: ImageGeometry; readonly stream: RandomStream },
 ): Uint8Array {
-  return drawnOperations(rule, stream).reduce((output, drawn) => operated(output, drawn, geometry), pixels);
+  return sampleOperations(rule, stream).reduce((output, sampled) => applyOperation(output, sampled, geometry), pixels);
 }
 
-function factorOf({ strength, sign }: Drawn): number {
+function factorOf({ strength, sign }: Magnitude): number {
   return 1 + 0.9 * strength * sign;
 }
 
@@ -118,13 +118,13 @@ function toByte(value: number): number {
 }
 
 /** Converts to three-channel grayscale with ITU-R 601 luma. */
-function greyOf(pixels: Uint8Array): Float64Array {
-  const grey = new Float64Array(pixels.length);
+function grayscale(pixels: Uint8Array): Float64Array {
+  const gray = new Float64Array(pixels.length);
   for (let i = 0; i < pixels.length; i += 3) {
     const [red, green, blue] = [pixels[i] as number, pixels[i + 1] as number, pixels[i + 2] as number];
-    grey.fill(0.299 * red + 0.587 * green + 0.114 * blue, i, i + 3);
+    gray.fill(0.299 * red + 0.587 * green + 0.114 * blue, i, i + 3);
   }
-  return grey;
+  return gray;
 }
 
 function mean(values: Float64Array): number {
@@ -132,7 +132,7 @@ function mean(values: Float64Array): number {
 }
 
 /** Blurs with a 3x3 kernel (center 5, neighbors 1, divided by 13). The border is unchanged. */
-function smoothed(pixels: Uint8Array, { height, width }: PictureGeometry): Float64Array {
+function smoothed(pixels: Uint8Array, { height, width }: ImageGeometry): Float64Array {
   const output = Float64Array.from(pixels);
   for (let y = 1; y < height - 1; y++) {
     for (let i = (y * width + 1) * 3; i < (y * width + width - 1) * 3; i++) {
@@ -163,7 +163,7 @@ function byChannel(pixels: Uint8Array, tableOf: (histogram: Uint32Array) => Uint
  * Returns the autocontrast table, which maps the darkest level to 0 and the brightest to 255. A constant channel is
  * unchanged.
  */
-function stretched(histogram: Uint32Array): Uint8Array {
+function autoContrastTable(histogram: Uint32Array): Uint8Array {
   const low = histogram.findIndex((count) => count > 0);
   const high = histogram.findLastIndex((count) => count > 0);
   const scale = high > low ? 255 / (high - low) : 1;
@@ -171,7 +171,7 @@ function stretched(histogram: Uint32Array): Uint8Array {
 }
 
 /** Returns the histogram equalization table, as in Pillow's ImageOps.equalize. */
-function equalized(histogram: Uint32Array): Uint8Array {
+function equalizeTable(histogram: Uint32Array): Uint8Array {
   const total = histogram.reduce((sum, count) => sum + count, 0);
   const last = histogram[histogram.findLastIndex((count) => count > 0)] ?? 0;
   const step = Math.floor((total - last) / 255);

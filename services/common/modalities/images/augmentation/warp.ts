@@ -1,12 +1,12 @@
 // Affine image warping around the center, with bilinear interpolation and black fill.
 
 import type { Affine } from '../../placement.ts';
-import type { PictureGeometry } from '../decoding/decode-picture.ts';
+import type { ImageGeometry } from '../decoding/decode-picture.ts';
 
 /** Maps an output pixel (x, y) to its source (xx x + xy y + left, yx x + yy y + top), both relative to the center. */
 export type Warp = Affine;
 
-export const unmoved: Warp = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
+export const identityWarp: Warp = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
 
 export function rotation(degrees: number): Warp {
   const cos = Math.cos((degrees * Math.PI) / 180);
@@ -15,7 +15,7 @@ export function rotation(degrees: number): Warp {
 }
 
 /** Warps an image of shape [height, width, 3]. */
-export function warped(pixels: Uint8Array, { height, width }: PictureGeometry, warp: Warp): Uint8Array {
+export function warped(pixels: Uint8Array, { height, width }: ImageGeometry, warp: Warp): Uint8Array {
   const { xx, xy, yx, yy, left: moveX, top: moveY } = warp;
   const [centerX, centerY] = [(width - 1) / 2, (height - 1) / 2];
   const output = new Uint8Array(pixels.length);

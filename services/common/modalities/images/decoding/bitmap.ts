@@ -12,7 +12,7 @@ export interface Bitmap {
   readonly pixels: Uint8Array;
 }
 
-type Colour = readonly [red: number, green: number, blue: number];
+type Color = readonly [red: number, green: number, blue: number];
 /** Decodes one pixel row from file offset `from` to output offset `to`. */
 type PaintRow = (from: number, to: number) => void;
 
@@ -30,7 +30,7 @@ const fileHeaderBytes = 14;
 const compressionNames: Readonly<Record<number, string>> = { 1: 'RLE8', 2: 'RLE4', 4: 'JPEG', 5: 'PNG' };
 /** Compression types that define their own channel bit masks. */
 const hasMasks = [3, 6];
-const usualMasks: Colour = [0x7c00, 0x3e0, 0x1f];
+const defaultMasks: Color = [0x7c00, 0x3e0, 0x1f];
 
 export function isBitmap(bytes: Uint8Array): boolean {
   return bytes[0] === 0x42 && bytes[1] === 0x4d;
@@ -92,10 +92,10 @@ function fromBytes(file: DataView, { width, bits }: Header, pixels: Uint8Array):
   const step = bits / 8;
   return (from, to) => {
     for (let x = 0; x < width; x++) {
-      const [at, place] = [from + x * step, to + x * 3];
-      pixels[place] = bytes[at + 2] as number;
-      pixels[place + 1] = bytes[at + 1] as number;
-      pixels[place + 2] = bytes[at] as number;
+      const [at, offset] = [from + x * step, to + x * 3];
+      pixels[offset] = bytes[at + 2] as number;
+      pixels[offset + 1] = bytes[at + 1] as number;
+      pixels[offset + 2] = bytes[at] as number;
     }
   };
 }
@@ -107,9 +107,9 @@ function fromPalette(file: DataView, { bytes, width, bits }: Header, pixels: Uin
   return (from, to) => {
     for (let x = 0; x < width; x++) {
       const byte = file.getUint8(from + Math.floor(x / perByte));
-      const colour = (byte >> (8 - bits * ((x % perByte) + 1))) & (2 ** bits - 1);
-      const entry = start + colour * entryBytes;
-      if (entry + 2 >= file.byteLength) throw new BadSample(`the BMP palette has no color ${colour}`);
+      const color = (byte >> (8 - bits * ((x % perByte) + 1))) & (2 ** bits - 1);
+      const entry = start + color * entryBytes;
+      if (entry + 2 >= file.byteLength) throw new BadSample(`the BMP palette has no color ${color}`);
       // The entry's bytes are blue, green and red.
       for (let c = 0; c < 3; c++) pixels[to + x * 3 + c] = file.getUint8(entry + 2 - c);
     }
@@ -119,7 +119,7 @@ function fromPalette(file: DataView, { bytes, width, bits }: Header, pixels: Uin
 function fromMasks(file: DataView, { width, bits, compression }: Header, pixels: Uint8Array): PaintRow {
   const masksAt = fileHeaderBytes + 40;
   const hasOwn = hasMasks.includes(compression) && file.byteLength >= masksAt + 12;
-  const masks = hasOwn ? [0, 4, 8].map((at) => file.getUint32(masksAt + at, true)) : usualMasks;
+  const masks = hasOwn ? [0, 4, 8].map((at) => file.getUint32(masksAt + at, true)) : defaultMasks;
   const channels = masks.map((mask) => {
     const shift = mask === 0 ? 0 : 31 - Math.clz32(mask & -mask);
     return { mask, shift, largest: Math.max(1, mask >>> shift) };

@@ -9,9 +9,9 @@ import { tinyImage } from '../../../../../test/support/fixtures/tiny-images.ts';
 import { digestOf } from '../../../data/digest.ts';
 import { keyedStream } from '../../../random/stream.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { decodePicture, type PictureGeometry, rawPixels, throwBadSample } from './decode-picture.ts';
+import { decodeImage, type ImageGeometry, rawPixels, throwBadSample } from './decode-picture.ts';
 
-const square: PictureGeometry = { height: 4, width: 4, resize: 'squash' };
+const square: ImageGeometry = { height: 4, width: 4, resize: 'squash' };
 
 type Colour = readonly [red: number, green: number, blue: number];
 const red: Colour = [255, 0, 0];
@@ -20,13 +20,13 @@ const blue: Colour = [0, 0, 255];
 const black: Colour = [0, 0, 0];
 
 /** An image whose color is a function of the position. */
-function picture(width: number, height: number, colourAt: (x: number, y: number) => readonly number[]): Sharp {
+function image(width: number, height: number, colourAt: (x: number, y: number) => readonly number[]): Sharp {
   const rows = Array.from({ length: height }, (_, y) => Array.from({ length: width }, (_unused, x) => colourAt(x, y)));
   const channels = rows[0]?.[0]?.length as 1 | 2 | 3 | 4;
   return sharp(Uint8Array.from(rows.flat(2)), { raw: { width, height, channels } });
 }
 
-function colourAt(pixels: Uint8Array, { width }: PictureGeometry, x: number, y: number): number[] {
+function colourAt(pixels: Uint8Array, { width }: ImageGeometry, x: number, y: number): number[] {
   return [...pixels.subarray((y * width + x) * 3, (y * width + x) * 3 + 3)];
 }
 
@@ -36,7 +36,7 @@ function assertNear(found: readonly number[], expected: readonly number[], toler
 }
 
 /** Left half red, right half blue. */
-const halves = (width: number, height: number): Sharp => picture(width, height, (x) => (x < width / 2 ? red : blue));
+const halves = (width: number, height: number): Sharp => image(width, height, (x) => (x < width / 2 ? red : blue));
 
 const orange = { r: 200, g: 100, b: 50 };
 const plain = (channels: 3 | 4 = 3): Sharp =>
@@ -50,7 +50,7 @@ const kinds: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>,
     [
       'grey PNG',
       () =>
-        picture(8, 8, () => [90])
+        image(8, 8, () => [90])
           .png()
           .toBuffer(),
       [90, 90, 90],
@@ -59,7 +59,7 @@ const kinds: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>,
     [
       'grey 16 bit PNG',
       () =>
-        picture(8, 8, () => [90])
+        image(8, 8, () => [90])
           .toColourspace('grey16')
           .png()
           .toBuffer(),
@@ -69,7 +69,7 @@ const kinds: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>,
     [
       'grey PNG with alpha',
       () =>
-        picture(8, 8, () => [200, 128])
+        image(8, 8, () => [200, 128])
           .toColourspace('b-w')
           .png()
           .toBuffer(),
@@ -81,7 +81,7 @@ const kinds: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>,
     [
       'grey JPEG',
       () =>
-        picture(8, 8, () => [90])
+        image(8, 8, () => [90])
           .toColourspace('b-w')
           .jpeg({ quality: 100 })
           .toBuffer(),
@@ -96,7 +96,7 @@ const kinds: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>,
 
 for (const [what, bytes, colour, tolerance] of kinds) {
   test(`${what} becomes three bytes a pixel`, async () => {
-    const pixels = await decodePicture(await bytes(), square);
+    const pixels = await decodeImage(await bytes(), square);
     assert.equal(pixels.length, 4 * 4 * 3);
     for (let x = 0; x < 4; x++) assertNear(colourAt(pixels, square, x, x), colour, tolerance);
   });
@@ -108,7 +108,7 @@ test('the grayscale and CMYK fixtures have those color spaces', async () => {
   assert.equal(await metadata(plain().toColourspace('cmyk').jpeg()), 'cmyk');
   assert.equal(
     await metadata(
-      picture(8, 8, () => [90])
+      image(8, 8, () => [90])
         .toColourspace('grey16')
         .png(),
     ),
@@ -118,23 +118,23 @@ test('the grayscale and CMYK fixtures have those color spaces', async () => {
 });
 
 test('applies the EXIF orientation', async () => {
-  const wide: PictureGeometry = { height: 4, width: 8, resize: 'squash' };
+  const wide: ImageGeometry = { height: 4, width: 8, resize: 'squash' };
   // Stored 4 wide and 8 high with red on top. Orientation 6 rotates it 90 degrees clockwise.
-  const stored = picture(4, 8, (_, y) => (y < 4 ? red : blue)).jpeg({ quality: 100 });
-  const turned = await decodePicture(await stored.withMetadata({ orientation: 6 }).toBuffer(), wide);
+  const stored = image(4, 8, (_, y) => (y < 4 ? red : blue)).jpeg({ quality: 100 });
+  const turned = await decodeImage(await stored.withMetadata({ orientation: 6 }).toBuffer(), wide);
   assertNear(colourAt(turned, wide, 1, 2), blue, 40);
   assertNear(colourAt(turned, wide, 6, 2), red, 40);
 });
 
 test('squash uses the whole image, whatever its shape', async () => {
-  const pixels = await decodePicture(await halves(16, 4).png().toBuffer(), square);
+  const pixels = await decodeImage(await halves(16, 4).png().toBuffer(), square);
   assertNear(colourAt(pixels, square, 0, 2), red, 2);
   assertNear(colourAt(pixels, square, 3, 2), blue, 2);
 });
 
 test('crop keeps the center', async () => {
-  const bands = picture(24, 8, (x) => (x < 8 ? red : x < 16 ? green : blue));
-  const pixels = await decodePicture(await bands.png().toBuffer(), { ...square, resize: 'crop' });
+  const bands = image(24, 8, (x) => (x < 8 ? red : x < 16 ? green : blue));
+  const pixels = await decodeImage(await bands.png().toBuffer(), { ...square, resize: 'crop' });
   for (const [x, y] of [
     [0, 0],
     [3, 3],
@@ -145,11 +145,11 @@ test('crop keeps the center', async () => {
 
 test("crop applies the model's crop fraction", async () => {
   // 16 wide, of which the 8 in the middle are green.
-  const framed = picture(16, 16, (x, y) => (x > 3 && x < 12 && y > 3 && y < 12 ? green : red));
+  const framed = image(16, 16, (x, y) => (x > 3 && x < 12 && y > 3 && y < 12 ? green : red));
   const bytes = await framed.png().toBuffer();
   const big = { height: 8, width: 8, resize: 'crop' } as const;
-  assertNear(colourAt(await decodePicture(bytes, big), big, 0, 0), red, 25);
-  const pixels = await decodePicture(bytes, { ...big, cropFraction: 0.5 });
+  assertNear(colourAt(await decodeImage(bytes, big), big, 0, 0), red, 25);
+  const pixels = await decodeImage(bytes, { ...big, cropFraction: 0.5 });
   for (const [x, y] of [
     [0, 0],
     [7, 7],
@@ -159,7 +159,7 @@ test("crop applies the model's crop fraction", async () => {
 
 test('a fractional crop is exactly centered, or at one end of the longer side', async () => {
   // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these images is scaled.
-  const geometry: PictureGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
+  const geometry: ImageGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
   for (const [width, height, end, left, top] of [
     [15, 5, undefined, 4, 1],
     [15, 5, 0, 0, 1],
@@ -167,32 +167,32 @@ test('a fractional crop is exactly centered, or at one end of the longer side', 
     [11, 9, 0, 2, 0],
     [11, 9, 1, 2, 5],
   ] as const) {
-    const placed = picture(width, height, (x, y) => [10 * x, 10 * y, 0]);
-    const expected = picture(8, 4, (x, y) => [10 * (left + x), 10 * (top + y), 0]);
-    const found = await decodePicture(await placed.png().toBuffer(), geometry, end);
+    const placed = image(width, height, (x, y) => [10 * x, 10 * y, 0]);
+    const expected = image(8, 4, (x, y) => [10 * (left + x), 10 * (top + y), 0]);
+    const found = await decodeImage(await placed.png().toBuffer(), geometry, end);
     assert.deepEqual(found, await expected.raw().toBuffer(), `${width} x ${height} at ${end}`);
   }
 });
 
 test('one channel is spread over three, and other channels or sizes are rejected', async () => {
-  const geometry: PictureGeometry = { height: 1, width: 2, resize: 'squash' };
-  const grey = (width: number) => picture(width, 1, (x) => [10 + x]).toColourspace('b-w');
+  const geometry: ImageGeometry = { height: 1, width: 2, resize: 'squash' };
+  const grey = (width: number) => image(width, 1, (x) => [10 + x]).toColourspace('b-w');
   assert.deepEqual([...(await rawPixels(grey(2), geometry))], [10, 10, 10, 11, 11, 11]);
   await assert.rejects(rawPixels(grey(6), geometry), { message: 'decoded to 6 x 1 x 1' });
   await assert.rejects(rawPixels(halves(4, 2), geometry), { message: 'decoded to 4 x 2 x 3' });
 });
 
 test('pad shows the whole image between black bars', async () => {
-  const geometry: PictureGeometry = { height: 8, width: 8, resize: 'pad' };
-  const pixels = await decodePicture(await halves(16, 8).png().toBuffer(), geometry);
+  const geometry: ImageGeometry = { height: 8, width: 8, resize: 'pad' };
+  const pixels = await decodeImage(await halves(16, 8).png().toBuffer(), geometry);
   for (const y of [0, 1, 6, 7]) assert.deepEqual(colourAt(pixels, geometry, 4, y), black);
   assertNear(colourAt(pixels, geometry, 0, 4), red, 2);
   assertNear(colourAt(pixels, geometry, 7, 4), blue, 2);
 });
 
 test('height and width are not mixed up', async () => {
-  const geometry: PictureGeometry = { height: 2, width: 6, resize: 'squash' };
-  const pixels = await decodePicture(await halves(6, 2).png().toBuffer(), geometry);
+  const geometry: ImageGeometry = { height: 2, width: 6, resize: 'squash' };
+  const pixels = await decodeImage(await halves(6, 2).png().toBuffer(), geometry);
   assert.deepEqual(
     [0, 1, 2, 3, 4, 5].map((x) => colourAt(pixels, geometry, x, 1)),
     [red, red, red, blue, blue, blue],
@@ -205,7 +205,7 @@ test('an image of the wanted size is not touched', async () => {
   const png = await sharp(bytes, { raw: { width: 4, height: 4, channels: 3 } })
     .png()
     .toBuffer();
-  assert.deepEqual([...(await decodePicture(png, square))], [...bytes]);
+  assert.deepEqual([...(await decodeImage(png, square))], [...bytes]);
 });
 
 /** A PNG that declares this size and contains almost no data. */
@@ -262,7 +262,7 @@ const bad: readonly (readonly [what: string, bytes: () => Promise<Uint8Array> | 
 for (const [what, bytes, reason] of bad) {
   test(`a bad image, with a reason: ${what}`, async () => {
     await assert.rejects(
-      async () => decodePicture(await bytes(), square),
+      async () => decodeImage(await bytes(), square),
       (thrown) => {
         assert.ok(thrown instanceof BadSample, String(thrown));
         assert.match(thrown.message, reason);
@@ -276,7 +276,7 @@ for (const [what, bytes, reason] of bad) {
 const notOfTheBytes: readonly (readonly [what: string, decode: () => Promise<unknown>, reason: RegExp])[] = [
   [
     'insufficient memory',
-    async () => decodePicture(await noise('png'), { ...square, height: 9_999_999, width: 9_999_999 }),
+    async () => decodeImage(await noise('png'), { ...square, height: 9_999_999, width: 9_999_999 }),
     /out of memory/,
   ],
   [
@@ -335,7 +335,7 @@ process.stdout.write(pixels);
 
 test('the same bytes are the same pixels in another process', async (context) => {
   const jpeg = await noise('jpeg');
-  const here = await decodePicture(jpeg, { height: 33, width: 21, resize: 'crop' });
+  const here = await decodeImage(jpeg, { height: 33, width: 21, resize: 'crop' });
   const there = execFileSync(process.execPath, [await compiledScript(context, decodeElsewhere)], {
     input: jpeg,
   });
@@ -343,13 +343,13 @@ test('the same bytes are the same pixels in another process', async (context) =>
 });
 
 test('the fraction of a crop cuts nothing off an image that is squashed or padded', async () => {
-  const bytes = await picture(8, 4, (x, y) => [30 * x, 60 * y, 0])
+  const bytes = await image(8, 4, (x, y) => [30 * x, 60 * y, 0])
     .png()
     .toBuffer();
   for (const resize of ['squash', 'pad'] as const) {
     assert.deepEqual(
-      await decodePicture(bytes, { ...square, resize, cropFraction: 0.5 }),
-      await decodePicture(bytes, { ...square, resize }),
+      await decodeImage(bytes, { ...square, resize, cropFraction: 0.5 }),
+      await decodeImage(bytes, { ...square, resize }),
     );
   }
 });

@@ -4,11 +4,11 @@
 
 import sharp, { type Sharp } from 'sharp';
 import { BadSample } from '../../bad-sample.ts';
-import type { PictureSettings } from '../settings.ts';
-import { openPicture } from './open-picture.ts';
-import { requireSeen } from './picture-range.ts';
+import type { ImageSettings } from '../settings.ts';
+import { openImage } from './open-picture.ts';
+import { requireRangeIfBlack } from './picture-range.ts';
 
-export type PictureGeometry = Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
+export type ImageGeometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
 
 /** Returns the decoder version. Together with the options in this folder, it determines the decoded pixels. */
 export function decoderVersion(): string {
@@ -22,25 +22,25 @@ sharp.cache(false);
 /** Opens an image as upright 8-bit sRGB with three channels. Throws BadSample. */
 export async function openSample(bytes: Uint8Array): Promise<Sharp> {
   if (bytes.length === 0) throw new BadSample('the file is empty');
-  return openPicture(bytes).catch(throwBadSample);
+  return openImage(bytes).catch(throwBadSample);
 }
 
 /**
  * Decodes an image to [height, width, 3] RGB bytes. `crop` selects an end of the longer side, 0 or 1, instead of the
  * center. Throws BadSample.
  */
-export async function decodePicture(bytes: Uint8Array, geometry: PictureGeometry, crop?: number): Promise<Uint8Array> {
+export async function decodeImage(bytes: Uint8Array, geometry: ImageGeometry, crop?: number): Promise<Uint8Array> {
   const image = await openSample(bytes);
   const fitted = crop === undefined ? resizeTo(image, geometry) : await cropAtEnd(image, geometry, crop);
   const pixels = await rawPixels(fitted, geometry);
-  await requireSeen(bytes, pixels).catch(throwBadSample);
+  await requireRangeIfBlack(bytes, pixels).catch(throwBadSample);
   return pixels;
 }
 
 const fits = { squash: 'fill', crop: 'cover', pad: 'contain' } as const;
 const scaling = { kernel: 'cubic', background: '#000000', fastShrinkOnLoad: false } as const;
 
-export function resizeTo(image: Sharp, { height, width, resize, cropFraction = 1 }: PictureGeometry): Sharp {
+export function resizeTo(image: Sharp, { height, width, resize, cropFraction = 1 }: ImageGeometry): Sharp {
   const settings = { fit: fits[resize], ...scaling };
   if (resize !== 'crop' || cropFraction === 1) return image.resize(width, height, settings);
   // As in timm and transformers, resize to slightly more than the input size, then center-crop.
@@ -50,20 +50,20 @@ export function resizeTo(image: Sharp, { height, width, resize, cropFraction = 1
 }
 
 /** Resizes as for a center crop, but crops at one end of the longer side. */
-async function cropAtEnd(image: Sharp, geometry: PictureGeometry, end: number): Promise<Sharp> {
+async function cropAtEnd(image: Sharp, geometry: ImageGeometry, end: number): Promise<Sharp> {
   const { height, width, cropFraction = 1 } = geometry;
   const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
   const { autoOrient: shown } = await image.metadata().catch(throwBadSample);
-  const isUpright = shown.height * wider > shown.width * higher;
-  const [first, last] = isUpright ? ['top', 'bottom'] : ['left', 'right'];
-  const left = Math.round((wider - width) * (isUpright ? 0.5 : end));
-  const top = Math.round((higher - height) * (isUpright ? end : 0.5));
+  const isPortrait = shown.height * wider > shown.width * higher;
+  const [first, last] = isPortrait ? ['top', 'bottom'] : ['left', 'right'];
+  const left = Math.round((wider - width) * (isPortrait ? 0.5 : end));
+  const top = Math.round((higher - height) * (isPortrait ? end : 0.5));
   const settings = { fit: fits.crop, position: end === 0 ? first : last, ...scaling };
   return image.resize(wider, higher, settings).extract({ left, top, width, height });
 }
 
 /** Runs a sharp pipeline and returns its pixels. Throws BadSample for decoding errors and rethrows others. */
-export async function rawPixels(image: Sharp, { height, width }: PictureGeometry): Promise<Uint8Array> {
+export async function rawPixels(image: Sharp, { height, width }: ImageGeometry): Promise<Uint8Array> {
   const { data, info } = await image
     .raw({ depth: 'uchar' })
     .toBuffer({ resolveWithObject: true })

@@ -5,7 +5,7 @@ import sharp, { type Metadata } from 'sharp';
 import { heicPhoto } from '../../../../../test/support/fixtures/heic-photo.ts';
 import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { decodePicture } from './decode-picture.ts';
+import { decodeImage } from './decode-picture.ts';
 import { heicAsPng, isHeic } from './heic-photo.ts';
 
 const shape = { height: 6, width: 6, resize: 'squash' } as const;
@@ -13,7 +13,7 @@ const shape = { height: 6, width: 6, resize: 'squash' } as const;
 test('reads all tiles of a HEIC photo, upright', async (context) => {
   const folder = await temporaryFolder(context);
   const pixelOf = async (quarters: number, row: number, column: number): Promise<string> => {
-    const pixels = await decodePicture(await heicPhoto(folder, ['red', 'lime', 'blue'], quarters), shape);
+    const pixels = await decodeImage(await heicPhoto(folder, ['red', 'lime', 'blue'], quarters), shape);
     const at = (row * shape.width + column) * 3;
     return ['red', 'lime', 'blue'].filter((_, channel) => (pixels[at + channel] as number) > 200).join();
   };
@@ -24,7 +24,7 @@ test('reads all tiles of a HEIC photo, upright', async (context) => {
 
 test('reports a truncated HEIC photo', async (context) => {
   const photo = await heicPhoto(await temporaryFolder(context), ['red', 'lime']);
-  await assert.rejects(decodePicture(photo.subarray(0, photo.length - 40), shape), (thrown: Error) => {
+  await assert.rejects(decodeImage(photo.subarray(0, photo.length - 40), shape), (thrown: Error) => {
     assert.match(thrown.message, /HEIC photo: (?!.*several images).* JPEG$/);
     return thrown instanceof BadSample;
   });

@@ -6,7 +6,7 @@ import { crc32, deflateSync } from 'node:zlib';
 import type { Metadata } from 'sharp';
 import { BadSample } from '../../bad-sample.ts';
 import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
-import { careful, opened, saidOf, talkative } from '../../ffmpeg/ffmpeg-words.ts';
+import { firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-words.ts';
 
 export function isHeic({ format, compression }: Metadata): boolean {
   return format === 'heif' && compression === 'hevc';
@@ -16,12 +16,12 @@ export function isHeic({ format, compression }: Metadata): boolean {
 export async function heicAsPng(bytes: Uint8Array, header: Metadata): Promise<Uint8Array> {
   if ((header.pages ?? 1) > 1) throw refused('it contains several images');
   if (header.hasAlpha) throw refused('it has an alpha channel');
-  const { output, endedWell, said } = await decodingShells.use(async (shell) => {
-    await shell.take(bytes);
+  const { output, succeeded, stderr } = await decodingShells.use(async (shell) => {
+    await shell.setInputs(bytes);
     const png = ['-pix_fmt', 'rgb24', '-c:v', 'png', '-compression_level', '0', '-f', 'image2pipe', 'pipe:1'];
-    return shell.run([...talkative, ...careful, ...opened(), '-frames:v', '1', ...png]);
+    return shell.run([...logOptions, ...strictOptions, ...inputPlaceholder(), '-frames:v', '1', ...png]);
   });
-  if (!endedWell || output.length === 0) throw refused(saidOf(said) || 'the decoder produced no output');
+  if (!succeeded || output.length === 0) throw refused(firstErrorOf(stderr) || 'the decoder produced no output');
   const [width, height] = [output.readUInt32BE(sizeAt), output.readUInt32BE(sizeAt + 4)];
   if (width !== header.width || height !== header.height) {
     throw refused(
@@ -29,8 +29,8 @@ export async function heicAsPng(bytes: Uint8Array, header: Metadata): Promise<Ui
     );
   }
   // This log line describes the whole photo, even if it is tiled.
-  const [colours = ''] = /^\[info\] +Stream (group )?#0:0.*: (Tile Grid|Video): .*$/m.exec(said) ?? [];
-  if (/\((tv|[^)]*(smpte2084|arib-std-b67))/.test(colours)) throw refused('it uses limited-range or HDR color');
+  const [streamInfo = ''] = /^\[info\] +Stream (group )?#0:0.*: (Tile Grid|Video): .*$/m.exec(stderr) ?? [];
+  if (/\((tv|[^)]*(smpte2084|arib-std-b67))/.test(streamInfo)) throw refused('it uses limited-range or HDR color');
   return header.icc ? withProfile(output, header.icc) : output;
 }
 

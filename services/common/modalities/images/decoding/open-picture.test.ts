@@ -5,10 +5,10 @@ import { bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts'
 import { keyedStream } from '../../../random/stream.ts';
 import { assertNear } from '../../../testing/assert-near.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { augmentedPicture } from '../augmentation/augment.ts';
-import { pictureWarnings } from '../picture-warnings.ts';
-import { decodePicture } from './decode-picture.ts';
-import { openPicture } from './open-picture.ts';
+import { augmentedImage } from '../augmentation/augment.ts';
+import { imageWarnings } from '../picture-warnings.ts';
+import { decodeImage } from './decode-picture.ts';
+import { openImage } from './open-picture.ts';
 import { requireRange } from './picture-range.ts';
 import { tiffTag } from './tiff-tag.ts';
 
@@ -58,8 +58,8 @@ function tiff({ values, channels = 1, colours = 1, compression = 1 }: Tiff): Buf
 }
 
 async function levelsOf(bytes: Uint8Array): Promise<Uint8Array> {
-  const picture = await openPicture(bytes);
-  return picture.raw({ depth: 'uchar' }).toBuffer();
+  const image = await openImage(bytes);
+  return image.raw({ depth: 'uchar' }).toBuffer();
 }
 
 const grey = Uint8Array.from(ramp, (share) => share * 255);
@@ -111,10 +111,10 @@ test('an image that decodes as black because of its range is a bad sample and gi
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4000) });
   const reason = /from 0 to 4000, .*white is 65535: .*black/;
   const geometry = { height: 4, width: 4, resize: 'squash' } as const;
-  await assert.rejects(decodePicture(twelve, geometry), reason);
+  await assert.rejects(decodeImage(twelve, geometry), reason);
   const augment = [{ kind: 'crop', area: [1, 1], aspect: [1, 1] }] as const;
-  await assert.rejects(augmentedPicture(twelve, { geometry, augment, stream: keyedStream(1, 'probe', 'a') }), reason);
-  assert.match((await pictureWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
+  await assert.rejects(augmentedImage(twelve, { geometry, augment, stream: keyedStream(1, 'probe', 'a') }), reason);
+  assert.match((await imageWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
 });
 
 test('values may go a sixteenth beyond their range, and have to fill a sixteenth of it', async () => {
@@ -129,7 +129,7 @@ test('values may go a sixteenth beyond their range, and have to fill a sixteenth
 
 test('floating-point gray below 1 is a bad sample, but pure black is not', async () => {
   const between = (least: number, most: number) =>
-    openPicture(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
+    openImage(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   for (const [least, most] of [
     [0, 0.9],
     [0.001, 0.001],
@@ -151,7 +151,7 @@ test('colors in floating point have white at 1, and the range is that of all cha
 
 test('accepts a dark 8-bit image, including a BMP', async () => {
   for (const bytes of [tiff({ values: grey.map(() => 3) }), bitmapFile({ bits: 24, rows: [[3, 3, 3]] })]) {
-    assert.deepEqual([...(await decodePicture(bytes, { height: 1, width: 1, resize: 'squash' }))], [3, 3, 3]);
+    assert.deepEqual([...(await decodeImage(bytes, { height: 1, width: 1, resize: 'squash' }))], [3, 3, 3]);
   }
 });
 

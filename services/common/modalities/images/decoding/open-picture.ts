@@ -14,7 +14,7 @@ import { tiffTag } from './tiff-tag.ts';
  * Opens an image as upright 8-bit sRGB with three channels. Throws BadSample, or the decoder's error for a corrupt
  * header.
  */
-export async function openPicture(bytes: Uint8Array): Promise<Sharp> {
+export async function openImage(bytes: Uint8Array): Promise<Sharp> {
   if (isBitmap(bytes)) {
     const { pixels, ...size } = readBitmap(bytes);
     return sharp(pixels, { raw: { ...size, channels: 3 } }).toColourspace('srgb');
@@ -31,7 +31,7 @@ export async function openPicture(bytes: Uint8Array): Promise<Sharp> {
   const failOn = header.format === 'tiff' ? 'error' : 'truncated';
   return sharp(bytes, { failOn, limitInputPixels: pixelsMax })
     .rotate()
-    .flatten({ background: header.hasAlpha ? await groundOf(bytes) : black })
+    .flatten({ background: header.hasAlpha ? await backgroundOf(bytes) : black })
     .toColourspace('srgb');
 }
 
@@ -56,7 +56,7 @@ const white = '#ffffff';
 const inkMax = 32;
 
 /** Chooses the background for a transparent image: black, or white for a black drawing. */
-async function groundOf(bytes: Uint8Array): Promise<string> {
+async function backgroundOf(bytes: Uint8Array): Promise<string> {
   // Resizing to one pixel gives the alpha-weighted mean color.
   const mean = await sharp(bytes, { limitInputPixels: pixelsMax })
     .toColourspace('srgb')

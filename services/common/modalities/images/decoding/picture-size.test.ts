@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts';
-import { pictureSize } from './picture-size.ts';
+import { imageSize } from './picture-size.ts';
 
 const bitmap = bitmapFile({ bits: 24, width: 5, rows: [Array(15).fill(0), Array(15).fill(0)] });
 
@@ -28,9 +28,9 @@ test('returns the displayed size, detecting the format by content', async () => 
     for (const [name, bytes, size] of files) {
       const file = path.join(folder, name);
       await writeFile(file, bytes);
-      assert.deepEqual(await pictureSize(file), size, name);
+      assert.deepEqual(await imageSize(file), size, name);
     }
-    assert.equal(await pictureSize(path.join(folder, 'absent')), null);
+    assert.equal(await imageSize(path.join(folder, 'absent')), null);
   } finally {
     await rm(folder, { recursive: true });
   }

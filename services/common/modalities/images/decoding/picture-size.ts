@@ -9,7 +9,7 @@ import { isBitmap, readBitmap } from './bitmap.ts';
  * Returns null for a file that is not an image; decoding reports that later. The format is detected from the content,
  * not the extension.
  */
-export async function pictureSize(file: string): Promise<SampleSize | null> {
+export async function imageSize(file: string): Promise<SampleSize | null> {
   try {
     return sizeOf((await sharp(file, { limitInputPixels: false }).metadata()).autoOrient);
   } catch {

@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { ListedSkeleton, RegionSource } from '../listed-picture.ts';
+import type { AnnotationSource, ListedSkeleton } from '../listed-picture.ts';
 
 export interface ClassList {
   readonly file: string;
@@ -43,7 +43,7 @@ export function isClassList(file: string): boolean {
   return listNames.some((name) => name.test(path.posix.basename(file)));
 }
 
-type Folder = Pick<RegionSource, 'root' | 'files' | 'named'>;
+type Folder = Pick<AnnotationSource, 'root' | 'files' | 'named'>;
 
 /**
  * Returns a folder's class list, or null. Also searches the parent folder, because the folder may be a single split.

@@ -1,14 +1,14 @@
 // Assigns indices to class names. Two spellings of a name get the same index.
 
-import { nameKey, oneSpelling } from '@thaw/common/text/same-name.ts';
+import { nameKey, unifySpellings } from '@thaw/common/text/same-name.ts';
 
-export class ClassNumbers {
+export class ClassIndices {
   readonly #numbers = new Map<string, number>();
   /** All spellings of each name, by class index. */
   readonly #spellings: Set<string>[] = [];
 
   get names(): readonly string[] {
-    return this.#spellings.map((all) => oneSpelling([...all])[0] as string);
+    return this.#spellings.map((all) => unifySpellings([...all])[0] as string);
   }
 
   /** Returns the index of a class. Indices are assigned from 0 in order of first use. */

@@ -7,7 +7,7 @@ export const background = 'background';
 export const ignored = '__ignore__';
 
 /** Normalizes a class name; null for an ignore region. */
-export function meantName(name: string): string | null {
+export function normalizeClassName(name: string): string | null {
   if (/^_*background_*$/i.test(name.trim())) return background;
   return /^_+ignore_+$/i.test(name.trim()) ? null : name;
 }

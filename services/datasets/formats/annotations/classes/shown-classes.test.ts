@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packRegions } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { SampleList } from '../../../sample-list.ts';
-import { shownClasses } from './shown-classes.ts';
+import { annotatedClasses } from './shown-classes.ts';
 
 /** Each sample has a box for each of its classes. */
 function listed(names: readonly string[], samples: readonly (readonly number[])[]): SampleList {
   const list = new SampleList('/data');
   for (const [i, labels] of samples.entries()) {
     const boxes = labels.map((label) => ({ label, edges: [0, 0, 5, 5] as const, isIgnored: false }));
-    const regions = packRegions({ kind: 'boxes', width: 9, height: 9, boxes });
+    const regions = packAnnotations({ kind: 'boxes', width: 9, height: 9, boxes });
     list.push({ id: `${i}.png`, file: `/data/${i}.png`, label: '', regions });
   }
-  list.regionNames = names;
+  list.annotationClasses = names;
   return list;
 }
 
@@ -21,29 +21,30 @@ const asked = { labels: 'boxes', place: '/data' } as const;
 
 test('classes are the annotated ones, sorted by name with background first', () => {
   const list = listed(['zebra', 'unused', 'ant', 'background'], [[0, 3], [2], [0]]);
-  assert.deepEqual(shownClasses(list, ['train', 'train', 'test'], asked), ['background', 'ant', 'zebra']);
-  assert.deepEqual(shownClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);
+  assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], asked), ['background', 'ant', 'zebra']);
+  assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);
 });
 
 test('a class without training samples is rejected, and so is a dataset without classes', () => {
   const list = listed(['cat', 'dog'], [[0], [1]]);
-  assert.throws(() => shownClasses(list, ['train', 'test'], asked), /no image with dog .*training/);
-  assert.throws(() => shownClasses(listed([], [[], []]), ['train', 'test'], asked), /\/data has no annotations/);
+  assert.throws(() => annotatedClasses(list, ['train', 'test'], asked), /no image with dog .*training/);
+  assert.throws(() => annotatedClasses(listed([], [[], []]), ['train', 'test'], asked), /\/data has no annotations/);
   const one = listed(['road'], [[0], [0]]);
-  assert.deepEqual(shownClasses(one, ['train', 'test'], asked), ['road']);
-  assert.throws(() => shownClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }), /one class \("road"\)/);
+  assert.deepEqual(annotatedClasses(one, ['train', 'test'], asked), ['road']);
+  assert.throws(() => annotatedClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }), /one class \("road"\)/);
 });
 
 test('the error names five classes missing from training, and the kind of sample', () => {
   const list = listed([...'gfedcba'], [[0], [1, 2, 3, 4, 5, 6]]);
-  assert.throws(() => shownClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
+  assert.throws(() => annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
     message: /^spec\.data\.split: .*no video with a, b, c, d, e in /,
   });
-  assert.deepEqual(shownClasses(list, ['train', 'validation'], { ...asked, labels: 'answers' }), [...'abcdefg']);
+  assert.deepEqual(annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'answers' }), [...'abcdefg']);
 });
 
 test('the error for a dataset without annotations names what the task needs', () => {
-  const classesOf = (labels: Objective['labels']) => shownClasses(listed([], [[]]), ['train'], { ...asked, labels });
+  const classesOf = (labels: Objective['labels']) =>
+    annotatedClasses(listed([], [[]]), ['train'], { ...asked, labels });
   for (const [labels, expected] of [
     ['boxes', 'bounding boxes'],
     ['masks', 'two classes'],

@@ -2,10 +2,10 @@
 // evaluation treat labeled but occluded keypoints like visible ones.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Point } from '@thaw/common/objectives/label.ts';
+import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import { z } from 'zod';
 import type { ListedObject, ListedSkeleton } from '../listed-picture.ts';
-import { parsedBy } from '../parse-labels.ts';
+import { parseWithSchema } from '../parse-labels.ts';
 
 /**
  * The keypoint fields of a category. Malformed values are ignored, so that they cannot fail a job that needs only
@@ -41,17 +41,21 @@ export function skeletonOfCategory(
   };
 }
 
-const pointsSchema = z.object({ keypoints: z.array(z.number()).nullish(), area: z.number().nullish() });
+const keypointsSchema = z.object({ keypoints: z.array(z.number()).nullish(), area: z.number().nullish() });
 
 /** Parses the `count` keypoints of an annotation. Throws DataInvalid. */
-export function pointsIn(annotation: unknown, count: number, location: string): Pick<ListedObject, 'points' | 'area'> {
-  const { keypoints, area } = parsedBy(pointsSchema, annotation, () => location);
+export function keypointsIn(
+  annotation: unknown,
+  count: number,
+  location: string,
+): Pick<ListedObject, 'points' | 'area'> {
+  const { keypoints, area } = parseWithSchema(keypointsSchema, annotation, () => location);
   const numbers = keypoints ?? [];
   if (numbers.length > 0 && numbers.length !== 3 * count) {
     const expected = `expected ${3 * count}: x, y and visibility for the category's ${count} keypoints`;
     throw new ThawError('DataInvalid', `${location}: found ${numbers.length} numbers in keypoints; ${expected}`);
   }
-  const points = Array.from({ length: count }, (_, point): Point => {
+  const points = Array.from({ length: count }, (_, point): Keypoint => {
     const [x = 0, y = 0, visibility = 0] = numbers.slice(3 * point);
     return visibility > 0 ? [x, y, 1] : [0, 0, 0];
   });

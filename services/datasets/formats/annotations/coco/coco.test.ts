@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../../test/support/golden.ts';
 import { assertMessages } from '../../../testing/assert-messages.ts';
-import { boxLines, maskLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from '../testing/take-pictures.ts';
 
 const golden = goldenFile(import.meta.url);
 
 const size = { width: 8, height: 6 };
-const picture = await photograph(size);
+const image = await photograph(size);
 const images = [
   { id: 0, file_name: 'a.jpg', ...size },
   { id: 7, file_name: 'b.jpg', ...size },
@@ -23,8 +23,8 @@ const list = (more: object = {}): string => JSON.stringify({ images, categories,
 
 test('boxes are labeled by class name, and an image without boxes is a sample too', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { '_annotations.coco.json': list(), 'a.jpg': picture, 'b.jpg': picture });
-  const found = await takePictures(root);
+  await writeFiles(root, { '_annotations.coco.json': list(), 'a.jpg': image, 'b.jpg': image });
+  const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg dog 1 2 4 4']);
   assert.deepEqual(
     found.taken.map(({ id }) => id),
@@ -39,8 +39,8 @@ test('a file may list very many missing images', async (context) => {
   const lost = many.map((id) => ({ id, file_name: `${id}.jpg` }));
   const strays = many.map((id) => ({ image_id: -id, category_id: 3 }));
   const all = list({ images: [...images, ...lost], annotations: [dog, ...strays] });
-  await writeFiles(root, { 'result.json': all, 'a.jpg': picture, 'b.jpg': picture });
-  const { missing, warnings } = await takePictures(root);
+  await writeFiles(root, { 'result.json': all, 'a.jpg': image, 'b.jpg': image });
+  const { missing, warnings } = await loadImages(root);
   assert.equal(missing.length, many.length);
   assert.match(warnings.join(), /^skipped 150000 annotations/);
 });
@@ -48,9 +48,9 @@ test('a file may list very many missing images', async (context) => {
 test('masks have background between objects, and crowd pixels keep their class', async (context) => {
   const root = await temporaryFolder(context);
   const crowd = { image_id: 0, category_id: 3, iscrowd: 1, segmentation: { size: [6, 8], counts: [0, 1, 47] } };
-  const files = { 'images/a.jpg': picture, 'images/b.jpg': picture };
+  const files = { 'images/a.jpg': image, 'images/b.jpg': image };
   await writeFiles(root, { 'result.json': list({ annotations: [dog, crowd] }), ...files });
-  const found = await takePictures(root, 'masks');
+  const found = await loadImages(root, 'masks');
   assert.deepEqual(maskLines(found), ['cbbbbbbb', 'bbbbbbbb', 'bdddbbbb', 'bdddbbbb', 'bbbbbbbb', 'bbbbbbbb']);
   assert.deepEqual(found.names, ['background', 'dog', 'cat']);
 });
@@ -60,12 +60,12 @@ test('objects that a tool marks as crowds are counted, and rejected if there are
   // Datumaro writes every mask like this, and supervision those with a hole or of several parts.
   const mask = { ...dog, iscrowd: 1, segmentation: { size: [6, 8], counts: [8, 2, 4, 2, 32] } };
   const both = list({ annotations: [dog, { ...mask, bbox: [1, 2, 2, 2] }] });
-  await writeFiles(root, { 'result.json': both, 'a.jpg': picture, 'b.jpg': picture });
-  const { warnings } = await takePictures(root);
+  await writeFiles(root, { 'result.json': both, 'a.jpg': image, 'b.jpg': image });
+  const { warnings } = await loadImages(root);
   assertMessages(warnings, [/^1 class .*: cat$/, /^1 object .*crowd.*\(in a\.jpg\)$/]);
   await writeFiles(root, { 'result.json': list({ annotations: [mask] }) });
   const message = /found 1 object, .*crowd.*CVAT.*"Segmentation mask"/;
-  await assert.rejects(takePictures(root), { code: 'DataInvalid', message });
+  await assert.rejects(loadImages(root), { code: 'DataInvalid', message });
 });
 
 test('Label Studio polygons are corrected for EXIF rotation', async (context) => {
@@ -79,7 +79,7 @@ test('Label Studio polygons are corrected for EXIF rotation', async (context) =>
     annotations: [polygon, box],
   });
   await writeFiles(root, { 'result.json': text, 'a.jpg': await photograph({ width: 8, height: 4 }, 6) });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 1 2 3 6', 'a.jpg cat 0 5 2 8']);
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 1 2 3 6', 'a.jpg cat 0 5 2 8']);
 });
 
 test('images are found in the folders that tools use', async (context) => {
@@ -96,8 +96,8 @@ test('images are found in the folders that tools use', async (context) => {
   for (const [i, [listed, file, name = 'result.json']] of places.entries()) {
     const root = await temporaryFolder(context);
     const text = list({ images: [{ ...images[0], file_name: listed.replaceAll('\\\\', '\\') }] });
-    await writeFiles(root, { [name]: text, [file]: picture });
-    assert.deepEqual(boxLines(await takePictures(root)), [`${file} dog 1 2 4 4`], `layout ${i}`);
+    await writeFiles(root, { [name]: text, [file]: image });
+    assert.deepEqual(boxLines(await loadImages(root)), [`${file} dog 1 2 4 4`], `layout ${i}`);
   }
 });
 
@@ -106,9 +106,9 @@ test('three folders define the splits, and Roboflow copies of one image form a g
   const name = (letter: string): string => `cat_jpg.rf.${letter.repeat(8)}.jpg`;
   for (const [set, letter] of Object.entries({ train: 'a', valid: 'b', test: 'c' })) {
     const listed = list({ images: [{ id: 0, file_name: name(letter) }] });
-    await writeFiles(root, { [`${set}/_annotations.coco.json`]: listed, [`${set}/${name(letter)}`]: picture });
+    await writeFiles(root, { [`${set}/_annotations.coco.json`]: listed, [`${set}/${name(letter)}`]: image });
   }
-  const { taken, warnings } = await takePictures(root);
+  const { taken, warnings } = await loadImages(root);
   assert.deepEqual(
     taken.map(({ id, set, group }) => [id, set, group]),
     [
@@ -122,22 +122,22 @@ test('three folders define the splits, and Roboflow copies of one image form a g
 
 test('two predefined splits are kept, unless some images are in neither', async (context) => {
   const root = await temporaryFolder(context);
-  const setsOf = async (): Promise<unknown> => (await takePictures(root)).taken.map(({ set }) => set);
+  const setsOf = async (): Promise<unknown> => (await loadImages(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {
     const listed = list({ images: [{ id: 0, file_name: `${set}.jpg` }] });
     if (set === 'more') assert.deepEqual(await setsOf(), ['train', 'validation']);
-    await writeFiles(root, { [`${set}/_annotations.coco.json`]: listed, [`${set}/${set}.jpg`]: picture });
+    await writeFiles(root, { [`${set}/_annotations.coco.json`]: listed, [`${set}/${set}.jpg`]: image });
   }
   assert.deepEqual(await setsOf(), [undefined, undefined, undefined]);
-  assert.match((await takePictures(root)).warnings.join('\n'), /train and validation .*outside.*split again/);
+  assert.match((await loadImages(root)).warnings.join('\n'), /train and validation .*outside.*split again/);
 });
 
 test('an image in two splits is rejected', async (context) => {
   const root = await temporaryFolder(context);
   const files = { 'annotations/instances_train.json': list(), 'annotations/instances_val.json': list() };
-  await writeFiles(root, { ...files, 'images/a.jpg': picture, 'images/b.jpg': picture });
+  await writeFiles(root, { ...files, 'images/a.jpg': image, 'images/b.jpg': image });
   const message = /val\.json: images\/a\.jpg .*validation set.*train\.json .*train set/;
-  await assert.rejects(takePictures(root), { code: 'DataInvalid', message });
+  await assert.rejects(loadImages(root), { code: 'DataInvalid', message });
 });
 
 test('label problems are corrected or skipped, and counted', async (context) => {
@@ -153,8 +153,8 @@ test('label problems are corrected or skipped, and counted', async (context) => 
     { image_id: 5, category_id: 3 },
   ];
   const listed = list({ images: [images[0], { id: 'x', file_name: 'gone.jpg' }], annotations });
-  await writeFiles(root, { '_annotations.coco.json': listed, 'a.jpg': picture });
-  const found = await takePictures(root);
+  await writeFiles(root, { '_annotations.coco.json': listed, 'a.jpg': image });
+  const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 1 1 3 3', 'a.jpg cat 6 1 8 3', 'a.jpg cat 1 2 4 4']);
   assert.deepEqual(found.missing, ['gone.jpg']);
   golden(
@@ -179,8 +179,8 @@ test('invalid input is rejected with location, finding and remedy', async (conte
   ];
   for (const [i, [text, refused]] of cases.entries()) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'list.json': text, 'a.jpg': picture, 'b.jpg': picture });
-    await assert.rejects(takePictures(`${root}/list.json`), { code: 'DataInvalid', message: refused }, `case ${i}`);
+    await writeFiles(root, { 'list.json': text, 'a.jpg': image, 'b.jpg': image });
+    await assert.rejects(loadImages(`${root}/list.json`), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
 
@@ -189,10 +189,10 @@ test('an unreadable image does not fail the listing', async (context) => {
   await writeFiles(root, {
     'result.json': list({ annotations: [dog, { ...dog, image_id: 7 }] }),
     'a.jpg': '',
-    'b.jpg': picture,
+    'b.jpg': image,
   });
   for (const wanted of ['boxes', 'masks'] as const) {
-    const { taken } = await takePictures(root, wanted);
+    const { taken } = await loadImages(root, wanted);
     assert.deepEqual(
       taken.map(({ id, regions }) => [id, regions.width]),
       [
@@ -207,24 +207,24 @@ test('a file without any of its images is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'result.json': list() });
   const message = /none of the 2 .*a\.jpg; .*CVAT/;
-  await assert.rejects(takePictures(root), { code: 'SourceNotFound', message });
+  await assert.rejects(loadImages(root), { code: 'SourceNotFound', message });
 });
 
 test('a file of no images is rejected', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': picture });
-  await assert.rejects(takePictures(root), /list no images/);
+  await writeFiles(root, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': image });
+  await assert.rejects(loadImages(root), /list no images/);
 });
 
 test('an image listed twice has both sets of objects, and may have only a URL', async (context) => {
   const root = await temporaryFolder(context);
   const twice = [images[0], { id: 7, coco_url: 'http://host/val2017/a.jpg' }];
   const annotations = [dog, { image_id: 7, category_id: 3, bbox: [0, 0, 2, 1] }];
-  await writeFiles(root, { 'result.json': list({ images: twice, annotations }), 'a.jpg': picture });
-  const found = await takePictures(root);
+  await writeFiles(root, { 'result.json': list({ images: twice, annotations }), 'a.jpg': image });
+  const found = await loadImages(root);
   assert.deepEqual([found.taken.length, boxLines(found)], [1, ['a.jpg dog 1 2 4 4', 'a.jpg cat 0 0 2 1']]);
   await writeFiles(root, { 'result.json': list({ images: [images[0], { id: 7 }] }) });
-  await assert.rejects(takePictures(root), { code: 'DataInvalid', message: /images\.1.*expected a file_name/ });
+  await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /images\.1.*expected a file_name/ });
 });
 
 test('five of the classes that never occur are reported', async (context) => {
@@ -232,10 +232,10 @@ test('five of the classes that never occur are reported', async (context) => {
   const unused = [...'abcdefg'].map((name) => ({ id: name, name }));
   await writeFiles(root, {
     'result.json': list({ categories: [categories[2], ...unused] }),
-    'a.jpg': picture,
-    'b.jpg': picture,
+    'a.jpg': image,
+    'b.jpg': image,
   });
-  assert.deepEqual((await takePictures(root)).warnings, ['7 classes never occur: a, b, c, d, e and 2 more']);
+  assert.deepEqual((await loadImages(root)).warnings, ['7 classes never occur: a, b, c, d, e and 2 more']);
 });
 
 test('other fields are not mistaken for ids, and unusable sizes or keypoints are ignored', async (context) => {
@@ -245,8 +245,8 @@ test('other fields are not mistaken for ids, and unusable sizes or keypoints are
     categories: [{ id: 9, name: 7, keypoints: 'none', skeleton: 'none', sigmas: 'none' }],
     annotations: [{ ...dog, occluded: 7, attribution: 0 }],
   });
-  await writeFiles(root, { 'result.json': text, 'a.jpg': picture });
-  const found = await takePictures(root);
+  await writeFiles(root, { 'result.json': text, 'a.jpg': image });
+  const found = await loadImages(root);
   assert.deepEqual([boxLines(found), found.warnings], [['a.jpg 7 1 2 4 4'], []]);
 });
 
@@ -259,8 +259,8 @@ test('an unrotated Label Studio image is compared with its listed size', async (
     [null, null, 'a.jpg dog 1 2 4 4', /never occurs: cat$/],
   ] as const) {
     const text = list({ info: { contributor: 'Label Studio' }, images: [{ ...images[0], width, height }] });
-    await writeFiles(root, { 'result.json': text, 'a.jpg': picture });
-    const found = await takePictures(root);
+    await writeFiles(root, { 'result.json': text, 'a.jpg': image });
+    const found = await loadImages(root);
     assert.deepEqual(boxLines(found), [line]);
     assert.match(found.warnings.join(), warned);
   }
@@ -273,18 +273,18 @@ test('a file with a standard name is read alone; otherwise all files with images
     'draft.json.bak': list(),
     'image_info.json': list({ annotations: undefined }),
     'task.json': list({ images: undefined }),
-    'a.jpg': picture,
+    'a.jpg': image,
   });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 2 4 4']);
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 1 2 4 4']);
   await writeFiles(root, { 'result.json': list() });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 1 2 4 4']);
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 1 2 4 4']);
 });
 
 test('images with the same name are distinguished by the folder named after their annotation file', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'annotations/instances_train.json': list(), 'Labels/instances_val.json': list() });
-  await writeFiles(root, { 'images/train/a.jpg': picture, 'val/a.jpg': picture });
-  const { taken } = await takePictures(root);
+  await writeFiles(root, { 'images/train/a.jpg': image, 'val/a.jpg': image });
+  const { taken } = await loadImages(root);
   assert.deepEqual(taken.map(({ id, set }) => `${id} ${set}`).sort(), [
     'images/train/a.jpg train',
     'val/a.jpg validation',
@@ -298,23 +298,20 @@ test('a class may be its own supercategory, and ids may be strings', async (cont
     categories: [{ id: 'p', name: 'person', supercategory: 'person' }],
     annotations: [{ ...dog, image_id: 'first', category_id: 'p' }],
   });
-  await writeFiles(root, { 'result.json': text, 'a.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg person 1 2 4 4']);
+  await writeFiles(root, { 'result.json': text, 'a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg person 1 2 4 4']);
 });
 
 test('each of two exports has the images of its own folder', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'one/result.json': list(), 'one/images/a.jpg': picture });
-  await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), [
-    'one/images/a.jpg dog 1 2 4 4',
-    'two/images/a.jpg dog 1 2 4 4',
-  ]);
+  await writeFiles(root, { 'one/result.json': list(), 'one/images/a.jpg': image });
+  await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['one/images/a.jpg dog 1 2 4 4', 'two/images/a.jpg dog 1 2 4 4']);
 });
 
 test('annotation files may share an image if their splits are not used', async (context) => {
   const root = await temporaryFolder(context);
   const cats = list({ annotations: [{ ...dog, category_id: 3 }] });
-  await writeFiles(root, { 'instances_more.json': cats, 'instances_train.json': list(), 'a.jpg': picture });
-  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 2 4 4', 'a.jpg dog 1 2 4 4']);
+  await writeFiles(root, { 'instances_more.json': cats, 'instances_train.json': list(), 'a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 1 2 4 4', 'a.jpg dog 1 2 4 4']);
 });

@@ -8,19 +8,19 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
-import { FileFinder, type SearchedPlaces } from '../../find-file.ts';
-import type { Listed, ListedObject, ListedPicture, ListedPictures, ListedSkeleton } from '../listed-picture.ts';
-import { parsedBy } from '../parse-labels.ts';
+import { FileFinder, type SearchPaths } from '../../find-file.ts';
+import type { ListedAnnotations, ListedImage, ListedImages, ListedObject, ListedSkeleton } from '../listed-picture.ts';
+import { parseWithSchema } from '../parse-labels.ts';
 import { groupOf } from '../picture-list.ts';
-import { placed, scaled } from '../place-objects.ts';
+import { scaled, withBounds } from '../place-objects.ts';
 import { objectOf } from './coco-object.ts';
 import { skeletonFields, skeletonOfCategory } from './coco-points.ts';
-import type { JsonPieces } from './json-pieces.ts';
+import type { JsonScanner } from './json-pieces.ts';
 import { idIn, parseWithId } from './whole-ids.ts';
 
-export interface CocoList extends SearchedPlaces {
+export interface CocoFile extends SearchPaths {
   readonly file: string;
-  readonly json: JsonPieces;
+  readonly json: JsonScanner;
   readonly set?: SplitName | undefined;
   /** Whether to follow the legacy data rules (version 3 or earlier). */
   readonly isAsBefore: boolean;
@@ -45,16 +45,16 @@ const categorySchema = z.object({
 });
 
 /** Reads COCO annotation files. Sample ids are paths relative to `root`. Throws SourceNotFound or DataInvalid. */
-export function readCoco(lists: readonly CocoList[], root: string): ListedPictures {
+export function readCoco(lists: readonly CocoFile[], root: string): ListedImages {
   const missing: string[] = [];
   const indices: CocoIndex[] = [];
-  const pictures = new Map<string, ListedPicture>();
+  const images = new Map<string, ListedImage>();
   for (const list of lists) {
     const index = indexOf(list);
     indices.push(index);
-    for (const picture of picturesOf(list, { index, root, missing })) {
-      const other = pictures.get(picture.file);
-      pictures.set(picture.file, other ? joined(other, picture) : picture);
+    for (const listedImage of imagesOf(list, { index, root, missing })) {
+      const other = images.get(listedImage.file);
+      images.set(listedImage.file, other ? mergeImages(other, listedImage) : listedImage);
     }
   }
   const strays = indices.flatMap((index) => index.strays);
@@ -65,7 +65,7 @@ export function readCoco(lists: readonly CocoList[], root: string): ListedPictur
   const whyEmpty =
     'expected annotations; Label Studio exports brush labels with "Brush labels to COCO", not with "COCO"';
   const skeletons = indices.flatMap((index) => [...index.skeletons.values()]);
-  return { names, pictures: [...pictures.values()], missing, warnings, whyEmpty, skeletons };
+  return { names, pictures: [...images.values()], missing, warnings, whyEmpty, skeletons };
 }
 
 type Span = readonly [start: number, end: number];
@@ -83,14 +83,14 @@ interface CocoIndex {
   readonly isOfLabelStudio: boolean;
 }
 
-function indexOf({ file, json, isAsBefore }: CocoList): CocoIndex {
+function indexOf({ file, json, isAsBefore }: CocoFile): CocoIndex {
   const fields = json.fields();
   const elements = <T>(key: string, schema: z.ZodType<T>): T[] => {
     const found: T[] = [];
-    json.eachElement(listIn(fields, key, file)[0], (start, end) => {
+    json.eachElement(requiredField(fields, key, file)[0], (start, end) => {
       const what = `${key}.${found.length}`;
       const value = parseWithId(json, start, end, { key: 'id', what, isAsBefore });
-      found.push(parsedBy(schema, value, () => `${file}: ${what}`));
+      found.push(parseWithSchema(schema, value, () => `${file}: ${what}`));
     });
     return found;
   };
@@ -105,12 +105,12 @@ function indexOf({ file, json, isAsBefore }: CocoList): CocoIndex {
   }
   const used = new Set<string>();
   const strays: string[] = [];
-  json.eachElement(listIn(fields, 'annotations', file)[0], (start, end) => {
-    const { picture, category } = referencesIn(json, start);
+  json.eachElement(requiredField(fields, 'annotations', file)[0], (start, end) => {
+    const { picture: listedImage, category } = referencesIn(json, start);
     used.add(category);
-    const places = annotations.get(picture);
-    if (places) places.push(start, end);
-    else strays.push(`image_id ${picture} in ${file}`);
+    const offsets = annotations.get(listedImage);
+    if (offsets) offsets.push(start, end);
+    else strays.push(`image_id ${listedImage} in ${file}`);
   });
   const [start, end] = fields.get('info') ?? [0, 0];
   const isOfLabelStudio = /"contributor":\s*"Label Studio"/.test(json.slice(start, end));
@@ -123,7 +123,7 @@ function indexOf({ file, json, isAsBefore }: CocoList): CocoIndex {
   return { images, annotations, strays, classes: classesOf(categories, used), skeletons, isOfLabelStudio };
 }
 
-function listIn(fields: ReadonlyMap<string, Span>, key: string, file: string): Span {
+function requiredField(fields: ReadonlyMap<string, Span>, key: string, file: string): Span {
   const found = fields.get(key);
   if (found) return found;
   const keys = [...fields.keys()].slice(0, 10).join(', ');
@@ -132,14 +132,14 @@ function listIn(fields: ReadonlyMap<string, Span>, key: string, file: string): S
 }
 
 /** Returns an annotation's image id and category id without parsing its other fields. */
-function referencesIn(json: JsonPieces, at: number): { readonly picture: string; readonly category: string } {
-  let [picture, category] = ['', ''];
+function referencesIn(json: JsonScanner, at: number): { readonly picture: string; readonly category: string } {
+  let [listedImage, category] = ['', ''];
   json.eachField(at, (key, keyEnd, start, end) => {
     const length = keyEnd - key - 2;
-    if (length === 8 && json.slice(key, keyEnd) === '"image_id"') picture = idIn(json, start, end);
+    if (length === 8 && json.slice(key, keyEnd) === '"image_id"') listedImage = idIn(json, start, end);
     if (length === 11 && json.slice(key, keyEnd) === '"category_id"') category = idIn(json, start, end);
   });
-  return { picture, category };
+  return { picture: listedImage, category };
 }
 
 /** Returns class names by id. Skips unused supercategories, such as the project name that Roboflow lists first. */
@@ -152,13 +152,13 @@ function classesOf(
   return new Map(classes.map(({ id, name }) => [String(id), name]));
 }
 
-interface Around {
+interface ImageContext {
   readonly index: CocoIndex;
   readonly root: string;
   readonly missing: string[];
 }
 
-function* picturesOf(list: CocoList, { index, root, missing }: Around): Generator<ListedPicture> {
+function* imagesOf(list: CocoFile, { index, root, missing }: ImageContext): Generator<ListedImage> {
   const { file: location, json, set, isAsBefore } = list;
   const finder = new FileFinder(list);
   const counts = Array.from(index.skeletons, ([id, { count }]) => [id, count] as const);
@@ -171,16 +171,16 @@ function* picturesOf(list: CocoList, { index, root, missing }: Around): Generato
       missing.push(name);
       continue;
     }
-    const read = async (shown: SampleSize): Promise<Listed> => {
-      const places = index.annotations.get(String(id)) as readonly number[];
-      const objects = Array.from({ length: places.length / 2 }, (_, i) => {
+    const read = async (shown: SampleSize): Promise<ListedAnnotations> => {
+      const offsets = index.annotations.get(String(id)) as readonly number[];
+      const objects = Array.from({ length: offsets.length / 2 }, (_, i) => {
         const what = `annotation ${i + 1} of ${name}`;
-        const [start, end] = [places[2 * i] as number, places[2 * i + 1] as number];
+        const [start, end] = [offsets[2 * i] as number, offsets[2 * i + 1] as number];
         const value = parseWithId(json, start, end, { key: 'category_id', what, isAsBefore });
         return objectOf(value, { classes: index.classes, pointCounts, location: `${location}: ${what}`, isAsBefore });
       });
       const size = width && height ? { width, height } : undefined;
-      return index.isOfLabelStudio && size && isTurned(size, shown)
+      return index.isOfLabelStudio && size && isRotated(size, shown)
         ? { kind: 'objects', objects: objects.map((object) => upright(object, size, shown)) }
         : { kind: 'objects', objects, size };
     };
@@ -188,7 +188,7 @@ function* picturesOf(list: CocoList, { index, root, missing }: Around): Generato
   }
 }
 
-function isTurned(listed: SampleSize, shown: SampleSize): boolean {
+function isRotated(listed: SampleSize, shown: SampleSize): boolean {
   return listed.width === shown.height && listed.height === shown.width;
 }
 
@@ -197,16 +197,16 @@ function isTurned(listed: SampleSize, shown: SampleSize): boolean {
  * image, but scales polygons to the unrotated width and height.
  */
 function upright(object: ListedObject, listed: SampleSize, shown: SampleSize): ListedObject {
-  return object.polygons ? scaled(placed(object), listed, shown) : object;
+  return object.polygons ? scaled(withBounds(object), listed, shown) : object;
 }
 
 /** Merges the annotations of an image that is listed twice. Throws DataInvalid if the image is in two splits. */
-function joined(one: ListedPicture, other: ListedPicture): ListedPicture {
+function mergeImages(one: ListedImage, other: ListedImage): ListedImage {
   if (one.set !== other.set) {
     const found = `${one.id} is in the ${other.set} set, but ${one.location} puts it in the ${one.set} set`;
     throw new ThawError('DataInvalid', `${other.location}: ${found}; expected each image in only one split`);
   }
-  const read: ListedPicture['read'] = async (size) => {
+  const read: ListedImage['read'] = async (size) => {
     const [first, second] = [await one.read(size), await other.read(size)];
     if (first.kind !== 'objects' || second.kind !== 'objects') return first;
     return { ...first, objects: [...first.objects, ...second.objects] };

@@ -2,23 +2,23 @@
 
 import path from 'node:path';
 import { boxTasks } from '../../label-studio/write-tasks.ts';
-import type { RegionSource } from '../listed-picture.ts';
-import { pairFiles, setOfPath } from '../pair-files.ts';
-import { regionFormat } from '../region-format.ts';
-import { haveSets, setWarnings } from '../splits/own-sets.ts';
-import { type CocoList, readCoco } from './coco.ts';
+import type { AnnotationSource } from '../listed-picture.ts';
+import { pairFiles, splitOfPath } from '../pair-files.ts';
+import { annotationFormat } from '../region-format.ts';
+import { haveSplits, predefinedSplitWarnings } from '../splits/own-sets.ts';
+import { type CocoFile, readCoco } from './coco.ts';
 import { openJson } from './json-pieces.ts';
 import { cocoWriter } from './write-coco.ts';
 
 /** Common names of object annotation files. COCO also has caption files and keypoint files. */
 const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
-const nameWithPoints = /(^|\/)person_keypoints_[^/]*\.json$/;
+const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/;
 const openedMax = 16;
 
-export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) => {
+export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (source) => {
   if (source.only?.endsWith('.xml')) return null;
-  const names = source.only === undefined ? listsIn(source) : [source.only];
-  const lists: CocoList[] = [];
+  const names = source.only === undefined ? candidateFiles(source) : [source.only];
+  const lists: CocoFile[] = [];
   for (const name of names) {
     const file = path.join(source.root, name);
     const json = await openJson(file);
@@ -26,25 +26,28 @@ export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) 
     if (isCoco || source.only !== undefined)
       lists.push({
         ...{ file, json, isAsBefore: source.isAsBefore, wantsPoints: source.wanted === 'points' },
-        set: setOfPath(`${name.replace(/\.json$/, '')}/-`),
-        ...pictureFolders(name, source),
+        set: splitOfPath(`${name.replace(/\.json$/, '')}/-`),
+        ...imageFolders(name, source),
       });
   }
   if (lists.length === 0) return null;
-  const listed = readCoco(haveSets(lists) ? lists : lists.map((list) => ({ ...list, set: undefined })), source.root);
-  return { ...listed, warnings: [...listed.warnings, ...setWarnings(lists)] };
+  const listed = readCoco(haveSplits(lists) ? lists : lists.map((list) => ({ ...list, set: undefined })), source.root);
+  return { ...listed, warnings: [...listed.warnings, ...predefinedSplitWarnings(lists)] };
 });
 
 /** Returns the candidate COCO files. A JSON file that is paired with an image belongs to LabelMe. */
-function listsIn({ files, pictures, wanted }: RegionSource): readonly string[] {
+function candidateFiles({ files, pictures: images, wanted }: AnnotationSource): readonly string[] {
   const all = files.filter((file) => file.endsWith('.json'));
-  const withPoints = wanted === 'points' ? all.filter((file) => nameWithPoints.test(file)) : [];
+  const withPoints = wanted === 'points' ? all.filter((file) => keypointsFileName.test(file)) : [];
   const known = withPoints.length > 0 ? withPoints : all.filter((file) => knownName.test(file));
-  return known.length > 0 ? known : pairFiles(pictures, all).lost.slice(0, openedMax);
+  return known.length > 0 ? known : pairFiles(images, all).lost.slice(0, openedMax);
 }
 
 /** Returns the candidate image folders: the annotation file's folder, `images`, and a folder named after the file. */
-function pictureFolders(name: string, { root, pictures }: RegionSource): Pick<CocoList, 'folders' | 'others'> {
+function imageFolders(
+  name: string,
+  { root, pictures: images }: AnnotationSource,
+): Pick<CocoFile, 'folders' | 'others'> {
   const folder = path.dirname(path.join(root, name));
   const above = /^(annotations|labels)$/i.test(path.basename(folder)) ? path.dirname(folder) : folder;
   const subset = path.basename(name, '.json').replace(/^(instances|person_keypoints)_/, '');
@@ -55,5 +58,5 @@ function pictureFolders(name: string, { root, pictures }: RegionSource): Pick<Co
     path.join(above, 'images'),
     above,
   ];
-  return { folders, others: pictures.map((picture) => path.join(root, picture)) };
+  return { folders, others: images.map((image) => path.join(root, image)) };
 }

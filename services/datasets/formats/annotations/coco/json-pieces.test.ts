@@ -3,13 +3,13 @@ import { truncate } from 'node:fs/promises';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { JsonPieces, openJson } from './json-pieces.ts';
+import { JsonScanner, openJson } from './json-pieces.ts';
 
 test('scanned values equal those of JSON.parse, in any layout', () => {
   const layouts = fc.constantFrom(undefined, 1, '\t', '\n\r ');
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.array(fc.jsonValue())), layouts, (value, layout) => {
-      const json = new JsonPieces(Buffer.from(JSON.stringify(value, null, layout)), 'a.json');
+      const json = new JsonScanner(Buffer.from(JSON.stringify(value, null, layout)), 'a.json');
       const found = Object.fromEntries(
         [...json.fields()].map(([key, [start]]) => {
           const elements: unknown[] = [];
@@ -25,7 +25,7 @@ test('scanned values equal those of JSON.parse, in any layout', () => {
 test('truncated JSON is rejected, wherever it ends', () => {
   const whole = '{"images": [{"id": 1, "name": "a\\"b"}, 2.5], "more": null}';
   for (let length = 1; length < whole.length; length++) {
-    const json = new JsonPieces(Buffer.from(whole.slice(0, length)), 'a.json');
+    const json = new JsonScanner(Buffer.from(whole.slice(0, length)), 'a.json');
     assert.throws(() => json.fields(), { code: 'DataInvalid', message: /^a\.json: .*truncated/ }, `${length}`);
   }
 });
@@ -53,7 +53,7 @@ test('a missing key, value or file is rejected with its location', async (contex
     ['{"a": , "b": 2}', 'a.json: found no value at byte 6'],
     ['{"a":}', 'a.json: found no value at byte 5'],
   ] as const)
-    assert.throws(() => new JsonPieces(Buffer.from(text), 'a.json').fields(), { code: 'DataInvalid', message });
+    assert.throws(() => new JsonScanner(Buffer.from(text), 'a.json').fields(), { code: 'DataInvalid', message });
   const gone = `${await temporaryFolder(context)}/gone.json`;
   await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
 });

@@ -11,7 +11,7 @@ const [quote, backslash, comma, openList, closeList, openObject, closeObject] = 
 
 type Visit = (start: number, end: number) => void;
 
-export class JsonPieces {
+export class JsonScanner {
   readonly #bytes: Buffer;
   readonly #file: string;
   #fields: Map<string, readonly [start: number, end: number]> | undefined;
@@ -127,18 +127,18 @@ export class JsonPieces {
 const fileBytesMax = 2 ** 31 - 1;
 
 /** Opens a JSON file. Throws SourceNotFound or DataInvalid. */
-export async function openJson(file: string): Promise<JsonPieces> {
+export async function openJson(file: string): Promise<JsonScanner> {
   const bytes = await readFile(file).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'ERR_FS_FILE_TOO_LARGE')
       throw new ThawError('SourceNotFound', `${file} cannot be read (${cause.code})`, { cause });
     const expected = `expected at most ${bytesText(fileBytesMax)}: split it into several files`;
     throw new ThawError('DataInvalid', `${file}: the file is too large; ${expected}`, { cause });
   });
-  const hasMark = bytes[0] === 0xef;
+  const hasBom = bytes[0] === 0xef;
   // A zero byte indicates UTF-16 or a binary file.
-  if (isUtf8(bytes) && bytes[1] !== 0) return new JsonPieces(hasMark ? bytes.subarray(3) : bytes, file);
+  if (isUtf8(bytes) && bytes[1] !== 0) return new JsonScanner(hasBom ? bytes.subarray(3) : bytes, file);
   const text = decodeText(bytes);
-  if (typeof text === 'string') return new JsonPieces(Buffer.from(text), file);
+  if (typeof text === 'string') return new JsonScanner(Buffer.from(text), file);
   const location = text.line === undefined ? file : `${file}:${text.line}`;
   throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected JSON in UTF-8`);
 }

@@ -1,15 +1,15 @@
 // Reads COCO ids without losing precision. Hashes and database keys can have 64 bits, but a JavaScript number holds
 // only 53.
 
-import type { JsonPieces } from './json-pieces.ts';
+import type { JsonScanner } from './json-pieces.ts';
 
 /** Returns an id exactly as written in the file. */
-export function idIn(json: JsonPieces, start: number, end: number): string {
+export function idIn(json: JsonScanner, start: number, end: number): string {
   const written = json.slice(start, end);
   return /^-?\d+$/.test(written) ? written : String(json.parse(start, end, 'an id'));
 }
 
-interface Parsing {
+interface ParseOptions {
   /** The field that has the id. */
   readonly key: string;
   /** Name of the object in errors. */
@@ -19,13 +19,18 @@ interface Parsing {
 }
 
 /** Parses an object that has an id. */
-export function parseWithId(json: JsonPieces, start: number, end: number, { key, what, isAsBefore }: Parsing): unknown {
+export function parseWithId(
+  json: JsonScanner,
+  start: number,
+  end: number,
+  { key, what, isAsBefore }: ParseOptions,
+): unknown {
   const value = json.parse(start, end, what) as object | null;
   const id = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
   if (isAsBefore || typeof id !== 'number' || Number.isSafeInteger(id)) return value;
-  let whole: unknown = id;
+  let exact: unknown = id;
   json.eachField(start, (name, nameEnd, from, to) => {
-    if (json.slice(name, nameEnd) === `"${key}"`) whole = idIn(json, from, to);
+    if (json.slice(name, nameEnd) === `"${key}"`) exact = idIn(json, from, to);
   });
-  return { ...value, [key]: whole };
+  return { ...value, [key]: exact };
 }

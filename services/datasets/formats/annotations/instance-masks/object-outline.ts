@@ -2,53 +2,56 @@
 // comparable with published ones. Semantic masks (masks/draw-mask.ts) use pixel centers instead.
 
 import {
-  isInOutline,
-  type Outline,
-  outlineOf,
-  outlineOfCounts,
-  outlineWithin,
+  type InstanceMask,
+  isInMask,
+  maskFromRleCounts,
+  maskFromRuns,
+  maskWithinBox,
   type Run,
 } from '@thaw/common/data/outline.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { Edges, Runs } from '../listed-picture.ts';
-import type { PlacedObject } from '../place-objects.ts';
+import type { Edges, Rle } from '../listed-picture.ts';
+import type { BoundedObject } from '../place-objects.ts';
 
 /** Returns an object's instance mask, or its filled box if it has no segmentation. `size` is the image size. */
-export function objectOutline({ polygons, runs, edges }: Omit<PlacedObject, 'name'>, size: SampleSize): Outline {
-  if (runs && !polygons) return stretched(runs, edges, size);
+export function rasterizeInstance(
+  { polygons, runs, edges }: Omit<BoundedObject, 'name'>,
+  size: SampleSize,
+): InstanceMask {
+  if (runs && !polygons) return resizeRle(runs, edges, size);
   const [left, top, right, bottom] = edges;
   const all = polygons ?? [[left, top, right, top, right, bottom, left, bottom]];
-  return outlineOf(
-    all.flatMap((corners) => runsWithin(corners, size)),
+  return maskFromRuns(
+    all.flatMap((corners) => polygonRuns(corners, size)),
     size.height,
   );
 }
 
-function stretched(runs: Runs, edges: Edges, { width, height }: SampleSize): Outline {
-  const own = outlineOfCounts(runs.counts, runs.height);
+function resizeRle(runs: Rle, edges: Edges, { width, height }: SampleSize): InstanceMask {
+  const own = maskFromRleCounts(runs.counts, runs.height);
   const fits = (own.borders.at(-1) ?? 0) <= width * height;
   if (runs.width === width && runs.height === height && fits) return own;
   const [across, down] = [runs.width / width, runs.height / height];
-  return outlineWithin(edges, height, (x, y) => isInOutline(own, (x + 0.5) * across, (y + 0.5) * down));
+  return maskWithinBox(edges, height, (x, y) => isInMask(own, (x + 0.5) * across, (y + 0.5) * down));
 }
 
 /** Upsampling factor of the grid on which polygon edges are traced. */
-const fine = 5;
+const upsampling = 5;
 /** The grid step within a pixel after which an edge has crossed the pixel's center. */
 const middle = 2;
 
 /**
  * Even-odd fill: each edge that crosses the center of a column toggles all pixels below it between outside and inside.
  */
-function runsWithin(corners: readonly number[], { width, height }: SampleSize): Run[] {
-  const lattice = corners.map((value) => Math.trunc(fine * value + 0.5));
+function polygonRuns(corners: readonly number[], { width, height }: SampleSize): Run[] {
+  const lattice = corners.map((value) => Math.trunc(upsampling * value + 0.5));
   const switches: number[] = [];
   for (let i = 0; i < lattice.length; i += 2) {
     const next = (i + 2) % lattice.length;
-    const side = [lattice[i], lattice[i + 1], lattice[next], lattice[next + 1]] as Side;
-    const first = Math.max(0, Math.ceil((Math.min(side[0], side[2]) - middle) / fine));
-    for (let column = first; column < width && fine * column + middle < Math.max(side[0], side[2]); column++) {
-      const row = (heightAt(side, fine * column + middle) + 0.5) / fine - 0.5;
+    const side = [lattice[i], lattice[i + 1], lattice[next], lattice[next + 1]] as PolygonEdge;
+    const first = Math.max(0, Math.ceil((Math.min(side[0], side[2]) - middle) / upsampling));
+    for (let column = first; column < width && upsampling * column + middle < Math.max(side[0], side[2]); column++) {
+      const row = (heightAt(side, upsampling * column + middle) + 0.5) / upsampling - 0.5;
       switches.push(column * height + Math.ceil(Math.min(height, Math.max(0, row))));
     }
   }
@@ -56,16 +59,16 @@ function runsWithin(corners: readonly number[], { width, height }: SampleSize): 
   return Array.from({ length: switches.length >> 1 }, (_, i) => [switches[2 * i], switches[2 * i + 1]] as Run);
 }
 
-type Side = [x: number, y: number, toX: number, toY: number];
+type PolygonEdge = [x: number, y: number, toX: number, toY: number];
 
 /**
  * Returns the y of the upper of the two grid points at which an edge, traced along its major axis, steps from `x` to `x
  * + 1`.
  */
-function heightAt([x0, y0, x1, y1]: Side, x: number): number {
+function heightAt([x0, y0, x1, y1]: PolygonEdge, x: number): number {
   if (Math.abs(x1 - x0) >= Math.abs(y1 - y0)) {
     const [fromX, fromY] = x0 < x1 ? [x0, y0] : [x1, y1];
-    const at = (place: number): number => Math.trunc(fromY + ((y1 - y0) / (x1 - x0)) * (place - fromX) + 0.5);
+    const at = (position: number): number => Math.trunc(fromY + ((y1 - y0) / (x1 - x0)) * (position - fromX) + 0.5);
     return Math.min(at(x), at(x + 1));
   }
   const [fromX, fromY] = y0 < y1 ? [x0, y0] : [x1, y1];

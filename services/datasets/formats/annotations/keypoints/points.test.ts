@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../../guess-job.ts';
-import { listPlace } from '../../../list-samples.ts';
+import { listSamplesAt } from '../../../list-samples.ts';
 import { skeletonOfCategory } from '../coco/coco-points.ts';
-import { boxLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, photograph } from '../testing/take-pictures.ts';
 import { cocoPerson } from './coco-person.ts';
 import { flipWarnings } from './flip-warnings.ts';
-import { settleSkeleton } from './settle-skeleton.ts';
+import { resolveSkeleton } from './settle-skeleton.ts';
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 
 async function folderWith(context: TestContext, files: Readonly<Record<string, string>>): Promise<string> {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.jpg': picture, ...files });
+  await writeFiles(root, { 'a.jpg': image, ...files });
   return root;
 }
 
 async function pointsIn(root: string) {
-  const { taken, warnings } = await takePictures(root, 'points');
-  const { column } = await listPlace(root, 'data', { of: pictures, labels: 'points' });
+  const { taken, warnings } = await loadImages(root, 'points');
+  const { column } = await listSamplesAt(root, 'data', { of: imageModality, labels: 'points' });
   const poses = taken.flatMap(({ regions }) => (regions.kind === 'boxes' ? regions.boxes.map(({ pose }) => pose) : []));
   return { poses, warnings, skeleton: column.skeleton };
 }
@@ -76,7 +76,7 @@ test('COCO: a wrong number of keypoints is rejected only if the task needs keypo
     code: 'DataInvalid',
     message: /list\.json.*found 3 numbers in keypoints; expected 9/,
   });
-  assert.equal((await takePictures(root)).taken.length, 1);
+  assert.equal((await loadImages(root)).taken.length, 1);
 });
 
 test('YOLO: keypoints follow the box, with a visibility or without', async (context) => {
@@ -145,28 +145,28 @@ test('keypoints are paired by the word for their side, however it is written', (
     'rip',
     'left_only',
   );
-  assert.deepEqual(settleSkeleton([names]).mirrored, [1, 0, 3, 2, 5, 4, 6, 7, 8]);
+  assert.deepEqual(resolveSkeleton([names]).mirrored, [1, 0, 3, 2, 5, 4, 6, 7, 8]);
 });
 
 test("a body has COCO's sigmas, by the names of its keypoints or by their pairs", () => {
-  const { mirrored, sigmas } = settleSkeleton([named(...cocoPerson.names)]);
+  const { mirrored, sigmas } = resolveSkeleton([named(...cocoPerson.names)]);
   assert.deepEqual(sigmas, cocoPerson.sigmas);
-  assert.deepEqual(settleSkeleton([{ location: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
-  const { names, sigmas: usual, links } = settleSkeleton([{ location: 'a', count: 17 }]);
+  assert.deepEqual(resolveSkeleton([{ location: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
+  const { names, sigmas: usual, links } = resolveSkeleton([{ location: 'a', count: 17 }]);
   assert.deepEqual([names[0], usual[0], links], ['1', 0.05, []]);
 });
 
 test('files with other keypoints than the first one are rejected, and so are too many', () => {
   assert.throws(
-    () => settleSkeleton([named('a', 'b'), named('a', 'c')]),
+    () => resolveSkeleton([named('a', 'b'), named('a', 'c')]),
     /a,c: found "c" as keypoint 2; expected "b" as in a,b/,
   );
-  assert.throws(() => settleSkeleton([{ location: 'a', count: 257 }]), /found 257 keypoints; expected 1 to 256/);
+  assert.throws(() => resolveSkeleton([{ location: 'a', count: 257 }]), /found 257 keypoints; expected 1 to 256/);
 });
 
 test('flips without keypoint pairs cause a warning', () => {
   const warned = (isFlipped: boolean, ...names: string[]) =>
-    flipWarnings(settleSkeleton([named(...names)]), isFlipped).length;
+    flipWarnings(resolveSkeleton([named(...names)]), isFlipped).length;
   assert.deepEqual([warned(true, 'a', 'b'), warned(false, 'a', 'b'), warned(true, 'left', 'right')], [1, 0, 0]);
   assert.equal(warned(true, 'nose', 'left', 'right'), 0);
 });
@@ -184,7 +184,7 @@ test('an invalid skeleton is rejected with the reason', () => {
     [{ links: [[0, 0.5]] }, /^a: .*skeleton link.* 2 keypoints$/],
     [{ links: [[-1, 1]] }, /^a: .*skeleton link.* 2 keypoints$/],
   ] as const)
-    assert.throws(() => settleSkeleton([{ location: 'a', count: 2, ...fields }]), {
+    assert.throws(() => resolveSkeleton([{ location: 'a', count: 2, ...fields }]), {
       code: 'DataInvalid',
       message,
     });
@@ -192,10 +192,10 @@ test('an invalid skeleton is rejected with the reason', () => {
 
 test('a file with more keypoints is rejected, and one without names gets a hint about kpt_names', () => {
   assert.throws(
-    () => settleSkeleton([named('a'), named('a', 'b')]),
+    () => resolveSkeleton([named('a'), named('a', 'b')]),
     /a,b: found 2 keypoints; expected 1 as in a: [^;]*$/,
   );
-  assert.throws(() => settleSkeleton([named('a'), { location: 'b', count: 1 }]), /"1" as keypoint 1; .*kpt_names/);
+  assert.throws(() => resolveSkeleton([named('a'), { location: 'b', count: 1 }]), /"1" as keypoint 1; .*kpt_names/);
 });
 
 test('COCO: skeleton links that contain 0 are 0-based', () => {
@@ -223,14 +223,14 @@ test('COCO: the keypoints file is preferred if the task needs keypoints', async 
     'person_keypoints_val.json': withPoints['list.json'],
     'instances_val.json': without['list.json'],
   });
-  const [points, boxes] = [await takePictures(root, 'points'), await takePictures(root)];
+  const [points, boxes] = [await loadImages(root, 'points'), await loadImages(root)];
   assert.deepEqual([boxLines(points).length, boxLines(boxes).length], [1, 2]);
 });
 
 test('a skeleton may have 256 keypoints and names of 100 characters, and keeps all given fields', () => {
-  assert.equal(settleSkeleton([{ location: 'a', count: 256 }]).names.at(-1), '256');
+  assert.equal(resolveSkeleton([{ location: 'a', count: 256 }]).names.at(-1), '256');
   const own = { names: ['a', 'b'.repeat(100)], mirrored: [1, 0], sigmas: [0.1, 0.2], links: [[1, 0]] } as const;
-  assert.deepEqual(settleSkeleton([{ location: 'a', count: 2, ...own }]), own);
+  assert.deepEqual(resolveSkeleton([{ location: 'a', count: 2, ...own }]), own);
 });
 
 test('a body has the keypoints, sigmas and lines that COCO has published', () => {

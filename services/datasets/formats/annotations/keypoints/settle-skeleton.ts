@@ -1,26 +1,26 @@
 // Resolves the keypoint definitions in a dataset's files to one skeleton, and fills in defaults.
 
 import { isDeepStrictEqual } from 'node:util';
-import { pointsMax, type Skeleton } from '@thaw/common/data/skeleton.ts';
+import { keypointsMax, type Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ListedSkeleton } from '../listed-picture.ts';
 import { cocoPerson } from './coco-person.ts';
 
 /** Default OKS sigma, between COCO's values for the face and for the limbs. */
-const usualSigma = 0.05;
+const defaultSigma = 0.05;
 /** Maximum length of a keypoint name. */
 const nameCharactersMax = 100;
 
 /** Throws DataInvalid if the definitions differ or one is invalid. */
-export function settleSkeleton([first, ...others]: readonly [ListedSkeleton, ...ListedSkeleton[]]): Skeleton {
-  const skeleton = filledIn(first);
+export function resolveSkeleton([first, ...others]: readonly [ListedSkeleton, ...ListedSkeleton[]]): Skeleton {
+  const skeleton = withDefaults(first);
   for (const other of others)
-    requireSamePoints(filledIn(other), skeleton, { place: other.location, of: first.location });
+    requireSameKeypoints(withDefaults(other), skeleton, { place: other.location, of: first.location });
   return skeleton;
 }
 
 /** Throws DataInvalid unless two skeletons have the same keypoints. `of` is the source of the expected skeleton. */
-export function requireSamePoints(
+export function requireSameKeypoints(
   { names }: Skeleton,
   expected: Skeleton,
   { place, of }: { readonly place: string; readonly of: string },
@@ -38,15 +38,15 @@ export function requireSamePoints(
   );
 }
 
-function filledIn(listed: ListedSkeleton): Skeleton {
-  requireRight(listed);
+function withDefaults(listed: ListedSkeleton): Skeleton {
+  requireValid(listed);
   const isPerson = isCocoPerson(listed);
   const numbers = Array.from({ length: listed.count }, (_, point) => String(point + 1));
   const names = listed.names ?? (isPerson ? cocoPerson.names : numbers);
   return {
     names,
     mirrored: listed.mirrored ?? mirroredByName(names),
-    sigmas: listed.sigmas ?? (isPerson ? cocoPerson.sigmas : names.map(() => usualSigma)),
+    sigmas: listed.sigmas ?? (isPerson ? cocoPerson.sigmas : names.map(() => defaultSigma)),
     links: listed.links?.length ? listed.links : isPerson ? cocoPerson.links : [],
   };
 }
@@ -57,11 +57,12 @@ function isCocoPerson({ count, names, mirrored }: ListedSkeleton): boolean {
   return count === cocoPerson.names.length && isDeepStrictEqual(mirrored, mirroredByName(cocoPerson.names));
 }
 
-function requireRight({ location, count, names, mirrored, sigmas, links = [] }: ListedSkeleton): void {
+function requireValid({ location, count, names, mirrored, sigmas, links = [] }: ListedSkeleton): void {
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${location}: found ${found}; expected ${expected}`);
   };
-  if (!Number.isInteger(count) || count < 1 || count > pointsMax) refuse(`${count} keypoints`, `1 to ${pointsMax}`);
+  if (!Number.isInteger(count) || count < 1 || count > keypointsMax)
+    refuse(`${count} keypoints`, `1 to ${keypointsMax}`);
   if (names && names.length !== count) refuse(`${names.length} keypoint names`, String(count));
   const long = names?.find(({ length }) => length > nameCharactersMax);
   if (long) refuse(`a name of ${long.length} characters`, `at most ${nameCharactersMax}`);

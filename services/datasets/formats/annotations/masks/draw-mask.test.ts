@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runsIn } from '@thaw/common/data/coco-runs.ts';
+import { decodeCocoRle } from '@thaw/common/data/coco-runs.ts';
 import fc from 'fast-check';
 import { drawnByCoco, drawnSize as size } from '../testing/drawn-by-coco.ts';
 import { drawMask, maskSize } from './draw-mask.ts';
@@ -16,7 +16,7 @@ function alike(one: Uint8Array, other: Uint8Array): number {
 for (const [what, polygons, counts] of drawnByCoco) {
   test(`${what} is rasterized as in pycocotools, except for edge pixels`, () => {
     const own = drawMask(size, [{ value: 1, polygons }], 0).classes;
-    const runs = { ...size, counts: runsIn(counts) };
+    const runs = { ...size, counts: decodeCocoRle(counts) };
     const theirs = drawMask(size, [{ value: 1, runs }], 0).classes;
     assert.ok(alike(own, theirs) > 0.97, `${alike(own, theirs)}`);
     assert.equal(

@@ -4,13 +4,13 @@
 import { maskSideMax } from '@thaw/common/data/regions.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
-import type { Edges, Runs } from '../listed-picture.ts';
+import type { Edges, Rle } from '../listed-picture.ts';
 
 export interface DrawnObject {
   /** The object's class index. */
   readonly value: number;
   readonly polygons?: readonly (readonly number[])[] | undefined;
-  readonly runs?: Runs | undefined;
+  readonly runs?: Rle | undefined;
   /** The object's bounding box, which is drawn if it has no polygon or RLE. */
   readonly edges?: Edges | undefined;
 }
@@ -97,7 +97,7 @@ function fillPolygon(
 }
 
 /** Fills an RLE mask, resized to the target mask. */
-function fillRuns({ width, height, classes }: Mask, runs: Runs, value: number): void {
+function fillRuns({ width, height, classes }: Mask, runs: Rle, value: number): void {
   const firstFrom = (edge: number, side: number, whole: number): number => Math.ceil((edge * side) / whole - 0.5);
   let start = 0;
   for (const [i, count] of runs.counts.entries()) {

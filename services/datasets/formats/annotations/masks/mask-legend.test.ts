@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { maskValues } from '../testing/mask-values.ts';
 import { findMaskLegend } from './mask-legend.ts';
 import type { PngValues } from './png-values.ts';
-import { vocColour } from './voc-colours.ts';
+import { vocColor } from './voc-colours.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -13,7 +13,7 @@ type Files = Readonly<Record<string, string>>;
 async function classesOf(context: TestContext, files: Files, mask: PngValues) {
   const root = await temporaryFolder(context);
   await writeFiles(root, files);
-  const options = { field: 'data', of: pictures, wanted: 'masks', isAsBefore: false } as const;
+  const options = { field: 'data', of: imageModality, wanted: 'masks', isAsBefore: false } as const;
   const legend = await findMaskLegend({ ...options, root, files: Object.keys(files), pictures: [] }, [mask]);
   const { values, names } = legend.read(mask, 'a.png');
   return Array.from(values, (index) => names[index]);
@@ -62,6 +62,6 @@ test('a non-gray color requires a color map, and is reported with its position',
 });
 
 test('class indices have the Pascal VOC colors', () => {
-  const colours = [0x000000, 0x800000, 0x008000, 0x000080, 0x400000, 0xc08080, 0x004080, 0xe0e0c0];
-  assert.deepEqual([0, 1, 2, 4, 8, 15, 20, 255].map(vocColour), colours);
+  const colors = [0x000000, 0x800000, 0x008000, 0x000080, 0x400000, 0xc08080, 0x004080, 0xe0e0c0];
+  assert.deepEqual([0, 1, 2, 4, 8, 15, 20, 255].map(vocColor), colors);
 });

@@ -1,18 +1,18 @@
 // Converts mask images either to class index masks or to one bounding box per connected component.
 
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import { type Mask, unlabelled } from '@thaw/common/objectives/label.ts';
-import type { ClassNumbers } from '../classes/class-numbers.ts';
+import { ignoreIndex, type Mask } from '@thaw/common/objectives/label.ts';
+import type { ClassIndices } from '../classes/class-numbers.ts';
 import { background } from '../classes/class-words.ts';
 import type { ListedMask, ListedObject } from '../listed-picture.ts';
 
-export function numberedMask({ width, height, values, names }: ListedMask, classes: ClassNumbers): Mask {
+export function classIndexMask({ width, height, values, names }: ListedMask, classes: ClassIndices): Mask {
   // Only values that occur in the mask count as classes.
   const numbers = new Int16Array(names.length).fill(-1);
   const numbered = values.map((value) => {
     if (numbers[value] === -1) {
       const name = names[value];
-      numbers[value] = name === null || name === undefined ? unlabelled : classes.of(name);
+      numbers[value] = name === null || name === undefined ? ignoreIndex : classes.of(name);
     }
     return numbers[value] as number;
   });
@@ -23,7 +23,7 @@ export function numberedMask({ width, height, values, names }: ListedMask, class
  * Returns the bounding box of each 8-connected component, so touching objects of one class merge. `size` is the image
  * size.
  */
-export function regionsOf({ width, height, values, names }: ListedMask, size: SampleSize): ListedObject[] {
+export function connectedComponents({ width, height, values, names }: ListedMask, size: SampleSize): ListedObject[] {
   const [across, down] = [size.width / width, size.height / height];
   const seen = new Uint8Array(values.length);
   const objects: ListedObject[] = [];
@@ -31,14 +31,14 @@ export function regionsOf({ width, height, values, names }: ListedMask, size: Sa
     const value = values[start] as number;
     const name = names[value];
     if (seen[start] || name === null || name === undefined || name === background) continue;
-    const [left, top, right, bottom] = spread({ width, height, values }, start, seen);
+    const [left, top, right, bottom] = floodFill({ width, height, values }, start, seen);
     objects.push({ name, edges: [left * across, top * down, right * across, bottom * down] });
   }
   return objects;
 }
 
 /** Flood-fills from a pixel and returns the bounds of its component. */
-function spread(
+function floodFill(
   { width, height, values }: Pick<ListedMask, 'width' | 'height' | 'values'>,
   start: number,
   seen: Uint8Array,

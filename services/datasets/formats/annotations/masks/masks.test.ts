@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, maskLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from '../testing/take-pictures.ts';
 
-const picture = await photograph({ width: 4, height: 2 });
+const image = await photograph({ width: 4, height: 2 });
 
 /** Makes a gray mask of 4 x 2 pixels. */
-function grey(...values: readonly number[]): Promise<Buffer> {
+function gray(...values: readonly number[]): Promise<Buffer> {
   return sharp(Buffer.from(values), { raw: { width: 4, height: 2, channels: 1 } })
     .toColourspace('b-w')
     .png()
     .toBuffer();
 }
 
-function colours(...values: readonly (readonly [number, number, number])[]): Promise<Buffer> {
+function colors(...values: readonly (readonly [number, number, number])[]): Promise<Buffer> {
   return sharp(Buffer.from(values.flat()), { raw: { width: 4, height: 2, channels: 3 } })
     .png()
     .toBuffer();
@@ -27,7 +27,7 @@ const [black, red, green, edge] = [
   [224, 224, 192],
 ] as const;
 const labelmap = '# label:color_rgb:parts:actions\nbackground:0,0,0::\ncat:0,128,0::\ndog:128,0,0::\n';
-const numbers = await grey(0, 1, 1, 0, 0, 2, 2, 255);
+const numbers = await gray(0, 1, 1, 0, 0, 2, 2, 255);
 
 const sets: readonly (readonly [
   what: string,
@@ -39,9 +39,9 @@ const sets: readonly (readonly [
     'CVAT colors',
     {
       'labelmap.txt': labelmap,
-      'JPEGImages/a.jpg': picture,
-      'SegmentationClass/a.png': await colours(black, red, red, black, edge, green, green, black),
-      'SegmentationObject/a.png': await colours(black, red, green, black, black, black, black, black),
+      'JPEGImages/a.jpg': image,
+      'SegmentationClass/a.png': await colors(black, red, red, black, edge, green, green, black),
+      'SegmentationObject/a.png': await colors(black, red, green, black, black, black, black, black),
       'ImageSets/Segmentation/default.txt': 'a\n',
     },
     ['bddb', '?ccb'],
@@ -50,55 +50,55 @@ const sets: readonly (readonly [
     'Pascal VOC colors, the default of a color map without colors',
     {
       'labelmap.txt': '# label:color_rgb:parts:actions\nbackground:::\ndog:::\ncat "<x>":::\n',
-      'JPEGImages/a.jpg': picture,
-      'SegmentationClass/a.png': await colours(black, red, red, black, edge, green, green, black),
+      'JPEGImages/a.jpg': image,
+      'SegmentationClass/a.png': await colors(black, red, red, black, edge, green, green, black),
     },
     ['bddb', '?ccb'],
   ],
   [
     'gray levels in a color map',
     {
-      'images/a.jpg': picture,
-      'masks/a.png': await grey(0, 100, 100, 0, 0, 255, 255, 0),
+      'images/a.jpg': image,
+      'masks/a.png': await gray(0, 100, 100, 0, 0, 255, 255, 0),
       'labelmap.txt': 'background:0,0,0::\ncat:100,100,100::\ndog:255,255,255::\n',
     },
     ['bccb', 'bddb'],
   ],
   [
     'a mask next to one whose image is missing',
-    { 'a.jpg': picture, 'a_mask.png': numbers, 'b_mask.png': numbers, 'classes.txt': 'cat\ndog' },
+    { 'a.jpg': image, 'a_mask.png': numbers, 'b_mask.png': numbers, 'classes.txt': 'cat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
     'names from 1, in masks without a background',
     {
-      'images/a.jpg': picture,
-      'masks/a.png': await grey(1, 1, 1, 1, 2, 2, 2, 2),
+      'images/a.jpg': image,
+      'masks/a.png': await gray(1, 1, 1, 1, 2, 2, 2, 2),
       'data.yaml': 'names: {1: cat, 2: dog}',
     },
     ['cccc', 'dddd'],
   ],
   [
     'numbers with names',
-    { 'images/a.jpg': picture, 'masks/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
+    { 'images/a.jpg': image, 'masks/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
     'numbers with names of objects alone',
-    { 'images/a.jpg': picture, 'masks/a.png': numbers, 'classes.txt': 'cat\ndog' },
+    { 'images/a.jpg': image, 'masks/a.png': numbers, 'classes.txt': 'cat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
     'numbers of LabelMe',
-    { 'JPEGImages/a.jpg': picture, 'SegmentationClass/a.png': numbers, 'class_names.txt': '_background_\ncat\ndog' },
+    { 'JPEGImages/a.jpg': image, 'SegmentationClass/a.png': numbers, 'class_names.txt': '_background_\ncat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
     'labelme2voc output with visualizations',
     {
-      'JPEGImages/a.jpg': picture,
+      'JPEGImages/a.jpg': image,
       'SegmentationClassPNG/a.png': numbers,
-      'SegmentationClassVisualization/a.jpg': picture,
+      'SegmentationClassVisualization/a.jpg': image,
       'SegmentationObjectPNG/a.png': numbers,
       'class_names.txt': '_background_\ncat\ndog',
     },
@@ -107,7 +107,7 @@ const sets: readonly (readonly [
   [
     'masks of Roboflow',
     {
-      'train/a.jpg': picture,
+      'train/a.jpg': image,
       'train/a_mask.png': numbers,
       'train/_classes.csv': 'Pixel Value, Class\n0, background\n1, cat\n2, dog\n',
     },
@@ -115,39 +115,39 @@ const sets: readonly (readonly [
   ],
   [
     'numbers without names',
-    { 'img/a.jpg': picture, 'gt/a.png': numbers },
+    { 'img/a.jpg': image, 'gt/a.png': numbers },
     ['b11b', 'b22?'],
     /pixel values.*classes\.txt/,
   ],
   [
     'black and white',
-    { 'images/a.jpg': picture, 'masks/a.png': await grey(0, 255, 255, 0, 0, 0, 0, 0) },
+    { 'images/a.jpg': image, 'masks/a.png': await gray(0, 255, 255, 0, 0, 0, 0, 0) },
     ['boob', 'bbbb'],
   ],
   [
     'folders of mmsegmentation',
-    { 'img_dir/train/a.jpg': picture, 'ann_dir/train/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
+    { 'img_dir/train/a.jpg': image, 'ann_dir/train/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
     'black and white as RGB',
-    { 'a.jpg': picture, 'a.png': await colours(...[0, 255, 255, 0, 0, 0, 0, 0].map((v) => [v, v, v] as const)) },
+    { 'a.jpg': image, 'a.png': await colors(...[0, 255, 255, 0, 0, 0, 0, 0].map((v) => [v, v, v] as const)) },
     ['boob', 'bbbb'],
   ],
   [
     'black and white with a name',
-    { 'a.jpg': picture, 'a_mask.png': await grey(0, 255, 255, 0, 0, 0, 0, 0), 'classes.txt': 'crack\n' },
+    { 'a.jpg': image, 'a_mask.png': await gray(0, 255, 255, 0, 0, 0, 0, 0), 'classes.txt': 'crack\n' },
     ['bccb', 'bbbb'],
   ],
   [
     'masks that the XML of another program names',
-    { 'images/a.jpg': picture, 'masks/a.png': numbers, 'album.xml': '<album><image name="a.png"/></album>' },
+    { 'images/a.jpg': image, 'masks/a.png': numbers, 'album.xml': '<album><image name="a.png"/></album>' },
     ['b11b', 'b22?'],
     /pixel values.*classes\.txt/,
   ],
   [
     'names without a background',
-    { 'images/a.jpg': picture, 'masks/a.png': numbers, 'classes.txt': 'sky\nroad\nwood\ntown' },
+    { 'images/a.jpg': image, 'masks/a.png': numbers, 'classes.txt': 'sky\nroad\nwood\ntown' },
     ['srrs', 'sww?'],
     /classes\.txt .*no background.* 0 .*"sky"/,
   ],
@@ -157,7 +157,7 @@ for (const [what, files, lines, warned] of sets) {
   test(`masks are read: ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, files);
-    const found = await takePictures(root, 'masks');
+    const found = await loadImages(root, 'masks');
     assert.equal(found.taken.length, 1);
     assert.deepEqual(maskLines(found), lines);
     assert.match(found.warnings.filter((warning) => !/never occur/.test(warning)).join(), warned ?? /^$/);
@@ -166,34 +166,34 @@ for (const [what, files, lines, warned] of sets) {
 
 test('each connected component gets a bounding box', async (context) => {
   const root = await temporaryFolder(context);
-  const mask = await grey(1, 0, 2, 0, 1, 0, 0, 2);
+  const mask = await gray(1, 0, 2, 0, 1, 0, 0, 2);
   await writeFiles(root, {
     'images/a.jpg': await photograph({ width: 8, height: 4 }),
     'masks/a.png': mask,
     'classes.txt': 'cat\ndog',
   });
-  assert.deepEqual(boxLines(await takePictures(root)), ['images/a.jpg cat 0 0 2 4', 'images/a.jpg dog 4 0 8 4']);
+  assert.deepEqual(boxLines(await loadImages(root)), ['images/a.jpg cat 0 0 2 4', 'images/a.jpg dog 4 0 8 4']);
 });
 
 test('invalid input is rejected', async (context) => {
-  const turned = await sharp(await grey(0, 1, 1, 0, 0, 0, 0, 0))
+  const turned = await sharp(await gray(0, 1, 1, 0, 0, 0, 0, 0))
     .rotate(90)
     .png()
     .toBuffer();
   const cases: readonly (readonly [files: Readonly<Record<string, string | Buffer>>, refused: RegExp])[] = [
-    [{ 'masks/a.jpg': picture }, /mask masks\/a\.jpg, .*JPEG.*PNG/],
-    [{ 'masks/a.webp': picture }, /found the mask masks\/a\.webp; expected masks saved as PNG$/],
-    [{ 'images/a_mask.jpg': picture }, /mask images\/a_mask\.jpg, .*JPEG/],
-    [{ 'masks/a.png': await grey(0, 0, 0, 0, 0, 0, 0, 0) }, /no object .*than background$/],
-    [{ 'masks/a.png': picture }, /a\.png: .*not a PNG/],
+    [{ 'masks/a.jpg': image }, /mask masks\/a\.jpg, .*JPEG.*PNG/],
+    [{ 'masks/a.webp': image }, /found the mask masks\/a\.webp; expected masks saved as PNG$/],
+    [{ 'images/a_mask.jpg': image }, /mask images\/a_mask\.jpg, .*JPEG/],
+    [{ 'masks/a.png': await gray(0, 0, 0, 0, 0, 0, 0, 0) }, /no object .*than background$/],
+    [{ 'masks/a.png': image }, /a\.png: .*not a PNG/],
     [{ 'masks/a.png': numbers.subarray(0, 60) }, /a\.png: .*truncated/],
     [{ 'masks/a.png': numbers, 'classes.txt': 'background\ncat' }, /a\.png: .*value 2 at 1, 1; .*below 2/],
     [
-      { 'masks/a.png': await colours(black, red, red, red, red, red, red, red) },
+      { 'masks/a.png': await colors(black, red, red, red, red, red, red, red) },
       /color 128,0,0 at 1, 0; .*labelmap\.txt/,
     ],
     [
-      { 'masks/a.png': await colours(black, red, [1, 2, 3], red, red, red, red, red), 'labelmap.txt': labelmap },
+      { 'masks/a.png': await colors(black, red, [1, 2, 3], red, red, red, red, red), 'labelmap.txt': labelmap },
       /color 1,2,3 at 2, 0; .*listed in .*labelmap\.txt/,
     ],
     [{ 'masks/a.png': turned }, /a\.png: images\/a\.jpg is 4 x 2 .* 2 x 4; .*EXIF/],
@@ -205,13 +205,13 @@ test('invalid input is rejected', async (context) => {
   ];
   for (const [i, [files, refused]] of cases.entries()) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': picture, ...files });
-    await assert.rejects(takePictures(root, 'masks'), { code: 'DataInvalid', message: refused }, `case ${i}`);
+    await writeFiles(root, { 'images/a.jpg': image, ...files });
+    await assert.rejects(loadImages(root, 'masks'), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
 
 test('class indices follow the order of a color map, or of a LabelMe list without its first name', async (context) => {
-  const indexed = await sharp(await colours(black, green, green, black, black, red, red, edge))
+  const indexed = await sharp(await colors(black, green, green, black, black, red, red, edge))
     .png({ palette: true })
     .toBuffer();
   for (const files of [
@@ -220,8 +220,8 @@ test('class indices follow the order of a color map, or of a LabelMe list withou
     { 'masks/a.png': numbers, 'classes.txt': '__ignore__\n_background_\ncat\ndog' },
   ]) {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': picture, ...files });
-    assert.deepEqual(maskLines(await takePictures(root, 'masks')), ['bccb', 'bdd?']);
+    await writeFiles(root, { 'images/a.jpg': image, ...files });
+    assert.deepEqual(maskLines(await loadImages(root, 'masks')), ['bccb', 'bdd?']);
   }
 });
 
@@ -231,12 +231,12 @@ test('masks are identified by a word in their names or in those of their folders
   const names = ['mask_#', 'label-#', 'seg #', 'gt_#', '#_masks', '#.label', '#-seg', '#_segmentation', '#_gt', '#_L'];
   const places = [...folders, ...names.map((name) => `images/${name}`)];
   for (const [i, location] of places.entries())
-    await writeFiles(root, { [`images/${i}.jpg`]: picture, [`${location.replace('#', String(i))}.png`]: numbers });
-  assert.equal((await takePictures(root, 'masks')).taken.length, places.length);
+    await writeFiles(root, { [`images/${i}.jpg`]: image, [`${location.replace('#', String(i))}.png`]: numbers });
+  assert.equal((await loadImages(root, 'masks')).taken.length, places.length);
 });
 
 test('if all images are named like masks, none is a mask', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'masks/a.png': numbers });
-  await assert.rejects(takePictures(root, 'masks'), /found 1 \.png; expected annotations in/);
+  await assert.rejects(loadImages(root, 'masks'), /found 1 \.png; expected annotations in/);
 });

@@ -4,13 +4,13 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { namesInCvat } from '../cvat.ts';
-import type { Listed, RegionSource } from '../listed-picture.ts';
+import type { AnnotationSource, ListedAnnotations } from '../listed-picture.ts';
 import { pairFiles } from '../pair-files.ts';
-import { pictureList } from '../picture-list.ts';
-import { regionFormat } from '../region-format.ts';
+import { imageList } from '../picture-list.ts';
+import { annotationFormat } from '../region-format.ts';
 import { readImageSets } from '../splits/image-sets.ts';
 import { maskSize } from './draw-mask.ts';
-import { colourFile, findMaskLegend } from './mask-legend.ts';
+import { colorFile, findMaskLegend } from './mask-legend.ts';
 import { type PngValues, pngValues } from './png-values.ts';
 import { maskReader } from './two-tone.ts';
 import { maskWriter } from './write-masks.ts';
@@ -22,28 +22,28 @@ const maskName = /(^(mask|label|seg|gt)[ _-]|[ _.-](masks?|labels?|seg|segmentat
 /** Folders of instance masks and of visualizations, which are skipped. */
 const noMask = /(^|\/)(SegmentationObject\w*|SegmentationClassVisualization)\//i;
 
-export const masks = regionFormat('PNG masks', [maskWriter], async (source) => {
+export const masks = annotationFormat('PNG masks', [maskWriter], async (source) => {
   const { root } = source;
-  const pictures = source.pictures.filter((file) => !noMask.test(file));
-  requireOwnNames(source);
-  const found = await masksAmong(pictures, source);
+  const images = source.pictures.filter((file) => !noMask.test(file));
+  rejectPerObjectMasks(source);
+  const found = await masksAmong(images, source);
   const [first] = found;
   if (first === undefined) return null;
-  requireMasks(found, source);
+  requirePngMasks(found, source);
   const isMask = new Set(found);
   const pairs = pairFiles(
-    pictures.filter((file) => !isMask.has(file)),
+    images.filter((file) => !isMask.has(file)),
     found,
   );
   const some = evenly(pairs.labelled, examinedMax).map(({ labels }) => path.join(root, labels));
-  const isAsItIs = source.isAsBefore || colourFile(source) !== undefined;
-  const { examples, read: valuesOf } = isAsItIs
+  const usesRawValues = source.isAsBefore || colorFile(source) !== undefined;
+  const { examples, read: valuesOf } = usesRawValues
     ? { examples: await Promise.all(some.map((file) => valuesIn(file))), read: valuesIn }
     : await maskReader(some, valuesIn);
   const legend = await findMaskLegend(source, examples);
-  const listed = pictureList(source, {
+  const listed = imageList(source, {
     pairs,
-    read: async (file): Promise<Listed> => {
+    read: async (file): Promise<ListedAnnotations> => {
       const { whole, width, height, ...png } = await valuesOf(file);
       const { values, names } = legend.read({ whole, width, height, ...png }, file);
       return { kind: 'mask', width, height, values, names, size: whole };
@@ -64,37 +64,37 @@ function evenly<T>(all: readonly T[], count: number): T[] {
 }
 
 /** Returns the images that are masks. If no name identifies a mask, a PNG next to a JPEG of the same name is one. */
-async function masksAmong(pictures: readonly string[], source: RegionSource): Promise<string[]> {
+async function masksAmong(images: readonly string[], source: AnnotationSource): Promise<string[]> {
   const stemOf = (file: string): string => file.slice(0, -path.posix.extname(file).length);
-  const inFolders = pictures.filter((file) => maskFolder.test(path.posix.dirname(file)));
-  const called = pictures.filter((file) => maskName.test(path.posix.basename(stemOf(file))));
-  const all = new Set([...inFolders, ...(arePhotographs(called, pictures) ? [] : called)]);
-  const labelled = all.size > 0 && !source.isAsBefore ? await namesInCvat(source) : new Set();
-  const named = pictures.filter((file) => all.has(file) && !labelled.has(path.posix.basename(file)));
-  if (named.length > 0) return named.length < pictures.length ? named : [];
-  const photographs = new Set(pictures.filter((file) => /\.jpe?g$/i.test(file)).map(stemOf));
-  return pictures.filter((file) => /\.png$/i.test(file) && photographs.has(stemOf(file)));
+  const inFolders = images.filter((file) => maskFolder.test(path.posix.dirname(file)));
+  const called = images.filter((file) => maskName.test(path.posix.basename(stemOf(file))));
+  const all = new Set([...inFolders, ...(arePhotographs(called, images) ? [] : called)]);
+  const labeled = all.size > 0 && !source.isAsBefore ? await namesInCvat(source) : new Set();
+  const named = images.filter((file) => all.has(file) && !labeled.has(path.posix.basename(file)));
+  if (named.length > 0) return named.length < images.length ? named : [];
+  const photographs = new Set(images.filter((file) => /\.jpe?g$/i.test(file)).map(stemOf));
+  return images.filter((file) => /\.png$/i.test(file) && photographs.has(stemOf(file)));
 }
 
 /**
  * Whether JPEGs match a mask pattern only by chance, as a_l.jpg might. That is assumed if some of them pair with no
  * image.
  */
-function arePhotographs(called: readonly string[], pictures: readonly string[]): boolean {
+function arePhotographs(called: readonly string[], images: readonly string[]): boolean {
   if (!called.some((file) => /\.jpe?g$/i.test(file))) return false;
   const names = new Set(called);
-  const others = pictures.filter((file) => !names.has(file));
+  const others = images.filter((file) => !names.has(file));
   return pairFiles(others, called).labelled.length < called.length;
 }
 
 /** Rejects per-object masks whose file names do not identify their image or class. */
-function requireOwnNames({ pictures, files, root, field }: RegionSource): void {
-  const single = pictures.find((file) => /^Masks\/.+_mask_\d+\.png$/.test(file));
+function rejectPerObjectMasks({ pictures: images, files, root, field }: AnnotationSource): void {
+  const single = images.find((file) => /^Masks\/.+_mask_\d+\.png$/.test(file));
   if (single !== undefined && files.some((file) => file.endsWith('.xml'))) {
     const what = `${single}, a per-object mask from CVAT's "LabelMe" export`;
     throw new ThawError('DataInvalid', `${field}: ${root}: found ${what}; expected the "Segmentation mask" export`);
   }
-  const brush = pictures.find((file) => /(^|\/)task-\d+-annotation-\d+-/.test(file));
+  const brush = images.find((file) => /(^|\/)task-\d+-annotation-\d+-/.test(file));
   if (brush !== undefined) {
     const what = `${brush}, which is named after a task instead of its image`;
     const expected = 'expected the "Brush labels to COCO" export of Label Studio';
@@ -102,7 +102,7 @@ function requireOwnNames({ pictures, files, root, field }: RegionSource): void {
   }
 }
 
-function requireMasks(found: readonly string[], { root, field }: RegionSource): void {
+function requirePngMasks(found: readonly string[], { root, field }: AnnotationSource): void {
   const other = found.find((file) => !/\.png$/i.test(file));
   if (other === undefined) return;
   const why = /\.jpe?g$/i.test(other) ? ', whose pixel values JPEG compression has changed' : '';

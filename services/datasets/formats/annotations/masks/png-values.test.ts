@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { pngValues } from './png-values.ts';
 
-const colourAt = (x: number, y: number): number => {
+const colorAt = (x: number, y: number): number => {
   const sum = x + 3 * y;
   return ((sum * 7) << 16) | ((sum * 11) << 8) | (255 - sum);
 };
@@ -43,13 +43,13 @@ const written: readonly (readonly [
     'colours',
     'iVBORw0KGgoAAAANSUhEUgAAAAYAAAAECAIAAAAiZtkUAAAAFklEQVR42mNkYPjPzo2CWEQV/5IlBADBKhn6GsViHQAAAABJRU5ErkJggg==',
     'colour',
-    (x, y) => colourAt(x, y),
+    (x, y) => colorAt(x, y),
   ],
   [
     'colors, with every other column transparent',
     'iVBORw0KGgoAAAANSUhEUgAAAAYAAAAECAYAAACtBE5DAAAAKUlEQVR42mNkYPjPwM79/z87939GZJpFVPEvhiA7939GFlHFv4wk6QAASsol+eZ3JIsAAAAASUVORK5CYII=',
     'colour',
-    (x, y) => ((x + 3 * y) % 2 === 0 ? 0 : colourAt(x, y)),
+    (x, y) => ((x + 3 * y) % 2 === 0 ? 0 : colorAt(x, y)),
   ],
 ];
 
@@ -107,7 +107,7 @@ for (const [filter, predict] of predictors.entries()) {
     ]);
     const { values } = await pngValues(pngOf(lines, { width, type: 2 }));
     assert.deepEqual(
-      [...values].flatMap((colour) => [colour >> 16, (colour >> 8) & 255, colour & 255]),
+      [...values].flatMap((color) => [color >> 16, (color >> 8) & 255, color & 255]),
       Array.from({ length: 3 * width * height }, (_, at) => byteAt(at % (3 * width), Math.floor(at / (3 * width)))),
     );
   });

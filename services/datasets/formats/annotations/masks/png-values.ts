@@ -54,7 +54,7 @@ export async function pngValues(
   const raw = await promisify(inflate)(data).catch(() => null);
   if (!raw || raw.length < (lineBytes + 1) * header.height) throw new Error('a corrupt or truncated PNG');
   const kind = part === 'alpha' ? 'grey' : (kinds[header.type] as PngValues['kind']);
-  const valueAt = part === 'alpha' ? alphaAt : shownAt;
+  const valueAt = part === 'alpha' ? alphaAt : colorAt;
   const values = new (kind === 'colour' ? Uint32Array : Uint16Array)(size.width * size.height);
   const columns = Array.from({ length: size.width }, (_, x) => middleOf(x, size.width, header.width));
   let [previous, row] = [new Uint8Array(lineBytes), 0];
@@ -73,8 +73,8 @@ export async function pngValues(
 }
 
 /** Returns the source pixel at the center of an output pixel, for nearest-neighbor downsampling. */
-function middleOf(index: number, places: number, pixels: number): number {
-  return Math.floor(((index + 0.5) * pixels) / places);
+function middleOf(index: number, count: number, pixels: number): number {
+  return Math.floor(((index + 0.5) * pixels) / count);
 }
 
 function chunksOf(bytes: Buffer): { readonly header: Header; readonly palette: number[]; readonly data: Buffer } {
@@ -127,11 +127,11 @@ function unfilter(
   for (let i = step; filter === 3 && i < line.length; i++)
     line[i] = (line[i] as number) + (((line[i - step] as number) + (above[i] as number)) >> 1);
   for (let i = step; filter === 4 && i < line.length; i++)
-    line[i] = (line[i] as number) + nearest(line[i - step] as number, above[i] as number, above[i - step] as number);
+    line[i] = (line[i] as number) + paeth(line[i - step] as number, above[i] as number, above[i - step] as number);
 }
 
 /** Paeth's predictor, which PNG's fourth filter uses. */
-function nearest(left: number, up: number, corner: number): number {
+function paeth(left: number, up: number, corner: number): number {
   const guess = left + up - corner;
   const a = Math.abs(guess - left);
   const b = Math.abs(guess - up);
@@ -141,7 +141,7 @@ function nearest(left: number, up: number, corner: number): number {
 }
 
 /** Returns a pixel's value; 0 if it is transparent. */
-function shownAt(line: Uint8Array, column: number, { depth, type, channels }: Header): number {
+function colorAt(line: Uint8Array, column: number, { depth, type, channels }: Header): number {
   if (depth < 8) {
     const bit = column * depth;
     return ((line[bit >> 3] as number) >> (8 - depth - (bit & 7))) & ((1 << depth) - 1);

@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { maskValues } from '../testing/mask-values.ts';
-import { maskLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { loadImages, maskLines, photograph } from '../testing/take-pictures.ts';
 import type { PngValues } from './png-values.ts';
 import { maskReader } from './two-tone.ts';
 
 const shape = ['............', '.xoooox.....', '.owwwwoy....', '.owwwwoy....', '.xoooox.....', '............'];
 const object = ['............', '..oooo......', '.oooooo.....', '.oooooo.....', '..oooo......', '............'];
 const size = { width: 12, height: 6 };
-const picture = await photograph(size);
+const image = await photograph(size);
 
 /** A PNG in which each letter of the shape stands for the channels of a pixel. */
 function drawn(pixels: Readonly<Record<string, readonly number[]>>, { rows = shape, bits = 8 } = {}): Buffer {
@@ -40,15 +40,15 @@ function drawn(pixels: Readonly<Record<string, readonly number[]>>, { rows = sha
   return Buffer.concat([Buffer.from('\x89PNG\r\n\x1a\n', 'latin1'), ...chunks]);
 }
 
-const greys = { '.': [0], w: [255], o: [255], x: [64], y: [100] };
+const grays = { '.': [0], w: [255], o: [255], x: [64], y: [100] };
 const layer = { '.': [0, 0, 0, 0], w: [0, 0, 0, 200], o: [0, 0, 0, 200], x: [0, 0, 0, 60], y: [0, 0, 0, 90] };
-const colours = Object.fromEntries(Object.entries(greys).map(([letter, [grey = 0]]) => [letter, [grey, grey, grey]]));
-const wide = Object.fromEntries(Object.entries(greys).map(([letter, [grey = 0]]) => [letter, [grey * 257]]));
+const colors = Object.fromEntries(Object.entries(grays).map(([letter, [gray = 0]]) => [letter, [gray, gray, gray]]));
+const wide = Object.fromEntries(Object.entries(grays).map(([letter, [gray = 0]]) => [letter, [gray * 257]]));
 
 const twoTone: readonly (readonly [what: string, mask: Buffer, names?: string])[] = [
-  ['greys along smooth edges', drawn(greys)],
-  ['greys along smooth edges, with a name', drawn(greys), 'object\n'],
-  ['greys in three channels', drawn(colours)],
+  ['greys along smooth edges', drawn(grays)],
+  ['greys along smooth edges, with a name', drawn(grays), 'object\n'],
+  ['greys in three channels', drawn(colors)],
   ['greys in 16 bits', drawn(wide, { bits: 16 })],
   ['greys that a JPEG left', drawn({ '.': [2], w: [255], o: [251], x: [64], y: [9] })],
   ['black on a transparent layer', drawn(layer)],
@@ -58,15 +58,15 @@ const twoTone: readonly (readonly [what: string, mask: Buffer, names?: string])[
 for (const [what, mask, names] of twoTone) {
   test(`a mask has one object if it has ${what}`, async (context) => {
     const root = await temporaryFolder(context);
-    const empty = drawn(Object.fromEntries(Object.keys(greys).map((letter) => [letter, layer['.']])));
-    const more = what.includes('transparent') ? { 'images/b.jpg': picture, 'masks/b.png': empty } : {};
+    const empty = drawn(Object.fromEntries(Object.keys(grays).map((letter) => [letter, layer['.']])));
+    const more = what.includes('transparent') ? { 'images/b.jpg': image, 'masks/b.png': empty } : {};
     await writeFiles(root, {
-      'images/a.jpg': picture,
+      'images/a.jpg': image,
       'masks/a.png': mask,
       ...more,
       ...(names && { 'classes.txt': names }),
     });
-    const found = await takePictures(root, 'masks');
+    const found = await loadImages(root, 'masks');
     assert.deepEqual(
       maskLines(found),
       object.map((row) => row.replaceAll('.', 'b')),
@@ -78,8 +78,8 @@ for (const [what, mask, names] of twoTone) {
 const area = ['............', '.xoooox.....', '.owwwoo.....', '.owwwoo.....', '.owwwoo.....', '............'];
 
 const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly (string | null)[]])[] = [
-  ['a gray area is a class', drawn({ ...greys, w: [128] }, { rows: area }), ['128', '64', 'background']],
-  ['class indices occur with unlabeled pixels', drawn({ ...greys, x: [1], y: [2] }), ['1', '2', 'background']],
+  ['a gray area is a class', drawn({ ...grays, w: [128] }, { rows: area }), ['128', '64', 'background']],
+  ['class indices occur with unlabeled pixels', drawn({ ...grays, x: [1], y: [2] }), ['1', '2', 'background']],
   [
     '16-bit class indices occur with unlabeled pixels',
     drawn({ '.': [0], w: [300], o: [65535], x: [1], y: [2] }, { bits: 16 }),
@@ -90,8 +90,8 @@ const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly 
 for (const [what, mask, names] of numbered) {
   test(`grays stay classes if ${what}`, async (context) => {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': picture, 'masks/a.png': mask });
-    const found = await takePictures(root, 'masks');
+    await writeFiles(root, { 'images/a.jpg': image, 'masks/a.png': mask });
+    const found = await loadImages(root, 'masks');
     assert.deepEqual([...found.names].sort(), names);
     assert.match(maskLines(found)[2] ?? '', /^b\?/);
   });
@@ -102,21 +102,21 @@ test('edges and class indices are distinguished in masks outside the sample', as
   const hard = drawn({ '.': [0], o: [255] }, { rows: object });
   const names = Array.from({ length: 30 }, (_, i) => String(i).padStart(2, '0'));
   const files = names.flatMap((name) => [
-    [`images/${name}.jpg`, picture],
+    [`images/${name}.jpg`, image],
     [`masks/${name}.png`, hard],
   ]);
   // Of 30 masks, 24 are examined, and the fifth is not.
-  await writeFiles(root, { ...Object.fromEntries(files), 'masks/04.png': drawn(greys) });
-  const found = await takePictures(root, 'masks');
+  await writeFiles(root, { ...Object.fromEntries(files), 'masks/04.png': drawn(grays) });
+  const found = await loadImages(root, 'masks');
   assert.deepEqual([maskLines(found, 4), found.names], [maskLines(found, 0), ['background', 'object']]);
   await writeFiles(root, { 'masks/04.png': drawn({ '.': [0], o: [2] }, { rows: object }) });
-  await assert.rejects(takePictures(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
+  await assert.rejects(loadImages(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
 });
 
 test('data rules 3 keep their classes', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'images/a.jpg': picture, 'masks/a.png': drawn(greys) });
-  assert.deepEqual((await takePictures(root, 'masks', 3)).names, ['background', '64', '100']);
+  await writeFiles(root, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
+  assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
 });
 
 /** The values that a mask is read as, after some have been examined. */

@@ -14,54 +14,56 @@ export interface MaskReader {
 
 /** Chooses how to read the masks. `files` is a sample of them, and `read` returns raw values. */
 export async function maskReader(files: readonly string[], read: ReadMask): Promise<MaskReader> {
-  const shown = await Promise.all(files.map((file) => read(file)));
-  const found = (await layerReader(shown, files, read)) ?? edgeReader(shown, read);
+  const raw = await Promise.all(files.map((file) => read(file)));
+  const found = (await layerReader(raw, files, read)) ?? edgeReader(raw, read);
   if (found) return { examples: await Promise.all(files.map(found)), read: found };
-  return { examples: shown.map(withWhite), read: async (file) => withWhite(await read(file)) };
+  return { examples: raw.map(withWhite), read: async (file) => withWhite(await read(file)) };
 }
 
 /** A reader for black shapes on transparent layers; undefined for other masks. */
 async function layerReader(
-  shown: readonly PngValues[],
+  raw: readonly PngValues[],
   files: readonly string[],
   read: ReadMask,
 ): Promise<MaskReader['read'] | undefined> {
-  if (!shown.every(({ hasAlpha, values }) => hasAlpha && values.every((value) => value === 0))) return undefined;
+  if (!raw.every(({ hasAlpha, values }) => hasAlpha && values.every((value) => value === 0))) return undefined;
   const levels = new Set<number>();
   for (const file of files) for (const level of new Set((await read(file, 'alpha')).values)) levels.add(level);
   if (levels.size < 2 || !levels.has(0)) return undefined;
   const most = Math.max(...levels);
-  return async (file) => divided(await read(file, 'alpha'), (level) => 2 * level >= most);
+  return async (file) => binarize(await read(file, 'alpha'), (level) => 2 * level >= most);
 }
 
 /** A reader for binary masks with intermediate gray levels; undefined for other masks. */
-function edgeReader(shown: readonly PngValues[], read: ReadMask): MaskReader['read'] | undefined {
+function edgeReader(raw: readonly PngValues[], read: ReadMask): MaskReader['read'] | undefined {
   // Masks with only 0 and 1 may contain class indices.
-  if (shown.every(({ values }) => values.every((value) => value <= 1))) return undefined;
-  const levels = new Set(shown.flatMap((png) => [...new Set(png.values)].map((value) => lightOf(value, png))));
-  const greys = [...levels].filter((level) => level > 0 && level < white);
-  if (levels.has(-1) || !levels.has(white) || (greys.length > 0 && Math.max(...greys) <= numberMax)) return undefined;
+  if (raw.every(({ values }) => values.every((value) => value <= 1))) return undefined;
+  const levels = new Set(raw.flatMap((png) => [...new Set(png.values)].map((value) => grayLevel(value, png))));
+  const grays = [...levels].filter((level) => level > 0 && level < white);
+  if (levels.has(-1) || !levels.has(white) || (grays.length > 0 && Math.max(...grays) <= classIndexMax))
+    return undefined;
   // JPEG compression leaves nearly black and nearly white areas, and always some pixels just below white.
-  const isOfJpeg = greys.some((level) => level >= white - nearness / 2);
-  const isEdge = (level: number): boolean => isOfJpeg && (level < nearness || level > white - nearness);
-  if (!shown.every((png) => areEdges(png, isEdge))) return undefined;
+  const hasJpegArtifacts = grays.some((level) => level >= white - jpegTolerance / 2);
+  const isEdge = (level: number): boolean =>
+    hasJpegArtifacts && (level < jpegTolerance || level > white - jpegTolerance);
+  if (!raw.every((png) => areEdges(png, isEdge))) return undefined;
   // A mask outside the sample may still contain class indices, which the legend rejects.
-  const isTwoTone = (png: PngValues): boolean =>
-    areEdges(png, isEdge) && (greys.length > 0 || png.values.some((value) => lightOf(value, png) > numberMax));
+  const isBinary = (png: PngValues): boolean =>
+    areEdges(png, isEdge) && (grays.length > 0 || png.values.some((value) => grayLevel(value, png) > classIndexMax));
   return async (file) => {
     const png = await read(file);
-    return isTwoTone(png) ? divided(png, (value) => lightOf(value, png) > white / 2) : withWhite(png);
+    return isBinary(png) ? binarize(png, (value) => grayLevel(value, png) > white / 2) : withWhite(png);
   };
 }
 
 const white = 255;
 /** Gray levels up to this value may be class indices. */
-const numberMax = 63;
+const classIndexMax = 63;
 /** Maximum deviation from black or white that counts as a JPEG artifact. */
-const nearness = 32;
+const jpegTolerance = 32;
 
 /** Returns the gray level from 0 to 255; -1 for a color that is not gray. */
-function lightOf(value: number, png: PngValues): number {
+function grayLevel(value: number, png: PngValues): number {
   if (png.kind === 'colour') return value % 0x010101 === 0 ? value / 0x010101 : -1;
   return Math.floor((value * white) / png.white);
 }
@@ -74,7 +76,7 @@ function areEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
       const at = y * width + x;
       const value = values[at] as number;
       if (value === 0 || value !== values[at - 1] || value !== values[at + 1]) continue;
-      const level = lightOf(value, png);
+      const level = grayLevel(value, png);
       if (level === white || isEdge(level)) continue;
       const rows = [at - width, at + width];
       if (rows.every((row) => [row - 1, row, row + 1].every((index) => values[index] === value))) return false;
@@ -84,7 +86,7 @@ function areEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
 }
 
 /** Thresholds a mask to black and white. */
-function divided(png: PngValues, isWhite: (value: number) => boolean): PngValues {
+function binarize(png: PngValues, isWhite: (value: number) => boolean): PngValues {
   const top = png.kind === 'colour' ? png.white : white;
   return { ...png, white: top, values: png.values.map((value) => (isWhite(value) ? top : 0)) };
 }

@@ -2,26 +2,26 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packRegions } from '@thaw/common/data/regions.ts';
-import { unlabelled } from '@thaw/common/objectives/label.ts';
+import { packAnnotations } from '@thaw/common/data/regions.ts';
+import { ignoreIndex } from '@thaw/common/objectives/label.ts';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { SuggestedSample } from '../../label-writer.ts';
-import { maskLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { loadImages, maskLines, photograph } from '../testing/take-pictures.ts';
 import { maskWriter } from './write-masks.ts';
 
 const size = { width: 6, height: 4 };
-const picture = await photograph(size);
+const image = await photograph(size);
 const places = size.width * size.height;
 
 function sampleOf(name: string, classes: readonly number[]): SuggestedSample {
   const mask = { kind: 'mask', ...size, classes: Uint8Array.from(classes) } as const;
-  return { name, size, doubt: 1, label: { kind: 'masks', packed: packRegions({ kind: 'mask', ...size, mask }) } };
+  return { name, size, doubt: 1, label: { kind: 'masks', packed: packAnnotations({ kind: 'mask', ...size, mask }) } };
 }
 
 test('masks round-trip, whatever the index of the background class', async (context) => {
   const known = fc.constantFrom(['background', 'a "b"', 'c'], ['a "b"', 'background', 'c'], ['a', 'c, d']);
-  const label = fc.constantFrom(0, 1, unlabelled);
+  const label = fc.constantFrom(0, 1, ignoreIndex);
   const mask = fc.array(label, { minLength: places, maxLength: places });
   await fc.assert(
     fc.asyncProperty(known, mask, async (classes, drawn) => {
@@ -29,12 +29,12 @@ test('masks round-trip, whatever the index of the background class', async (cont
       const all = [drawn, Array.from({ length: places }, (_, i) => i % 2)];
       const samples = all.map((one, i) => sampleOf(`${i}.jpg`, one));
       const root = await temporaryFolder(context);
-      const copies = samples.map((sample) => [maskWriter.copyTo?.(sample) ?? '', picture] as const);
+      const copies = samples.map((sample) => [maskWriter.copyTo?.(sample) ?? '', image] as const);
       const files = Array.from(maskWriter.write(samples, { model: 'm', classes }), async ({ path, content }) => {
         return [path, await content] as const;
       });
       await writeFiles(root, Object.fromEntries([...copies, ...(await Promise.all(files))]));
-      const taken = await takePictures(root, 'masks');
+      const taken = await loadImages(root, 'masks');
       const letters = (one: readonly number[]): string => one.map((number) => classes[number]?.[0] ?? '?').join('');
       assert.deepEqual(
         [0, 1].map((i) => maskLines(taken, i).join('')),
@@ -60,6 +60,6 @@ test('the color map starts with a black background, followed by the Pascal VOC c
       classes: ['cat', '_background_', 'dog'],
     }),
   ];
-  const [colours, listed] = await Promise.all(files.map(({ content }) => content));
-  assert.deepEqual([colours, listed], ['background:0,0,0::\ncat:128,0,0::\ndog:0,128,0::\n', 'in/a\n']);
+  const [colors, listed] = await Promise.all(files.map(({ content }) => content));
+  assert.deepEqual([colors, listed], ['background:0,0,0::\ncat:128,0,0::\ndog:0,128,0::\n', 'in/a\n']);
 });

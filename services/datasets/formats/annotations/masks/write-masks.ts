@@ -1,10 +1,10 @@
 // Writes segmentation masks as color PNGs with a labelmap.txt, which is CVAT's "Segmentation mask" format.
 
-import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../../label-writer.ts';
-import { background, meantName } from '../classes/class-words.ts';
-import { vocColour, voidColour } from './voc-colours.ts';
+import { background, normalizeClassName } from '../classes/class-words.ts';
+import { vocColor, voidColor } from './voc-colours.ts';
 
 export const maskWriter: LabelWriter = {
   name: 'masks',
@@ -12,37 +12,37 @@ export const maskWriter: LabelWriter = {
   copyTo: ({ name }) => `JPEGImages/${name}`,
   *write(samples, { classes }) {
     // The background is always black, whatever its class index in the model.
-    const objects = classes.filter((name) => meantName(name) !== background);
-    const colours = classes.map((name) => vocColour(objects.indexOf(name) + 1));
-    const lines = [background, ...objects].map((name, i) => `${labelled(name)}:${partsOf(vocColour(i)).join(',')}::\n`);
+    const objects = classes.filter((name) => normalizeClassName(name) !== background);
+    const colors = classes.map((name) => vocColor(objects.indexOf(name) + 1));
+    const lines = [background, ...objects].map((name, i) => `${checkedName(name)}:${rgbOf(vocColor(i)).join(',')}::\n`);
     yield { path: 'labelmap.txt', content: lines.join('') };
     const stems = samples.map(({ name }) => `${stemOf(name)}\n`);
     yield { path: 'ImageSets/Segmentation/default.txt', content: stems.join('') };
     for (const sample of samples) {
-      yield { path: `SegmentationClass/${stemOf(sample.name)}.png`, content: pngOf(sample, colours) };
+      yield { path: `SegmentationClass/${stemOf(sample.name)}.png`, content: pngOf(sample, colors) };
     }
   },
 };
 
 /** Throws NotSupported for a class name that labelmap.txt cannot represent. */
-function labelled(name: string): string {
+function checkedName(name: string): string {
   if (!/[:\n]|^#/.test(name)) return name;
   const expected = 'expected names that contain no colon and do not start with #';
   throw new ThawError('NotSupported', `--as masks: found the class "${name}"; ${expected}`);
 }
 
-async function pngOf(sample: SuggestedSample, colours: readonly number[]): Promise<Uint8Array> {
-  const regions = unpackRegions(labelOf(sample, 'masks').packed);
+async function pngOf(sample: SuggestedSample, colors: readonly number[]): Promise<Uint8Array> {
+  const regions = unpackAnnotations(labelOf(sample, 'masks').packed);
   invariant(regions.kind === 'mask', 'a semantic segmentation label is a mask');
   const { width, height, classes } = regions.mask;
   const pixels = new Uint8Array(3 * classes.length);
-  for (const [index, label] of classes.entries()) pixels.set(partsOf(colours[label] ?? voidColour), 3 * index);
+  for (const [index, label] of classes.entries()) pixels.set(rgbOf(colors[label] ?? voidColor), 3 * index);
   const { default: sharp } = await import('sharp');
   return sharp(pixels, { raw: { width, height, channels: 3 } })
     .png()
     .toBuffer();
 }
 
-function partsOf(colour: number): readonly [red: number, green: number, blue: number] {
-  return [colour >> 16, (colour >> 8) & 255, colour & 255];
+function rgbOf(color: number): readonly [red: number, green: number, blue: number] {
+  return [color >> 16, (color >> 8) & 255, color & 255];
 }

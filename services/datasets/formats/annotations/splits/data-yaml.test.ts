@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, photograph, takePictures } from '../testing/take-pictures.ts';
-import { dataFolderOf, requirePlaces, setPlacesIn } from './data-yaml.ts';
+import { boxLines, loadImages, photograph } from '../testing/take-pictures.ts';
+import { dataFolderOf, requireSplitPaths, splitPathsIn } from './data-yaml.ts';
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 const box = '0 0.5 0.5 0.4 0.5\n';
 
 /** Labeled images, given by their paths. */
-function labelled(...pictures: readonly string[]): Record<string, string | Buffer> {
-  const texts = pictures.map((file) => file.replace('images', 'labels').replace('.jpg', '.txt'));
-  return Object.fromEntries([...pictures.map((file) => [file, picture]), ...texts.map((file) => [file, box])]);
+function labeled(...images: readonly string[]): Record<string, string | Buffer> {
+  const texts = images.map((file) => file.replace('images', 'labels').replace('.jpg', '.txt'));
+  return Object.fromEntries([...images.map((file) => [file, image]), ...texts.map((file) => [file, box])]);
 }
 
 const layouts: readonly (readonly [
@@ -62,9 +62,9 @@ const layouts: readonly (readonly [
 for (const [what, yaml, files, sets, more = {}] of layouts) {
   test(`data.yaml names ${what}`, async (context) => {
     const root = await temporaryFolder(context);
-    await writeFiles(root, { ...labelled(...files), 'data.yaml': `${yaml}\nnames: [cat]\n`, ...more });
+    await writeFiles(root, { ...labeled(...files), 'data.yaml': `${yaml}\nnames: [cat]\n`, ...more });
     for (const location of [root, `${root}/data.yaml`]) {
-      const { taken, warnings } = await takePictures(location);
+      const { taken, warnings } = await loadImages(location);
       assert.deepEqual(
         taken.map(({ id, set }) => [id, set]),
         files.map((file, i) => [file, sets[i]]),
@@ -78,7 +78,7 @@ for (const [what, yaml, files, sets, more = {}] of layouts) {
 test('a data.yaml may be in another folder than its images, next to other datasets', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
-    ...labelled('sets/pets/images/first/a.jpg', 'sets/pets/images/second/b.jpg', 'sets/other/images/c.jpg'),
+    ...labeled('sets/pets/images/first/a.jpg', 'sets/pets/images/second/b.jpg', 'sets/other/images/c.jpg'),
     'cfg/birds.yaml': 'names: [owl]\n',
     'cfg/pets.yaml': 'path: ../sets/pets\ntrain: images/first\nval: images/second\nnames: [cat]\n',
     'cfg/plain.yaml': 'train: ../sets/pets/images/first\nval: ../sets/pets/images/second\nnames: [cat]\n',
@@ -86,14 +86,14 @@ test('a data.yaml may be in another folder than its images, next to other datase
     'cfg/gone.yaml': 'path: ../sets/fish\ntrain: images/first\nnames: [cat]\n',
   });
   for (const name of ['pets', 'plain', 'inner']) {
-    const found = await takePictures(`${root}/cfg/${name}.yaml`);
+    const found = await loadImages(`${root}/cfg/${name}.yaml`);
     assert.deepEqual(boxLines(found), ['images/first/a.jpg cat 3 2 7 6', 'images/second/b.jpg cat 3 2 7 6']);
     assert.deepEqual(
       found.taken.map(({ set }) => set),
       ['train', 'validation'],
     );
   }
-  await assert.rejects(takePictures(`${root}/cfg/gone.yaml`), {
+  await assert.rejects(loadImages(`${root}/cfg/gone.yaml`), {
     code: 'SourceNotFound',
     message: /cfg\/gone\.yaml: found nothing at .*\/sets\/fish\/images\/first; expected `path`, `train` and `val`/,
   });
@@ -102,8 +102,8 @@ test('a data.yaml may be in another folder than its images, next to other datase
 test('data rules 3 keep their splits', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: images/first\nval: images/second\nnames: [cat]\n';
-  await writeFiles(root, { ...labelled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
-  const { taken } = await takePictures(`${root}/data.yaml`, 'boxes', 3);
+  await writeFiles(root, { ...labeled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
+  const { taken } = await loadImages(`${root}/data.yaml`, 'boxes', 3);
   assert.deepEqual(
     taken.map(({ set }) => set),
     [undefined, undefined],
@@ -123,7 +123,7 @@ test('the folder of the data is the nearest one that has all splits', async (con
   ] as const) {
     await writeFiles(root, { 'cfg/data.yaml': yaml });
     assert.equal(await dataFolderOf(`${root}/cfg/data.yaml`, 'data'), folder, yaml);
-    await assert.doesNotReject(requirePlaces(`${root}/cfg/data.yaml`, 'data'));
+    await assert.doesNotReject(requireSplitPaths(`${root}/cfg/data.yaml`, 'data'));
   }
 });
 
@@ -131,7 +131,7 @@ test('splits may be named valid and test, and an unreadable file defines none', 
   const root = await temporaryFolder(context);
   const placesIn = async (yaml: string) => {
     await writeFiles(root, { 'data.yaml': yaml, 'a/1.jpg': '', 'b.txt': '' });
-    return setPlacesIn(`${root}/data.yaml`);
+    return splitPathsIn(`${root}/data.yaml`);
   };
   assert.deepEqual(await placesIn('path:\ntrain: 7\nvalid: a\ntest: " b.txt"'), [
     { set: 'validation', location: `${root}/a`, isFolder: true },
@@ -143,8 +143,8 @@ test('splits may be named valid and test, and an unreadable file defines none', 
 test('a data.yaml above the folder names its classes, and not its splits', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: one/images/a\nval: one/images/b\nnames: [cat]';
-  await writeFiles(root, { ...labelled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });
-  const { taken, names } = await takePictures(`${root}/one`);
+  await writeFiles(root, { ...labeled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });
+  const { taken, names } = await loadImages(`${root}/one`);
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });
 
@@ -160,7 +160,7 @@ test('a path belongs to its first split, and is resolved next to the file or in 
   ] as const) {
     await writeFiles(root, { 'cfg/data.yaml': yaml });
     const expected = [{ set: 'train', location: `${root}/${folder}`, isFolder: true }];
-    assert.deepEqual(await setPlacesIn(`${root}/cfg/data.yaml`, within), expected, yaml);
+    assert.deepEqual(await splitPathsIn(`${root}/cfg/data.yaml`, within), expected, yaml);
   }
 });
 

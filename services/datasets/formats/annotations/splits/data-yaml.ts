@@ -6,12 +6,12 @@ import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { leadsOut } from '@thaw/common/system/leads-out.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
 
-export interface SetPlace {
+export interface SplitPath {
   readonly set: SplitName;
   /** Absolute path of a folder or an image list. */
   readonly location: string;
@@ -19,28 +19,28 @@ export interface SetPlace {
 }
 
 const text = z.string().trim().min(1);
-const places = z
+const paths = z
   .union([text.transform((one) => [one]), z.array(text)])
   .optional()
   .catch(undefined);
 const schema = z.object({
   path: text.optional().catch(undefined),
-  train: places,
-  val: places,
-  valid: places,
-  test: places,
+  train: paths,
+  val: paths,
+  valid: paths,
+  test: paths,
 });
-type Said = z.infer<typeof schema>;
+type DataYaml = z.infer<typeof schema>;
 
 /**
  * Returns the split paths that exist, without duplicates: if `val` equals `train`, there is no validation set. `within`
  * restricts the paths to a folder.
  */
-export async function setPlacesIn(file: string, within?: string): Promise<SetPlace[]> {
-  const said = await openYaml(file);
-  const found = new Map<string, SetPlace>();
-  for (const [set, written] of writtenIn(said)) {
-    const match = await firstOf(candidates(file, { root: said?.path, written, within }));
+export async function splitPathsIn(file: string, within?: string): Promise<SplitPath[]> {
+  const config = await openYaml(file);
+  const found = new Map<string, SplitPath>();
+  for (const [set, written] of declaredPaths(config)) {
+    const match = await firstOf(candidates(file, { root: config?.path, written, within }));
     if (match && !found.has(match.location)) found.set(match.location, { ...match, set });
   }
   return [...found.values()];
@@ -52,16 +52,16 @@ export async function setPlacesIn(file: string, within?: string): Promise<SetPla
  */
 export async function dataFolderOf(file: string, field: string): Promise<string> {
   const folder = path.dirname(file);
-  const said = await openYaml(file);
-  const found = await setPlacesIn(file);
-  const places = found.map(({ location, isFolder }) => (isFolder ? location : path.dirname(location)));
-  const roots = [folder, ...(said?.path === undefined ? [] : [await withLabels(path.resolve(folder, said.path))])];
-  const root = roots.find((one) => places.every((location) => isWithin(location, one)));
+  const config = await openYaml(file);
+  const found = await splitPathsIn(file);
+  const paths = found.map(({ location, isFolder }) => (isFolder ? location : path.dirname(location)));
+  const roots = [folder, ...(config?.path === undefined ? [] : [await withLabels(path.resolve(folder, config.path))])];
+  const root = roots.find((one) => paths.every((location) => isWithin(location, one)));
   if (root !== undefined) return root;
-  const common = (await Promise.all(places.map(withLabels))).reduce(commonFolder);
+  const common = (await Promise.all(paths.map(withLabels))).reduce(commonFolder);
   if (common !== path.parse(common).root) return common;
   const expected = 'expected one folder that contains all splits';
-  throw new ThawError('DataInvalid', `${field}: ${file}: found splits in ${places.join(' and ')}; ${expected}`);
+  throw new ThawError('DataInvalid', `${field}: ${file}: found splits in ${paths.join(' and ')}; ${expected}`);
 }
 
 /** Returns the ancestor that contains both `images` and `labels`, or else the folder itself. */
@@ -73,16 +73,16 @@ async function withLabels(folder: string): Promise<string> {
 }
 
 /** Throws SourceNotFound if a data.yaml has split paths and none of them exists. */
-export async function requirePlaces(file: string, field: string): Promise<void> {
-  const said = await openYaml(file);
-  const [first] = writtenIn(said);
-  if (!first || (await setPlacesIn(file)).length > 0) return;
-  const where = path.resolve(path.dirname(file), said?.path ?? '', first[1]);
+export async function requireSplitPaths(file: string, field: string): Promise<void> {
+  const config = await openYaml(file);
+  const [first] = declaredPaths(config);
+  if (!first || (await splitPathsIn(file)).length > 0) return;
+  const where = path.resolve(path.dirname(file), config?.path ?? '', first[1]);
   const expected = 'expected `path`, `train` and `val` to point to the images, relative to this file';
   throw new ThawError('SourceNotFound', `${field}: ${file}: found nothing at ${where}; ${expected}`);
 }
 
-async function openYaml(file: string): Promise<Said | undefined> {
+async function openYaml(file: string): Promise<DataYaml | undefined> {
   const content = decodeText(await readFile(file));
   if (typeof content !== 'string') return undefined;
   try {
@@ -93,31 +93,35 @@ async function openYaml(file: string): Promise<Said | undefined> {
   }
 }
 
-function writtenIn(said: Said | undefined): [SplitName, string][] {
+function declaredPaths(config: DataYaml | undefined): [SplitName, string][] {
   const of = (set: SplitName, written: readonly string[] = []): [SplitName, string][] =>
     written.map((one) => [set, one]);
-  return [...of('train', said?.train), ...of('validation', said?.val ?? said?.valid), ...of('test', said?.test)];
+  return [
+    ...of('train', config?.train),
+    ...of('validation', config?.val ?? config?.valid),
+    ...of('test', config?.test),
+  ];
 }
 
-interface Written {
+interface DeclaredPath {
   readonly root: string | undefined;
   readonly written: string;
   readonly within: string | undefined;
 }
 
 /** Returns the candidate local paths for a split, most likely first. */
-function candidates(file: string, { root, written, within }: Written): string[] {
+function candidates(file: string, { root, written, within }: DeclaredPath): string[] {
   const folder = path.dirname(file);
   const parts = (one: string): string[] => one.split(/[/\\]+/).filter((part) => !['', '.', '..'].includes(part));
   // Roboflow writes ../train/images for a folder next to the file.
-  const beside = root === undefined ? [path.join(folder, ...parts(written))] : [];
+  const sibling = root === undefined ? [path.join(folder, ...parts(written))] : [];
   const all = [...parts(root ?? ''), ...parts(written)];
   const ends = all.flatMap((_, i) => [within ?? folder, folder].map((above) => path.join(above, ...all.slice(i))));
-  const found = [...beside, path.resolve(folder, root ?? '', written), ...ends];
+  const found = [...sibling, path.resolve(folder, root ?? '', written), ...ends];
   return within === undefined ? found : found.filter((one) => isWithin(one, within));
 }
 
-async function firstOf(candidates: readonly string[]): Promise<Omit<SetPlace, 'set'> | undefined> {
+async function firstOf(candidates: readonly string[]): Promise<Omit<SplitPath, 'set'> | undefined> {
   for (const location of candidates) {
     const found = await stat(location).catch(() => null);
     if (found) return { location, isFolder: found.isDirectory() };
@@ -126,7 +130,7 @@ async function firstOf(candidates: readonly string[]): Promise<Omit<SetPlace, 's
 }
 
 function isWithin(location: string, folder: string): boolean {
-  return !leadsOut(path.relative(folder, location));
+  return !escapesFolder(path.relative(folder, location));
 }
 
 function commonFolder(one: string, other: string): string {

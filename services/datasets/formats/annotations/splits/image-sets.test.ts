@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, photograph } from '../testing/take-pictures.ts';
 import { readImageSets } from './image-sets.ts';
 
 const files = {
@@ -16,10 +16,10 @@ test("the task's split files define the splits and the background images", async
   const root = await temporaryFolder(context);
   await writeFiles(root, files);
   const known = async (wanted: 'boxes' | 'masks'): Promise<unknown> => {
-    const pictures = ['street 1', 'a', 'b', 'c', 'd'].map((name) => `JPEGImages/${name}.jpg`);
+    const images = ['street 1', 'a', 'b', 'c', 'd'].map((name) => `JPEGImages/${name}.jpg`);
     const source = { root, files: Object.keys(files), wanted, isAsBefore: false };
-    const { setOf, isBackground } = await readImageSets(source, { pictures });
-    return pictures.map((name) => (isBackground(name) ? (setOf(name) ?? 'listed') : 'none'));
+    const { setOf, isBackground } = await readImageSets(source, { pictures: images });
+    return images.map((name) => (isBackground(name) ? (setOf(name) ?? 'listed') : 'none'));
   };
   assert.deepEqual(await known('boxes'), ['train', 'train', 'listed', 'none', 'none']);
   assert.deepEqual(await known('masks'), ['none', 'validation', 'none', 'none', 'none']);
@@ -68,11 +68,11 @@ for (const [what, texts, sets] of lists) {
     await writeFiles(root, texts);
     const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
     const { setOf } = await readImageSets(source, { pictures: Object.keys(sets) });
-    assert.deepEqual(Object.fromEntries(Object.keys(sets).map((picture) => [picture, setOf(picture)])), sets);
+    assert.deepEqual(Object.fromEntries(Object.keys(sets).map((image) => [image, setOf(image)])), sets);
   });
 }
 
-const picture = await photograph({ width: 10, height: 8 });
+const image = await photograph({ width: 10, height: 8 });
 const xml =
   '<annotation><object><name>cat</name><bndbox><xmin>1</xmin><ymin>2</ymin><xmax>5</xmax><ymax>6</ymax></bndbox></object></annotation>';
 
@@ -81,13 +81,13 @@ test('images missing from the Pascal VOC split files are skipped, except under d
   const names = ['a', 'b', 'c'];
   const of = 'VOCdevkit/VOC2012';
   await writeFiles(root, {
-    ...Object.fromEntries(names.map((name) => [`${of}/JPEGImages/${name}.jpg`, picture])),
+    ...Object.fromEntries(names.map((name) => [`${of}/JPEGImages/${name}.jpg`, image])),
     ...Object.fromEntries(names.map((name) => [`${of}/Annotations/${name}.xml`, xml])),
     [`${of}/ImageSets/Main/train.txt`]: 'a\n',
     [`${of}/ImageSets/Main/val.txt`]: 'b\n',
   });
   for (const location of [root, `${root}/VOCdevkit`, `${root}/${of}`]) {
-    const { taken, warnings } = await takePictures(location);
+    const { taken, warnings } = await loadImages(location);
     assert.deepEqual(
       taken.map(({ set }) => set),
       ['train', 'validation'],
@@ -96,8 +96,8 @@ test('images missing from the Pascal VOC split files are skipped, except under d
     assert.match(warnings.join(), /^skipped 1 image .*split.*JPEGImages\/c\.jpg$/);
   }
   await writeFiles(root, { [`${of}/ImageSets/Main/train.txt`]: '' });
-  assert.equal((await takePictures(root)).taken.length, 3, 'nothing is left to learn from');
-  const before = await takePictures(`${root}/VOCdevkit`, 'boxes', 3);
+  assert.equal((await loadImages(root)).taken.length, 3, 'nothing is left to learn from');
+  const before = await loadImages(`${root}/VOCdevkit`, 'boxes', 3);
   assert.deepEqual(
     before.taken.map(({ set }) => set),
     [undefined, undefined, undefined],
@@ -109,13 +109,13 @@ test('data rules 3 match images by name only, and current rules read UTF-16 spli
   const root = await temporaryFolder(context);
   const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
   await writeFiles(root, texts);
-  const pictures = ['v1/a.jpg', 'v2/a.png', 'test/b.jpg', 'c.jpg'];
+  const images = ['v1/a.jpg', 'v2/a.png', 'test/b.jpg', 'c.jpg'];
   const known = async (isAsBefore: boolean) => {
     const { setOf, isBackground } = await readImageSets(
       { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore },
-      { pictures },
+      { pictures: images },
     );
-    return pictures.map((name) => (isBackground(name) ? setOf(name) : 'none'));
+    return images.map((name) => (isBackground(name) ? setOf(name) : 'none'));
   };
   assert.deepEqual(await known(true), ['train', 'train', 'test', 'none']);
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
@@ -124,10 +124,10 @@ test('data rules 3 match images by name only, and current rules read UTF-16 spli
 test('an unlisted image is skipped if there is a training set and another split', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
-  const pictures = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
+  const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
-    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { pictures });
-    return pictures.filter(isInNone);
+    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { pictures: images });
+    return images.filter(isInNone);
   };
   assert.deepEqual(await inNone('train.txt', 'test.txt'), ['b.jpg', 'd.jpg']);
   assert.deepEqual(await inNone('train.txt', 'valid.txt'), ['c.jpg', 'd.jpg']);
@@ -139,10 +139,10 @@ test('the source itself may be a split, with another one in a folder of it', asy
     { set: 'train', location: '/data', isFolder: true },
     { set: 'test', location: '/data/late', isFolder: true },
   ] as const;
-  const pictures = ['a.jpg', 'late/b.jpg', 'later/c.jpg', 'too/late/d.jpg'];
+  const images = ['a.jpg', 'late/b.jpg', 'later/c.jpg', 'too/late/d.jpg'];
   const source = { root: '/data', files: [], wanted: 'boxes', isAsBefore: false } as const;
-  const { setOf } = await readImageSets(source, { pictures, places });
-  assert.deepEqual(pictures.map(setOf), ['train', 'test', 'train', 'train']);
+  const { setOf } = await readImageSets(source, { pictures: images, places });
+  assert.deepEqual(images.map(setOf), ['train', 'test', 'train', 'train']);
 });
 
 test('an image is skipped if the data.yaml lists omit it, but not if a list without a split has it', async (context) => {
@@ -150,13 +150,16 @@ test('an image is skipped if the data.yaml lists omit it, but not if a list with
   const texts = { 'ImageSets/train.txt': 'a', 'ImageSets/val.txt': 'b', 'ImageSets/mine.txt': 'c' };
   await writeFiles(root, texts);
   const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
-  const pictures = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
-  assert.deepEqual(pictures.filter((await readImageSets(source, { pictures })).isInNone), ['d.jpg']);
+  const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
+  assert.deepEqual(images.filter((await readImageSets(source, { pictures: images })).isInNone), ['d.jpg']);
   const places = [
     { set: 'train', location: `${root}/ImageSets/train.txt`, isFolder: false },
     { set: 'test', location: `${root}/ImageSets/mine.txt`, isFolder: false },
   ] as const;
-  assert.deepEqual(pictures.filter((await readImageSets(source, { pictures, places })).isInNone), ['b.jpg', 'd.jpg']);
+  assert.deepEqual(images.filter((await readImageSets(source, { pictures: images, places })).isInNone), [
+    'b.jpg',
+    'd.jpg',
+  ]);
 });
 
 test('data rules 3 ignore split files in subfolders', async (context) => {

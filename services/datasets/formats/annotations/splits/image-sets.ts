@@ -5,75 +5,78 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { setNamed } from '../../folders/set-words.ts';
-import type { RegionSource } from '../listed-picture.ts';
-import { setOfPath } from '../pair-files.ts';
-import type { SetPlace } from './data-yaml.ts';
+import { splitNamed } from '../../folders/set-words.ts';
+import type { AnnotationSource } from '../listed-picture.ts';
+import { splitOfPath } from '../pair-files.ts';
+import type { SplitPath } from './data-yaml.ts';
 import { ListedNames } from './listed-names.ts';
 
 export interface ImageSets {
   /** Returns the split of an image path, from the split files or the folder names. */
-  readonly setOf: (picture: string) => SplitName | undefined;
+  readonly setOf: (image: string) => SplitName | undefined;
   /** Whether a split file lists the image, which makes it a background image if it has no labels. */
-  readonly isBackground: (picture: string) => boolean;
+  readonly isBackground: (image: string) => boolean;
   /**
    * Whether to skip an image because it is in no split, although the dataset defines a training set and another split.
    */
-  readonly isInNone: (picture: string) => boolean;
+  readonly isInNone: (image: string) => boolean;
 }
 
 /** A split file, with one image per line. */
-interface SetList {
+interface SplitFile {
   /** The folder that contains the images, relative to the source; empty for the source itself. */
   readonly folder: string;
   readonly set: SplitName | undefined;
   readonly lines: readonly string[];
 }
 
-interface Asked {
+interface SplitInputs {
   /** Paths of the images, excluding masks. */
   readonly pictures: readonly string[];
   /** The split paths from data.yaml. */
-  readonly places?: readonly SetPlace[];
+  readonly places?: readonly SplitPath[];
 }
 
-type Source = Pick<RegionSource, 'root' | 'files' | 'wanted' | 'isAsBefore'>;
+type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted' | 'isAsBefore'>;
 
-export async function readImageSets(source: Source, { pictures, places = [] }: Asked): Promise<ImageSets> {
-  if (source.isAsBefore) return setsByName(await listsIn(source));
-  const named = places.filter(({ isFolder }) => !isFolder);
-  const lists = places.length === 0 ? await listsIn(source) : await Promise.all(named.map(listAt));
-  const listed = new ListedNames(lists.length === 0 ? [] : pictures);
+export async function readImageSets(
+  source: Source,
+  { pictures: images, places: paths = [] }: SplitInputs,
+): Promise<ImageSets> {
+  if (source.isAsBefore) return splitsByName(await splitFilesIn(source));
+  const named = paths.filter(({ isFolder }) => !isFolder);
+  const lists = paths.length === 0 ? await splitFilesIn(source) : await Promise.all(named.map(readSplitFile));
+  const listed = new ListedNames(lists.length === 0 ? [] : images);
   for (const { folder, set, lines } of lists) for (const line of lines) listed.add(line, { folder, set });
-  const folders = places
+  const folders = paths
     .filter(({ isFolder }) => isFolder)
     .map(({ set, location }) => ({ set, start: path.relative(source.root, location).replaceAll(path.sep, '/') }))
     .sort((one, other) => other.start.length - one.start.length);
-  const setOf = (picture: string): SplitName | undefined => {
-    const folder = folders.find(({ start }) => start === '' || picture.startsWith(`${start}/`));
-    const said = listed.get(picture);
+  const setOf = (image: string): SplitName | undefined => {
+    const folder = folders.find(({ start }) => start === '' || image.startsWith(`${start}/`));
+    const entry = listed.get(image);
     // A folder named after a split takes precedence over a bare file name in a split file.
-    return folder?.set ?? (said?.hasFolder ? said.set : (setOfPath(picture) ?? said?.set));
+    return folder?.set ?? (entry?.hasFolder ? entry.set : (splitOfPath(image) ?? entry?.set));
   };
-  const sets = new Set(lists.length + places.length === 0 ? [] : pictures.map(setOf));
+  const sets = new Set(lists.length + paths.length === 0 ? [] : images.map(setOf));
   const areAll = sets.has('train') && (sets.has('validation') || sets.has('test'));
   return {
     setOf,
-    isBackground: (picture) => listed.get(picture) !== undefined,
-    isInNone: (picture) => areAll && listed.get(picture) === undefined && setOf(picture) === undefined,
+    isBackground: (image) => listed.get(image) !== undefined,
+    isInNone: (image) => areAll && listed.get(image) === undefined && setOf(image) === undefined,
   };
 }
 
 /** Matches split files, but not Pascal VOC's per-class files such as cat_train.txt. */
-const setLists = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/;
-const plainLists = /^(?:(.+)\/)?()(train|val|valid|validation|test)\.txt$/;
+const vocSplitFiles = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/;
+const plainSplitFiles = /^(?:(.+)\/)?()(train|val|valid|validation|test)\.txt$/;
 
-async function listsIn({ root, files, wanted, isAsBefore }: Source): Promise<SetList[]> {
+async function splitFilesIn({ root, files, wanted, isAsBefore }: Source): Promise<SplitFile[]> {
   const kind = wanted === 'masks' ? 'Segmentation' : 'Main';
   const lists = files.flatMap((file) => {
-    const [, folder = '', of, name] = setLists.exec(file) ?? plainLists.exec(file) ?? [];
+    const [, folder = '', of, name] = vocSplitFiles.exec(file) ?? plainSplitFiles.exec(file) ?? [];
     const isLeftOut = name === undefined || (isAsBefore && folder !== '');
-    return isLeftOut ? [] : [{ file, folder, of, set: setNamed(name) }];
+    return isLeftOut ? [] : [{ file, folder, of, set: splitNamed(name) }];
   });
   const own = lists.filter(({ of }) => of === kind);
   const read = (own.length > 0 ? own : lists).map(async ({ file, folder, set }) => {
@@ -82,7 +85,7 @@ async function listsIn({ root, files, wanted, isAsBefore }: Source): Promise<Set
   return Promise.all(read);
 }
 
-async function listAt({ location, set }: SetPlace): Promise<SetList> {
+async function readSplitFile({ location, set }: SplitPath): Promise<SplitFile> {
   return { folder: '', set, lines: await linesIn(location) };
 }
 
@@ -94,14 +97,14 @@ async function linesIn(file: string, isAsBefore = false): Promise<string[]> {
 }
 
 /** Legacy data rules: matches images to splits by base name only. */
-function setsByName(lists: readonly SetList[]): ImageSets {
+function splitsByName(lists: readonly SplitFile[]): ImageSets {
   const listed = new Map<string, SplitName | undefined>();
   const stemOf = (file: string): string => path.posix.basename(file).replace(/\.(jpe?g|png|bmp|tiff?|webp)$/i, '');
   for (const { set, lines } of lists)
     for (const line of lines) listed.set(stemOf(line), set ?? listed.get(stemOf(line)));
   return {
-    setOf: (picture) => setOfPath(picture) ?? listed.get(stemOf(picture)),
-    isBackground: (picture) => listed.has(stemOf(picture)),
+    setOf: (image) => splitOfPath(image) ?? listed.get(stemOf(image)),
+    isBackground: (image) => listed.has(stemOf(image)),
     isInNone: () => false,
   };
 }

@@ -5,7 +5,7 @@ import { ListedNames } from './listed-names.ts';
 
 type Line = readonly [line: string, set?: SplitName];
 
-const pictures = ['x/v/0.jpg', 'y/v/0.jpg', 'x/w/1.png'];
+const images = ['x/v/0.jpg', 'y/v/0.jpg', 'x/w/1.png'];
 
 const lists: readonly (readonly [what: string, lines: readonly Line[], sets: string])[] = [
   [
@@ -57,9 +57,9 @@ const lists: readonly (readonly [what: string, lines: readonly Line[], sets: str
 
 for (const [what, lines, sets] of lists) {
   test(what, () => {
-    const listed = new ListedNames(pictures);
+    const listed = new ListedNames(images);
     for (const [line, set] of lines) listed.add(line, { folder: '', set });
-    const found = pictures.map((picture) => listed.get(picture));
+    const found = images.map((image) => listed.get(image));
     assert.equal(found.map((said) => (said ? (said.set ?? 'listed') : '-')).join(' '), sets);
   });
 }
@@ -70,7 +70,7 @@ test('a split file covers the images under its own folder, with any image extens
     const listed = new ListedNames(all);
     listed.add('0', { folder: 'v', set: 'test' });
     assert.deepEqual(
-      all.map((picture) => listed.get(picture)?.set),
+      all.map((image) => listed.get(image)?.set),
       ['test', undefined, undefined],
       extension,
     );

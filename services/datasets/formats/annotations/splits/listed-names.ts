@@ -4,26 +4,26 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 
-interface Said {
+interface SplitEntry {
   /** Undefined if the file is not named after a split, or if several files with bare names disagree. */
   readonly set: SplitName | undefined;
   /** Whether the line includes the image's folder. */
   readonly hasFolder: boolean;
-  readonly isTorn: boolean;
+  readonly isAmbiguous: boolean;
 }
 
 export class ListedNames {
-  readonly #said = new Map<string, Said>();
+  readonly #entries = new Map<string, SplitEntry>();
   /** Images keyed by name, and by parent folder plus name. */
   readonly #byName = new Map<string, string[]>();
 
-  constructor(pictures: readonly string[]) {
-    for (const picture of pictures) {
-      const parts = partsOf(picture);
+  constructor(images: readonly string[]) {
+    for (const image of images) {
+      const parts = partsOf(image);
       for (const key of new Set([parts.slice(-2).join('/'), parts.at(-1) as string])) {
         const found = this.#byName.get(key);
-        if (found) found.push(picture);
-        else this.#byName.set(key, [picture]);
+        if (found) found.push(image);
+        else this.#byName.set(key, [image]);
       }
     }
   }
@@ -33,39 +33,39 @@ export class ListedNames {
     const parts = partsOf(line);
     const below = (key: string): string[] => {
       const found = this.#byName.get(key) ?? [];
-      return folder === '' ? found : found.filter((picture) => picture.startsWith(`${folder}/`));
+      return folder === '' ? found : found.filter((image) => image.startsWith(`${folder}/`));
     };
     const near = parts.length > 1 ? longest(parts, below(parts.slice(-2).join('/'))) : [];
     const alike = near.length > 0 ? near : below(parts.at(-1) ?? '');
     // A path whose folder does not exist here still matches if only one image has that name.
     if (parts.length > 1 && alike.length > 1 && near.length === 0) return;
-    for (const picture of alike) {
-      const before = this.#said.get(picture);
+    for (const image of alike) {
+      const before = this.#entries.get(image);
       const hasFolder = near.length > 0;
       if (before?.hasFolder && !hasFolder) continue;
       const isOther = before?.set !== undefined && set !== undefined && before.set !== set;
-      const isTorn = alike.length > 1 && (isOther || before?.isTorn === true);
-      this.#said.set(picture, { hasFolder, isTorn, set: isTorn ? undefined : (set ?? before?.set) });
+      const isAmbiguous = alike.length > 1 && (isOther || before?.isAmbiguous === true);
+      this.#entries.set(image, { hasFolder, isAmbiguous, set: isAmbiguous ? undefined : (set ?? before?.set) });
     }
   }
 
   /** Returns an image's entry; undefined if no split file lists the image. */
-  get(picture: string): Said | undefined {
-    return this.#said.get(picture);
+  get(image: string): SplitEntry | undefined {
+    return this.#entries.get(image);
   }
 }
 
 /** Returns the images whose paths share the longest suffix with a line. */
-function longest(line: readonly string[], pictures: readonly string[]): string[] {
-  if (pictures.length < 2) return [...pictures];
-  const lengths = pictures.map((picture) => {
-    const parts = partsOf(picture);
+function longest(line: readonly string[], images: readonly string[]): string[] {
+  if (images.length < 2) return [...images];
+  const lengths = images.map((image) => {
+    const parts = partsOf(image);
     let length = 0;
     while (length < Math.min(line.length, parts.length) && line.at(-1 - length) === parts.at(-1 - length)) length += 1;
     return length;
   });
   const most = Math.max(...lengths);
-  return pictures.filter((_, i) => lengths[i] === most);
+  return images.filter((_, i) => lengths[i] === most);
 }
 
 /** Returns the components of an image path, without the extension, which some split files omit. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { haveSets, setWarnings } from './own-sets.ts';
+import { haveSplits, predefinedSplitWarnings } from './own-sets.ts';
 
 const cases: readonly (readonly [sets: readonly (SplitName | undefined)[], warned: RegExp])[] = [
   [[undefined, undefined], /^$/],
@@ -14,11 +14,11 @@ const cases: readonly (readonly [sets: readonly (SplitName | undefined)[], warne
 
 for (const [sets, warned] of cases) {
   test(`images in ${sets.map((set) => set ?? 'none').join(', ')} cause ${warned.source === '^$' ? 'no' : 'a'} warning`, () => {
-    assert.match(setWarnings(sets.map((set) => ({ set }))).join(), warned);
+    assert.match(predefinedSplitWarnings(sets.map((set) => ({ set }))).join(), warned);
   });
 }
 
 test('splits are kept if there is a training set and another split, and no image outside them', () => {
-  const kept = cases.map(([sets]) => sets).filter((sets) => haveSets(sets.map((set) => ({ set }))));
+  const kept = cases.map(([sets]) => sets).filter((sets) => haveSplits(sets.map((set) => ({ set }))));
   assert.deepEqual(kept, [['train', 'test']]);
 });

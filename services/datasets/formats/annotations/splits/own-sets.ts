@@ -2,26 +2,26 @@
 // splitting.
 
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
-import type { ListedPicture } from '../listed-picture.ts';
+import type { ListedImage } from '../listed-picture.ts';
 
-type InSet = Pick<ListedPicture, 'set'>;
+type InSplit = Pick<ListedImage, 'set'>;
 
-export function haveSets(all: readonly InSet[]): boolean {
-  const found = setsOf(all);
+export function haveSplits(all: readonly InSplit[]): boolean {
+  const found = splitsOf(all);
   return found.length > 1 && found.includes('train') && all.every(({ set }) => set !== undefined);
 }
 
 /** Warns if the dataset has predefined splits that cannot be used. */
-export function setWarnings(all: readonly InSet[]): string[] {
-  const found = setsOf(all);
+export function predefinedSplitWarnings(all: readonly InSplit[]): string[] {
+  const found = splitsOf(all);
   const isOne = found.length === 1;
-  if (found.length === 0 || haveSets(all) || (isOne && all.every(({ set }) => set !== undefined))) return [];
+  if (found.length === 0 || haveSplits(all) || (isOne && all.every(({ set }) => set !== undefined))) return [];
   const others = isOne ? 'also images outside it' : 'also images outside them';
   const why = found.includes('train') ? others : 'no training set';
   const sets = `the ${isOne ? 'split' : 'splits'} ${found.join(' and ')}`;
   return [`found ${sets} but ${why}, so all images are split again`];
 }
 
-function setsOf(all: readonly InSet[]): SplitName[] {
+function splitsOf(all: readonly InSplit[]): SplitName[] {
   return splitNames.filter((name) => all.some(({ set }) => set === name));
 }

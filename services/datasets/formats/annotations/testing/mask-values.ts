@@ -6,6 +6,6 @@ import type { PngValues } from '../masks/png-values.ts';
 export function maskValues(values: readonly number[], more: Partial<PngValues> = {}): PngValues {
   const { width = values.length } = more;
   const whole = { width, height: values.length / width };
-  const grey = { kind: 'grey', palette: [], white: 255, hasAlpha: false } as const;
-  return { ...whole, whole, values: Uint32Array.from(values), ...grey, ...more };
+  const gray = { kind: 'grey', palette: [], white: 255, hasAlpha: false } as const;
+  return { ...whole, whole, values: Uint32Array.from(values), ...gray, ...more };
 }

@@ -11,9 +11,9 @@ export function withBias(call: Call): Value | null {
   if (isConstant(x) || !isConstant(bias) || !call.isFresh(at) || x.layer.config.use_bias !== false) return null;
   const channels = x.layer.outputShape.at(-1) as number;
   const axis = x.axes.findIndex(([run]) => run?.stride === 1) - x.shape.length;
-  const isOfChannels =
+  const isPerChannel =
     bias.data.length === channels && bias.shape.at(axis) === channels && x.shape.at(axis) === channels;
-  if (!isOfChannels || bias.shape.length > x.shape.length) return null;
+  if (!isPerChannel || bias.shape.length > x.shape.length) return null;
   const names = sourceNames(x.layer);
   const onnx = { ...names, weights: { ...names?.weights, bias: call.node.input[1 - at] } };
   return { ...x, layer: call.net.amend(x.layer, { config: { use_bias: true, onnx }, weights: { bias } }) };

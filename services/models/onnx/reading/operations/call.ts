@@ -2,7 +2,7 @@
 
 import type { SourceNames } from '../../source-names.ts';
 import type { Attribute, OnnxNode, StoredTensor } from '../onnx-model.ts';
-import type { Network } from '../values/network.ts';
+import type { ModelBuilder } from '../values/network.ts';
 import { type Constant, isConstant, malformed, unsupported, type Value } from '../values/value.ts';
 
 /** Translates a node, and returns its outputs. */
@@ -10,7 +10,7 @@ export type Operation = (call: Call) => Value | readonly Value[];
 export type Operations = Readonly<Record<string, Operation>>;
 
 export interface Call {
-  readonly net: Network;
+  readonly net: ModelBuilder;
   readonly node: OnnxNode;
   /** Opset version of the file. */
   readonly version: number;
@@ -46,9 +46,11 @@ export function attributeOf({ node }: Call, name: string): Attribute | undefined
   return node.attribute.find((attribute) => attribute.name === name);
 }
 
-export const intOf = (call: Call, name: string, usual: number): number => attributeOf(call, name)?.int ?? usual;
-export const floatOf = (call: Call, name: string, usual: number): number => attributeOf(call, name)?.float ?? usual;
-export const textOf = (call: Call, name: string, usual: string): string => attributeOf(call, name)?.text ?? usual;
+export const intOf = (call: Call, name: string, fallback: number): number => attributeOf(call, name)?.int ?? fallback;
+export const floatOf = (call: Call, name: string, fallback: number): number =>
+  attributeOf(call, name)?.float ?? fallback;
+export const stringOf = (call: Call, name: string, fallback: string): string =>
+  attributeOf(call, name)?.text ?? fallback;
 
 /** Reads integers from an attribute, or from the input that replaces the attribute in later opsets. */
 export function intsOf(call: Call, name: string, index = -1): readonly number[] | undefined {
@@ -57,14 +59,14 @@ export function intsOf(call: Call, name: string, index = -1): readonly number[] 
 }
 
 /** Normalizes a possibly negative axis. */
-export function axisIn(rank: number, axis: number): number {
+export function normalizeAxis(rank: number, axis: number): number {
   if (axis >= -rank && axis < rank) return axis < 0 ? axis + rank : axis;
   throw malformed(`the axis ${axis}`, `an axis of a rank-${rank} tensor`);
 }
 
 /** Returns the `axis` attribute, normalized for the first input. */
-export function axisOf(call: Call, usual: number): number {
-  return axisIn(inputOf(call).shape.length, intOf(call, 'axis', usual));
+export function axisOf(call: Call, fallback: number): number {
+  return normalizeAxis(inputOf(call).shape.length, intOf(call, 'axis', fallback));
 }
 
 /** Returns the original node and weight names. `weights` lists Thaw's names for the inputs after the first. */

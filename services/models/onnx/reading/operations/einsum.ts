@@ -2,11 +2,11 @@
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { reshaped, transposed } from '../values/move.ts';
-import type { Network } from '../values/network.ts';
+import type { ModelBuilder } from '../values/network.ts';
 import { sumAlong } from '../values/reduce.ts';
 import { sizeOf, unsupported, type Value } from '../values/value.ts';
-import { type Call, inputOf, textOf } from './call.ts';
-import { multiplied } from './products.ts';
+import { type Call, inputOf, stringOf } from './call.ts';
+import { batchedMatmul } from './products.ts';
 
 type Letters = readonly string[];
 
@@ -18,7 +18,7 @@ interface Term {
 
 export function einsum(call: Call): Value {
   const { net } = call;
-  const [ofLeft = [], ofRight = [], wanted = []] = lettersOf(textOf(call, 'equation', ''));
+  const [ofLeft = [], ofRight = [], wanted = []] = lettersOf(stringOf(call, 'equation', ''));
   const left = { value: inputOf(call, 0), letters: ofLeft };
   const right = { value: inputOf(call, 1), letters: ofRight };
   const outer = ofLeft.filter((letter) => ofRight.includes(letter) && wanted.includes(letter));
@@ -26,7 +26,7 @@ export function einsum(call: Call): Value {
   const rows = ofLeft.filter((letter) => !ofRight.includes(letter));
   const columns = ofRight.filter((letter) => !ofLeft.includes(letter));
   const each = outer.map((letter) => [letter]);
-  const flat = multiplied(
+  const flat = batchedMatmul(
     net,
     grouped(net, left, [...each, rows, inner]),
     grouped(net, right, [...each, inner, columns]),
@@ -52,7 +52,7 @@ function sizesOf({ value, letters }: Term, some: Letters): number[] {
 }
 
 /** The tensor with one axis for each group of letters. */
-function grouped(net: Network, term: Term, groups: readonly Letters[]): Value {
+function grouped(net: ModelBuilder, term: Term, groups: readonly Letters[]): Value {
   const order = groups.flat().map((letter) => term.letters.indexOf(letter));
   const shape = groups.map((group) => elementsOf(sizesOf(term, group)));
   return reshaped(net, transposed(term.value, order), shape);

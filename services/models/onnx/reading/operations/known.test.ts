@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aTensor } from '../testing/an-onnx-file.ts';
-import { type Attributes, type Input, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
-import { isWhole } from '../values/constants.ts';
+import {
+  type Attributes,
+  type Input,
+  intTensor,
+  testCases,
+  testRefusals,
+  translated,
+} from '../testing/an-operation.ts';
+import { isInteger } from '../values/constants.ts';
 import type { Constant } from '../values/value.ts';
 
 const stored = (dataType: number, value: number) => ({ tensor: aTensor({ dims: [1], dataType, floats: [value] }) });
@@ -15,12 +22,12 @@ testCases('constants are made of attributes, shapes and ranges', [
   ['Constant', [], 0.5, { value_float: 0.5 }],
   ['Constant', [], [0.5, 2], { value_floats: [0.5, 2] }],
   ['Constant', [], [2.5], { value: stored(1, 2.5) }],
-  ['ConstantOfShape', [whole([1, 2])], [[0, 0]]],
-  ['ConstantOfShape', [whole([2, 1])], [[2.5], [2.5]], { value: stored(1, 2.5) }],
-  ['Range', [whole(3), whole(10), whole(3)], [3, 6, 9]],
-  ['Range', [whole(10), whole(4), whole(-2)], [10, 8, 6]],
+  ['ConstantOfShape', [intTensor([1, 2])], [[0, 0]]],
+  ['ConstantOfShape', [intTensor([2, 1])], [[2.5], [2.5]], { value: stored(1, 2.5) }],
+  ['Range', [intTensor(3), intTensor(10), intTensor(3)], [3, 6, 9]],
+  ['Range', [intTensor(10), intTensor(4), intTensor(-2)], [10, 8, 6]],
   ['Range', [1, 2, 0.5], [1, 1.5]],
-  ['Range', [whole(4), whole(1), whole(1)], []],
+  ['Range', [intTensor(4), intTensor(1), intTensor(1)], []],
 ], []);
 
 // biome-ignore format: a table
@@ -31,77 +38,77 @@ testCases('constants are rounded, divided and compared elementwise', [
   ['Sign', [[-3, 0, 2]], [-1, 0, 1]],
   ['Sin', [[0, Math.PI / 6]], [0, 0.5]],
   ['Cos', [[0, Math.PI / 3]], [1, 0.5]],
-  ['Mod', [whole([-4, 7, 5, -7]), whole([3, -3, 8, -3])], [2, -2, 5, -1]],
-  ['Mod', [whole([-4, 7, 5, -7]), whole([3, -3, 8, -3])], [-1, 1, 5, -1], { fmod: 1 }],
+  ['Mod', [intTensor([-4, 7, 5, -7]), intTensor([3, -3, 8, -3])], [2, -2, 5, -1]],
+  ['Mod', [intTensor([-4, 7, 5, -7]), intTensor([3, -3, 8, -3])], [-1, 1, 5, -1], { fmod: 1 }],
   ['Equal', [[1, 2, 3], 2], [0, 1, 0]],
   ['Less', [[1, 2, 3], 2], [1, 0, 0]],
   ['LessOrEqual', [[1, 2, 3], 2], [1, 1, 0]],
   ['Greater', [[1, 2, 3], 2], [0, 0, 1]],
   ['GreaterOrEqual', [[1, 2, 3], 2], [0, 1, 1]],
-  ['Not', [whole([0, 1])], [1, 0]],
-  ['And', [whole([[0], [1]]), whole([0, 1])], [[0, 0], [0, 1]]],
-  ['Or', [whole([[0], [1]]), whole([0, 1])], [[0, 1], [1, 1]]],
-  ['Xor', [whole([[0], [1]]), whole([0, 1])], [[0, 1], [1, 0]]],
+  ['Not', [intTensor([0, 1])], [1, 0]],
+  ['And', [intTensor([[0], [1]]), intTensor([0, 1])], [[0, 0], [0, 1]]],
+  ['Or', [intTensor([[0], [1]]), intTensor([0, 1])], [[0, 1], [1, 1]]],
+  ['Xor', [intTensor([[0], [1]]), intTensor([0, 1])], [[0, 1], [1, 0]]],
 ], []);
 
 // biome-ignore format: a table
 testCases('constants are multiplied and summed along axes, and cut to triangles', [
   ['ReduceProd', [[[1, 2], [3, 4]]], [[24]]],
-  ['ReduceProd', [[[1, 2], [3, 4]], whole([-1])], [[2], [12]]],
+  ['ReduceProd', [[[1, 2], [3, 4]], intTensor([-1])], [[2], [12]]],
   ['ReduceProd', [[[1, 2], [3, 4]]], [3, 8], { axes: [0], keepdims: 0 }],
-  ['CumSum', [square, whole(0)], [[1, 2, 3], [5, 7, 9], [12, 15, 18]]],
-  ['CumSum', [square, whole(-1)], [[1, 3, 6], [4, 9, 15], [7, 15, 24]]],
+  ['CumSum', [square, intTensor(0)], [[1, 2, 3], [5, 7, 9], [12, 15, 18]]],
+  ['CumSum', [square, intTensor(-1)], [[1, 3, 6], [4, 9, 15], [7, 15, 24]]],
   ['Trilu', [square], [[1, 2, 3], [0, 5, 6], [0, 0, 9]]],
-  ['Trilu', [square, whole(1)], [[0, 2, 3], [0, 0, 6], [0, 0, 0]]],
-  ['Trilu', [square, whole(-1)], [[0, 0, 0], [4, 0, 0], [7, 8, 0]], { upper: 0 }],
+  ['Trilu', [square, intTensor(1)], [[0, 2, 3], [0, 0, 6], [0, 0, 0]]],
+  ['Trilu', [square, intTensor(-1)], [[0, 0, 0], [4, 0, 0], [7, 8, 0]], { upper: 0 }],
   ['Trilu', [[square.slice(0, 2), square.slice(1)]], [[[1, 0, 0], [4, 5, 0]], [[4, 0, 0], [7, 8, 0]]], { upper: 0 }],
 ], []);
 
 // biome-ignore format: a table
 testCases('entries of constants are read and replaced by their coordinates', [
-  ['GatherND', [square, whole([[0, 1], [-1, -3]])], [2, 7]],
-  ['GatherND', [square, whole([[[2]], [[0]]])], [[[7, 8, 9]], [[1, 2, 3]]]],
-  ['GatherND', [[[[1, 2], [3, 4], [5, 6]], [[7, 8], [9, 10], [11, 12]]], whole([[1, 1]])], [[9, 10]]],
-  ['ScatterND', [square, whole([[0, 2], [1, 0]]), [-1, -2]], [[1, 2, -1], [-2, 5, 6], [7, 8, 9]]],
-  ['ScatterND', [square, whole([[-1], [0]]), [[0, 1, 0], [2, 0, 2]]], [[2, 0, 2], [4, 5, 6], [0, 1, 0]]],
+  ['GatherND', [square, intTensor([[0, 1], [-1, -3]])], [2, 7]],
+  ['GatherND', [square, intTensor([[[2]], [[0]]])], [[[7, 8, 9]], [[1, 2, 3]]]],
+  ['GatherND', [[[[1, 2], [3, 4], [5, 6]], [[7, 8], [9, 10], [11, 12]]], intTensor([[1, 1]])], [[9, 10]]],
+  ['ScatterND', [square, intTensor([[0, 2], [1, 0]]), [-1, -2]], [[1, 2, -1], [-2, 5, 6], [7, 8, 9]]],
+  ['ScatterND', [square, intTensor([[-1], [0]]), [[0, 1, 0], [2, 0, 2]]], [[2, 0, 2], [4, 5, 6], [0, 1, 0]]],
 ], []);
 
 test('integers stay integers, so a later division truncates, and booleans are integers', () => {
   const areWhole = (operation: string, inputs: readonly Input[], attributes?: Attributes): boolean =>
-    isWhole(translated(operation, inputs, { attributes })[0] as Constant);
+    isInteger(translated(operation, inputs, { attributes })[0] as Constant);
   assert.equal(areWhole('Constant', [], { value_int: 1 }), true);
   assert.equal(areWhole('Constant', [], { value_ints: [1] }), true);
   assert.equal(areWhole('Constant', [], { value_float: 1 }), false);
   assert.equal(areWhole('Constant', [], { value_floats: [1] }), false);
-  assert.equal(areWhole('ConstantOfShape', [whole([2])]), false);
-  assert.equal(areWhole('ConstantOfShape', [whole([2])], { value: stored(7, 1) }), true);
-  assert.equal(areWhole('Range', [whole(0), whole(2), whole(1)]), true);
+  assert.equal(areWhole('ConstantOfShape', [intTensor([2])]), false);
+  assert.equal(areWhole('ConstantOfShape', [intTensor([2])], { value: stored(7, 1) }), true);
+  assert.equal(areWhole('Range', [intTensor(0), intTensor(2), intTensor(1)]), true);
   assert.equal(areWhole('Range', [0, 2, 1]), false);
   assert.equal(areWhole('Less', [0.5, 2]), true);
 });
 
 test('an operation leaves its input as it was, for the other nodes that read it', () => {
-  const x = whole([1, 2]);
-  translated('CumSum', [x, whole(0)]);
-  translated('ScatterND', [x, whole([[0]]), whole([9])]);
-  assert.deepEqual(x, whole([1, 2]));
+  const x = intTensor([1, 2]);
+  translated('CumSum', [x, intTensor(0)]);
+  translated('ScatterND', [x, intTensor([[0]]), intTensor([9])]);
+  assert.deepEqual(x, intTensor([1, 2]));
 });
 
 testRefusals('forms that would be computed wrongly are refused', 'NotSupported', [
   ['Constant', [], /found the attribute value_string/, { value_string: 'a' }],
-  ['ConstantOfShape', [whole([2 ** 14, 2 ** 14 + 1])], /at most 268435456 /],
-  ['ConstantOfShape', [whole([-1])], /constant .*\[-1\]/],
+  ['ConstantOfShape', [intTensor([2 ** 14, 2 ** 14 + 1])], /at most 268435456 /],
+  ['ConstantOfShape', [intTensor([-1])], /constant .*\[-1\]/],
   ['ConstantOfShape', [[2, 1.5]], /constant .*\[2,1\.5\]/],
-  ['CumSum', [square, whole(0)], /exclusive or reversed/, { exclusive: 1 }],
-  ['CumSum', [square, whole(0)], /exclusive or reversed/, { reverse: 1 }],
-  ['GatherND', [square, whole([[0]])], /batch_dims/, { batch_dims: 1 }],
-  ['ScatterND', [square, whole([[0, 0]]), [1]], /the reduction "add"/, { reduction: 'add' }],
+  ['CumSum', [square, intTensor(0)], /exclusive or reversed/, { exclusive: 1 }],
+  ['CumSum', [square, intTensor(0)], /exclusive or reversed/, { reverse: 1 }],
+  ['GatherND', [square, intTensor([[0]])], /batch_dims/, { batch_dims: 1 }],
+  ['ScatterND', [square, intTensor([[0, 0]]), [1]], /the reduction "add"/, { reduction: 'add' }],
 ]);
 
 testRefusals('coordinates and axes outside of a tensor are refused', 'ModelInvalid', [
-  ['GatherND', [square, whole([[0, 3]])], /index 3; .* 3 entries/],
-  ['GatherND', [square, whole([[-4, 0]])], /found the index -4/],
-  ['CumSum', [square, whole(2)], /axis 2; .*rank-2/],
-  ['CumSum', [square, whole(-3)], /found the axis -3/],
+  ['GatherND', [square, intTensor([[0, 3]])], /index 3; .* 3 entries/],
+  ['GatherND', [square, intTensor([[-4, 0]])], /found the index -4/],
+  ['CumSum', [square, intTensor(2)], /axis 2; .*rank-2/],
+  ['CumSum', [square, intTensor(-3)], /found the axis -3/],
   ['CumSum', [square], /found no input 2/],
 ]);

@@ -3,28 +3,28 @@
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import {
+  broadcastConstant,
   computed,
-  foldedConstant,
-  fractions,
+  floats,
+  gatheredConstant,
   integers,
-  isWhole,
-  stretchedConstant,
+  isInteger,
+  reducedConstant,
   stridesOf,
-  takenConstant,
   zeros,
 } from '../values/constants.ts';
 import { type Constant, malformed, range, sizeOf, unsupported } from '../values/value.ts';
 import {
   attributeOf,
-  axisIn,
   type Call,
   constantOf,
   intOf,
   intsOf,
+  normalizeAxis,
   type Operation,
   type Operations,
   optionalConstant,
-  textOf,
+  stringOf,
 } from './call.ts';
 
 const constantsOf = (call: Call): Constant[] => call.inputs.map((_, index) => constantOf(call, index));
@@ -34,23 +34,23 @@ const each =
   (call) =>
     computed(constantsOf(call), compute);
 
-const truth =
+const predicate =
   (holds: (a: number, b: number) => boolean): Operation =>
   (call) =>
     computed(constantsOf(call), (a, b) => Number(holds(a, b)), true);
 
-export const knownOperations: Operations = {
+export const constantOperations: Operations = {
   Constant: constant,
   ConstantOfShape(call) {
     const tensor = attributeOf(call, 'value')?.tensor;
-    const { data } = tensor ? call.readTensor(tensor) : fractions([0]);
+    const { data } = tensor ? call.readTensor(tensor) : floats([0]);
     const shape = Array.from(constantOf(call, 0).data);
     return { shape, data: zeros(shape, data instanceof Float64Array).fill(data[0] ?? 0) };
   },
   Range(call) {
     const [start = 0, limit = 0, step = 1] = constantsOf(call).map(({ data }) => data[0]);
     const shape = [Math.max(0, Math.ceil((limit - start) / step))];
-    return { shape, data: zeros(shape, isWhole(constantOf(call, 0))).map((_, i) => start + i * step) };
+    return { shape, data: zeros(shape, isInteger(constantOf(call, 0))).map((_, i) => start + i * step) };
   },
   Floor: each(Math.floor),
   Ceil: each(Math.ceil),
@@ -60,19 +60,19 @@ export const knownOperations: Operations = {
   Sin: each(Math.sin),
   Cos: each(Math.cos),
   Mod: (call) => each((a, b) => (intOf(call, 'fmod', 0) === 1 ? a % b : a - Math.floor(a / b) * b))(call),
-  Equal: truth((a, b) => a === b),
-  Less: truth((a, b) => a < b),
-  LessOrEqual: truth((a, b) => a <= b),
-  Greater: truth((a, b) => a > b),
-  GreaterOrEqual: truth((a, b) => a >= b),
-  Not: truth((a) => a === 0),
-  And: truth((a, b) => a !== 0 && b !== 0),
-  Or: truth((a, b) => a !== 0 || b !== 0),
-  Xor: truth((a, b) => a !== b),
+  Equal: predicate((a, b) => a === b),
+  Less: predicate((a, b) => a < b),
+  LessOrEqual: predicate((a, b) => a <= b),
+  Greater: predicate((a, b) => a > b),
+  GreaterOrEqual: predicate((a, b) => a >= b),
+  Not: predicate((a) => a === 0),
+  And: predicate((a, b) => a !== 0 && b !== 0),
+  Or: predicate((a, b) => a !== 0 || b !== 0),
+  Xor: predicate((a, b) => a !== b),
   ReduceProd(call) {
     const x = constantOf(call, 0);
-    const axes = intsOf(call, 'axes', 1)?.map((axis) => axisIn(x.shape.length, axis)) ?? range(x.shape.length);
-    const { shape, data } = foldedConstant(x, axes, (numbers) => elementsOf(Array.from(numbers)));
+    const axes = intsOf(call, 'axes', 1)?.map((axis) => normalizeAxis(x.shape.length, axis)) ?? range(x.shape.length);
+    const { shape, data } = reducedConstant(x, axes, (numbers) => elementsOf(Array.from(numbers)));
     return { shape: intOf(call, 'keepdims', 1) === 1 ? shape : shape.filter((_, axis) => !axes.includes(axis)), data };
   },
   Trilu(call) {
@@ -83,17 +83,17 @@ export const knownOperations: Operations = {
     const above = (i: number): number => (i % columns) - (Math.floor(i / columns) % rows) - diagonal;
     return { shape, data: data.map((value, i) => (side * above(i) >= 0 ? value : 0)) };
   },
-  CumSum: runningSum,
+  CumSum: cumulativeSum,
   GatherND(call) {
     if (intOf(call, 'batch_dims', 0) !== 0) throw unsupported('batch_dims', 'none');
     const { rows, flat, shape } = rowsAt(call);
-    return { shape, data: takenConstant(flat, 0, rows).data };
+    return { shape, data: gatheredConstant(flat, 0, rows).data };
   },
   ScatterND(call) {
-    const reduction = textOf(call, 'reduction', 'none');
+    const reduction = stringOf(call, 'reduction', 'none');
     if (reduction !== 'none') throw unsupported(`the reduction "${reduction}"`, 'none');
     const { rows, flat, shape } = rowsAt(call);
-    const updates = stretchedConstant(constantOf(call, 2), shape).data;
+    const updates = broadcastConstant(constantOf(call, 2), shape).data;
     const [data, length] = [flat.data.slice(), sizeOf(flat, 1)];
     for (const [i, row] of rows.entries()) data.set(updates.subarray(i * length, (i + 1) * length), row * length);
     return { shape: constantOf(call, 0).shape, data };
@@ -105,17 +105,17 @@ function constant(call: Call): Constant {
   if (value?.tensor) return call.readTensor(value.tensor);
   if (value?.name === 'value_int') return integers([value.int], []);
   if (value?.name === 'value_ints') return integers(value.ints);
-  if (value?.name === 'value_float') return fractions([value.float], []);
-  if (value?.name === 'value_floats') return fractions(value.floats);
+  if (value?.name === 'value_float') return floats([value.float], []);
+  if (value?.name === 'value_floats') return floats(value.floats);
   throw unsupported(`the attribute ${value?.name}`, 'a tensor or numbers');
 }
 
-function runningSum(call: Call): Constant {
+function cumulativeSum(call: Call): Constant {
   if (intOf(call, 'exclusive', 0) !== 0 || intOf(call, 'reverse', 0) !== 0) {
     throw unsupported('an exclusive or reversed sum', 'a plain one');
   }
   const { shape, data: given } = constantOf(call, 0);
-  const axis = axisIn(shape.length, constantOf(call, 1).data[0] ?? 0);
+  const axis = normalizeAxis(shape.length, constantOf(call, 1).data[0] ?? 0);
   const [size = 1, stride = 1] = [shape[axis], stridesOf(shape)[axis]];
   const data = given.slice();
   for (let i = 0; i < data.length; i++) {

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import {
   assertNear,
   type Case,
-  flowingInput,
+  intTensor,
+  symbolicInput,
   testCases,
   testRefusals,
   translated,
-  whole,
 } from '../testing/an-operation.ts';
-import { startNetwork } from '../values/network.ts';
+import { modelBuilder } from '../values/network.ts';
 
 const x = [-4, -1, 0, 0.5, 2, 5];
 const each = (compute: (value: number) => number): number[] => x.map(compute);
@@ -88,30 +88,30 @@ testCases('an exponent may depend on the sample', [['Pow', [2, [3, -1]], [8, 0.5
 
 // biome-ignore format: a table
 testCases('integers truncate toward 0, and booleans are 0 or 1', [
-  ['Div', [whole([7, -7]), whole(2)], [3, -3]],
-  ['Div', [whole([7, -7]), 2], [3.5, -3.5]],
-  ['Pow', [whole([2, 5]), 0.5], [1, 2]],
+  ['Div', [intTensor([7, -7]), intTensor(2)], [3, -3]],
+  ['Div', [intTensor([7, -7]), 2], [3.5, -3.5]],
+  ['Pow', [intTensor([2, 5]), 0.5], [1, 2]],
   ['Pow', [[-2, -3], [3, 2]], [-8, 9]],
   ['Cast', [[1.7, -1.7]], [1, -1], { to: 7 }],
   ['Cast', [[0.5, 0, -3]], [1, 0, 1], { to: 9 }],
-  ['CastLike', [[1.7], whole(0)], [1]],
+  ['CastLike', [[1.7], intTensor(0)], [1]],
   ['CastLike', [[1.7], 0], [1.7]],
   ['IsNaN', [[1, Number.NaN]], [0, 1]],
 ], []);
 
 test('a cast converts integer constants to floats, and leaves symbolic tensors unchanged', () => {
-  const sample = flowingInput([2]);
+  const sample = symbolicInput([2]);
   const cast = (input: typeof sample) => translated('Cast', [input], { attributes: { to: 10 } })[0];
-  assert.deepEqual(cast(whole([3])), { shape: [1], data: Float32Array.of(3) });
+  assert.deepEqual(cast(intTensor([3])), { shape: [1], data: Float32Array.of(3) });
   assert.equal(cast(sample), sample);
-  assert.deepEqual(translated('IsNaN', [sample]), [whole(0)]);
+  assert.deepEqual(translated('IsNaN', [sample]), [intTensor(0)]);
 });
 
 // biome-ignore format: a table
 testCases('a constant condition selects between constants and symbolic tensors', [
-  ['Where', [whole([1, 0]), [[1], [2]], [8, 9]], [[1, 9], [2, 9]]],
-  ['Where', [whole([[1], [1]]), [1, 2], 9], [[1, 2], [1, 2]]],
-  ['Where', [whole(0), 0, [8, 9]], [8, 9]],
+  ['Where', [intTensor([1, 0]), [[1], [2]], [8, 9]], [[1, 9], [2, 9]]],
+  ['Where', [intTensor([[1], [1]]), [1, 2], 9], [[1, 2], [1, 2]]],
+  ['Where', [intTensor(0), 0, [8, 9]], [8, 9]],
 ], [1, 2]);
 
 // biome-ignore format: a table
@@ -122,8 +122,8 @@ testCases('a mask may contain infinities, although weights may not', [
 
 test('a scalar becomes a layer setting unless it is infinite, which graph.json cannot store', () => {
   const kindOf = (operation: string, number: number): string => {
-    const net = startNetwork();
-    translated(operation, [flowingInput([2], net), number], { net });
+    const net = modelBuilder();
+    translated(operation, [symbolicInput([2], net), number], { net });
     return net.latest().kind;
   };
   assert.deepEqual([kindOf('Add', -3), kindOf('Div', 4)], ['Rescaling', 'Rescaling']);
@@ -131,9 +131,9 @@ test('a scalar becomes a layer setting unless it is infinite, which graph.json c
 });
 
 testRefusals('integers and conditions must be constant', 'NotSupported', [
-  ['Cast', [flowingInput([2])], /cast .* to int64/, { to: 7 }],
-  ['Where', [flowingInput([2]), 1, 2], /"input0" depends/],
-  ['Clip', [x, flowingInput([1])], /"input1" depends/],
+  ['Cast', [symbolicInput([2])], /cast .* to int64/, { to: 7 }],
+  ['Where', [symbolicInput([2]), 1, 2], /"input0" depends/],
+  ['Clip', [x, symbolicInput([1])], /"input1" depends/],
 ]);
 
 test('a built-in activation is one layer, or is folded for a constant', () => {
@@ -141,8 +141,8 @@ test('a built-in activation is one layer, or is folded for a constant', () => {
     ['HardSigmoid', { alpha: 1 / 6 }, 'hard_sigmoid6'],
     ['Elu', {}, 'elu'],
   ] as const) {
-    const net = startNetwork();
-    translated(operation, [flowingInput([2], net)], { attributes, net });
+    const net = modelBuilder();
+    translated(operation, [symbolicInput([2], net)], { attributes, net });
     assert.deepEqual(
       [...net.layers.values()].slice(1).map(({ config }) => config.activation),
       [activation],
@@ -153,5 +153,5 @@ test('a built-in activation is one layer, or is folded for a constant', () => {
 });
 
 test('Where on integers returns integers', () => {
-  assert.deepEqual(translated('Where', [whole([1, 0]), whole(3), whole([4, 5])]), [whole([3, 5])]);
+  assert.deepEqual(translated('Where', [intTensor([1, 0]), intTensor(3), intTensor([4, 5])]), [intTensor([3, 5])]);
 });

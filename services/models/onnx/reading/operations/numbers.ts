@@ -6,18 +6,18 @@ import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
 import { isFloat, typeName } from '../stored-tensors.ts';
 import {
   applied,
+  broadcastTo,
   clipped,
   combined,
   difference,
   product,
   quotient,
   rescaled,
-  stretched,
   sum,
 } from '../values/arithmetic.ts';
-import { eachNumber } from '../values/arrange.ts';
-import { computed, isWhole, zeros } from '../values/constants.ts';
-import type { Network } from '../values/network.ts';
+import { addElementwise } from '../values/arrange.ts';
+import { computed, isInteger, zeros } from '../values/constants.ts';
+import type { ModelBuilder } from '../values/network.ts';
 import { isConstant, range, unsupported, type Value } from '../values/value.ts';
 import { withBias } from './bias.ts';
 import {
@@ -30,7 +30,7 @@ import {
   type Operation,
   type Operations,
   optionalConstant,
-  textOf,
+  stringOf,
 } from './call.ts';
 
 const arithmetic =
@@ -43,16 +43,16 @@ const pointwise =
   (call) =>
     applied(call.net, name, inputOf(call));
 
-/** Maps to a Thaw activation. `ofNumber` folds a constant input, which would otherwise become a layer. */
+/** Maps to a Thaw activation. `fold` folds a constant input, which would otherwise become a layer. */
 const activation =
-  (name: ActivationName, ofNumber?: (x: number) => number): Operation =>
+  (name: ActivationName, fold?: (x: number) => number): Operation =>
   (call) => {
     const x = inputOf(call);
-    if (ofNumber && isConstant(x)) return computed([x], ofNumber);
-    return eachNumber(call.net, x, 'Activation', { activation: name });
+    if (fold && isConstant(x)) return computed([x], fold);
+    return addElementwise(call.net, x, 'Activation', { activation: name });
   };
 
-export const numberOperations: Operations = {
+export const elementwiseOperations: Operations = {
   Add: (call) => withBias(call) ?? arithmetic('add')(call),
   Sum: arithmetic('add'),
   Sub: arithmetic('sub'),
@@ -75,13 +75,13 @@ export const numberOperations: Operations = {
     const low = optionalConstant(call, 1)?.data[0] ?? floatOf(call, 'min', -Infinity);
     return clipped(call.net, inputOf(call), low, optionalConstant(call, 2)?.data[0] ?? floatOf(call, 'max', Infinity));
   },
-  LeakyRelu: (call) => eachNumber(call.net, inputOf(call), 'LeakyReLU', { alpha: floatOf(call, 'alpha', 0.01) }),
+  LeakyRelu: (call) => addElementwise(call.net, inputOf(call), 'LeakyReLU', { alpha: floatOf(call, 'alpha', 0.01) }),
   PRelu: (call) => twoSided(call, { slope: inputOf(call, 1), of: (below) => below }),
   Elu: (call) => elu(call, floatOf(call, 'alpha', 1)),
   Selu: (call) => product(call.net, elu(call, floatOf(call, 'alpha', 1.6732632)), floatOf(call, 'gamma', 1.050701)),
   Sigmoid: activation('sigmoid', (x) => 1 / (1 + Math.exp(-x))),
   Tanh: activation('tanh', Math.tanh),
-  Gelu: (call) => activation(textOf(call, 'approximate', 'none') === 'tanh' ? 'gelu_tanh' : 'gelu')(call),
+  Gelu: (call) => activation(stringOf(call, 'approximate', 'none') === 'tanh' ? 'gelu_tanh' : 'gelu')(call),
   Mish: activation('mish'),
   HardSwish: activation('hard_swish'),
   HardSigmoid(call) {
@@ -92,7 +92,7 @@ export const numberOperations: Operations = {
   Cast: (call) => cast(inputOf(call), intOf(call, 'to', 1)),
   CastLike(call) {
     const like = inputOf(call, 1);
-    return cast(inputOf(call), isConstant(like) && isWhole(like) ? int64 : float32);
+    return cast(inputOf(call), isConstant(like) && isInteger(like) ? int64 : float32);
   },
   // A run stops at its first NaN, so a NaN guard never triggers.
   IsNaN(call) {
@@ -109,7 +109,7 @@ function cast(x: Value, type: number): Value {
     if (isFloat(type)) return x;
     throw unsupported(`a cast of an input-dependent tensor to ${typeName(type)}`, 'a floating-point type');
   }
-  if (isFloat(type) && !isWhole(x)) return x;
+  if (isFloat(type) && !isInteger(x)) return x;
   return computed([x], (value) => (typeName(type) === 'bool' ? Number(value !== 0) : value), !isFloat(type));
 }
 
@@ -119,14 +119,14 @@ const factorsMax = 8;
 function power(call: Call): Value {
   const { net } = call;
   const [x, exponent] = [inputOf(call), inputOf(call, 1)];
-  if (isConstant(x) && isConstant(exponent)) return computed([x, exponent], (a, b) => a ** b, isWhole(x));
+  if (isConstant(x) && isConstant(exponent)) return computed([x, exponent], (a, b) => a ** b, isInteger(x));
   const times = isConstant(exponent) && exponent.data.length === 1 ? (exponent.data[0] as number) : Number.NaN;
   const raised = plainPower(net, x, Math.abs(times));
   if (raised) return times < 0 ? quotient(net, 1, raised) : raised;
   return applied(net, 'exp', product(net, applied(net, 'log', x), exponent));
 }
 
-function plainPower(net: Network, x: Value, times: number): Value | null {
+function plainPower(net: ModelBuilder, x: Value, times: number): Value | null {
   if (times === 0.5) return applied(net, 'sqrt', x);
   if (!Number.isInteger(times) || times < 1 || times > factorsMax) return null;
   return range(times - 1).reduce((result: Value) => product(net, result, x), x);
@@ -145,7 +145,7 @@ function twoSided(call: Call, { slope, of }: BelowZero): Value {
 }
 
 function elu(call: Call, slope: number): Value {
-  const of = (x: Value): Value => eachNumber(call.net, x, 'Activation', { activation: 'elu' });
+  const of = (x: Value): Value => addElementwise(call.net, x, 'Activation', { activation: 'elu' });
   return slope === 1 ? of(inputOf(call)) : twoSided(call, { slope, of });
 }
 
@@ -154,13 +154,13 @@ function choose(call: Call): Value {
   const { net } = call;
   const [condition, then, otherwise] = [constantOf(call, 0), inputOf(call, 1), inputOf(call, 2)];
   if (isConstant(then) && isConstant(otherwise)) {
-    return computed([condition, then, otherwise], (holds, a, b) => (holds ? a : b), isWhole(then));
+    return computed([condition, then, otherwise], (holds, a, b) => (holds ? a : b), isInteger(then));
   }
-  const whereItIs = (truth: number, x: Value): Value => {
+  const masked = (truth: number, x: Value): Value => {
     if (isConstant(x)) return computed([condition, x], (holds, a) => (holds === truth ? a : 0), false);
-    if (condition.data.every((holds) => holds === truth)) return stretched(net, x, condition.shape);
+    if (condition.data.every((holds) => holds === truth)) return broadcastTo(net, x, condition.shape);
     const mask = computed([condition], (holds) => Number(holds === truth), false);
     return product(net, x, mask);
   };
-  return sum(net, whereItIs(1, then), whereItIs(0, otherwise));
+  return sum(net, masked(1, then), masked(0, otherwise));
 }

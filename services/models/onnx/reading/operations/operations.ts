@@ -4,21 +4,21 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isStandard, type OnnxModel, type OnnxNode } from '../onnx-model.ts';
 import type { Operation, Operations } from './call.ts';
 import { einsum } from './einsum.ts';
-import { knownOperations } from './known.ts';
-import { numberOperations } from './numbers.ts';
-import { productOperations } from './products.ts';
+import { constantOperations } from './known.ts';
+import { elementwiseOperations } from './numbers.ts';
+import { matmulOperations } from './products.ts';
 import { resize } from './resize.ts';
 import { shapeOperations } from './shapes.ts';
-import { slidingOperations } from './sliding.ts';
+import { convPoolOperations } from './sliding.ts';
 import { statisticOperations } from './statistics.ts';
 
 export const operations: Operations = {
-  ...slidingOperations,
-  ...productOperations,
+  ...convPoolOperations,
+  ...matmulOperations,
   ...statisticOperations,
-  ...numberOperations,
+  ...elementwiseOperations,
   ...shapeOperations,
-  ...knownOperations,
+  ...constantOperations,
   Einsum: einsum,
   Resize: resize,
 };

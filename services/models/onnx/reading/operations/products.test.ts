@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertNear, flowingInput, testCases, testRefusals, translated } from '../testing/an-operation.ts';
+import { assertNear, symbolicInput, testCases, testRefusals, translated } from '../testing/an-operation.ts';
 import { reshaped } from '../values/move.ts';
-import { startNetwork } from '../values/network.ts';
+import { modelBuilder } from '../values/network.ts';
 
 // biome-ignore format: matrices
 const [a, aTurned, b, bTurned, ab] = [
@@ -51,12 +51,12 @@ testRefusals(
 test('matrices that do not fit are refused with both shapes', () => {
   const refusal = { code: 'ModelInvalid', message: /found the shapes \[2,3\] and \[2,2\]/ };
   assert.throws(() => translated('MatMul', [a, ab]), refusal);
-  assert.throws(() => translated('MatMul', [flowingInput([2, 3]), ab]), refusal);
+  assert.throws(() => translated('MatMul', [symbolicInput([2, 3]), ab]), refusal);
 });
 
 test('a symbolic tensor is never the kernel or bias of a Gemm', () => {
-  const net = startNetwork();
-  const row = flowingInput([1, 2], net);
+  const net = modelBuilder();
+  const row = symbolicInput([1, 2], net);
   translated('Gemm', [row, ab, reshaped(net, row, [2])], { net });
   assert.equal(net.latest().kind, 'Add');
   translated('Gemm', [row, row], { net, attributes: { transB: 1 } });
@@ -64,8 +64,8 @@ test('a symbolic tensor is never the kernel or bias of a Gemm', () => {
 });
 
 test('a matmul with one constant matrix is a Dense layer, and with two it is folded', () => {
-  const net = startNetwork();
-  const sample = flowingInput([2, 2], net);
+  const net = modelBuilder();
+  const sample = symbolicInput([2, 2], net);
   for (const [operation, inputs, attributes] of [
     ['MatMul', [ab, sample], {}],
     ['Gemm', [sample, ab], { alpha: 2 }],
@@ -77,8 +77,8 @@ test('a matmul with one constant matrix is a Dense layer, and with two it is fol
 
 test('a transposed operand is multiplied without moving data', () => {
   const isTransposed = (transB: number): unknown => {
-    const net = startNetwork();
-    const sample = flowingInput([2, 2], net);
+    const net = modelBuilder();
+    const sample = symbolicInput([2, 2], net);
     translated('Gemm', [sample, sample], { net, attributes: { transB } });
     return net.latest().config.transposed;
   };

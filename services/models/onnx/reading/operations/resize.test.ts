@@ -1,10 +1,17 @@
-import { type Attributes, type Case, type Nested, testCases, testRefusals, whole } from '../testing/an-operation.ts';
+import {
+  type Attributes,
+  type Case,
+  intTensor,
+  type Nested,
+  testCases,
+  testRefusals,
+} from '../testing/an-operation.ts';
 
 const line = [0, 10, 20, 30];
 
 /** Resizes a vector to the length of the expected output. */
 function sized(from: Nested, expected: readonly number[], attributes: Attributes): Case {
-  return ['Resize', [from, null, null, whole([expected.length])], expected, attributes];
+  return ['Resize', [from, null, null, intTensor([expected.length])], expected, attributes];
 }
 const linear = (coordinates: string): Attributes => ({ mode: 'linear', coordinate_transformation_mode: coordinates });
 const nearest = (rounding: string): Attributes => ({
@@ -41,8 +48,8 @@ testCases('cubic resizing weights four elements, and replicates the edges', [
 // biome-ignore format: a table
 testCases('each axis has its own scale or size, and a given scale is used unrounded', [
   ['Resize', [[[1, 2], [3, 4]], null, [2, 1]], [[1, 2], [1, 2], [3, 4], [3, 4]]],
-  ['Resize', [[[1, 2], [3, 4]], null, null, whole([4])], [[1, 1, 2, 2], [3, 3, 4, 4]], { axes: [-1] }],
-  ['Resize@11', [[[0, 2], [4, 6]], [], [], whole([3, 3])], [[0, 1, 2], [2, 3, 4], [4, 5, 6]], linear('align_corners')],
+  ['Resize', [[[1, 2], [3, 4]], null, null, intTensor([4])], [[1, 1, 2, 2], [3, 3, 4, 4]], { axes: [-1] }],
+  ['Resize@11', [[[0, 2], [4, 6]], [], [], intTensor([3, 3])], [[0, 1, 2], [2, 3, 4], [4, 5, 6]], linear('align_corners')],
   ['Resize', [line, null, [0.625]], [0, 16], linear('asymmetric')],
 ]);
 

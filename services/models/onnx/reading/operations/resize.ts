@@ -2,10 +2,10 @@
 // operations that work on both constants and layers. Formulas: https://onnx.ai/onnx/operators/onnx__Resize.html
 
 import { product, sum } from '../values/arithmetic.ts';
-import { fractions } from '../values/constants.ts';
-import { taken } from '../values/move.ts';
+import { floats } from '../values/constants.ts';
+import { gathered } from '../values/move.ts';
 import { malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
-import { axisIn, type Call, floatOf, inputOf, intOf, intsOf, optionalConstant, textOf } from './call.ts';
+import { type Call, floatOf, inputOf, intOf, intsOf, normalizeAxis, optionalConstant, stringOf } from './call.ts';
 
 interface Lengths {
   readonly from: number;
@@ -22,9 +22,9 @@ const coordinates: Readonly<Record<string, (entry: number, lengths: Lengths) => 
 };
 
 /** Rounds a coordinate to an input index, by `nearest_mode`. */
-const roundings: Readonly<Record<string, (place: number) => number>> = {
-  round_prefer_floor: (place) => Math.ceil(place - 0.5),
-  round_prefer_ceil: (place) => Math.floor(place + 0.5),
+const roundings: Readonly<Record<string, (position: number) => number>> = {
+  round_prefer_floor: (position) => Math.ceil(position - 0.5),
+  round_prefer_ceil: (position) => Math.floor(position + 0.5),
   floor: Math.floor,
   ceil: Math.ceil,
 };
@@ -46,16 +46,16 @@ const filters: Readonly<Record<string, Filter | null>> = {
 };
 
 /** First opset with the current Resize signature. */
-const presentSince = 11;
+const opsetMin = 11;
 
 export function resize(call: Call): Value {
-  if (call.version < presentSince) throw unsupported(`opset ${call.version}`, `at least ${presentSince} for Resize`);
+  if (call.version < opsetMin) throw unsupported(`opset ${call.version}`, `at least ${opsetMin} for Resize`);
   for (const name of ['antialias', 'exclude_outside']) {
     if (intOf(call, name, 0) !== 0) throw unsupported(`the attribute ${name}`, 'a Resize without it');
   }
   chosen(call, 'keep_aspect_ratio_policy', { stretch: null });
   const { shape } = inputOf(call);
-  const axes = intsOf(call, 'axes')?.map((axis) => axisIn(shape.length, axis)) ?? range(shape.length);
+  const axes = intsOf(call, 'axes')?.map((axis) => normalizeAxis(shape.length, axis)) ?? range(shape.length);
   const [scales, sizes] = [optionalConstant(call, 2)?.data, optionalConstant(call, 3)?.data];
   return axes.reduce((x: Value, axis, i) => {
     const from = sizeOf(x, axis);
@@ -68,24 +68,24 @@ export function resize(call: Call): Value {
 /** Looks up an attribute's value in a table. The first entry is the default. */
 function chosen<T>(call: Call, name: string, table: Readonly<Record<string, T>>): T {
   const known = Object.keys(table);
-  const key = textOf(call, name, known[0] as string);
+  const key = stringOf(call, name, known[0] as string);
   if (known.includes(key)) return table[key] as T;
   throw unsupported(`${name} "${key}"`, known.join(', '));
 }
 
 function resizedAlong(call: Call, x: Value, axis: number, lengths: Lengths): Value {
   const { net } = call;
-  const placeOf = chosen(call, 'coordinate_transformation_mode', coordinates);
-  const places = range(lengths.to).map((entry) => Math.fround(placeOf(entry, lengths)));
+  const positionOf = chosen(call, 'coordinate_transformation_mode', coordinates);
+  const positions = range(lengths.to).map((entry) => Math.fround(positionOf(entry, lengths)));
   const inside = (entry: number): number => Math.max(0, Math.min(lengths.from - 1, entry));
-  const at = (entries: readonly number[]): Value => taken(net, x, axis, entries.map(inside));
+  const at = (entries: readonly number[]): Value => gathered(net, x, axis, entries.map(inside));
   const filter = chosen(call, 'mode', filters);
-  if (!filter) return at(places.map(chosen(call, 'nearest_mode', roundings)));
+  if (!filter) return at(positions.map(chosen(call, 'nearest_mode', roundings)));
   const a = floatOf(call, 'cubic_coeff_a', -0.75);
   const terms = range(2 * filter.reach, 1 - filter.reach).map((offset) => {
-    const weights = places.map((place) => filter.weight(Math.abs(Math.floor(place) + offset - place), a));
-    const factors = fractions(weights, x.shape.map(() => 1).with(axis, lengths.to));
-    return product(net, at(places.map((place) => Math.floor(place) + offset)), factors);
+    const weights = positions.map((position) => filter.weight(Math.abs(Math.floor(position) + offset - position), a));
+    const factors = floats(weights, x.shape.map(() => 1).with(axis, lengths.to));
+    return product(net, at(positions.map((position) => Math.floor(position) + offset)), factors);
   });
   return terms.reduce((total, term) => sum(net, total, term));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertNear, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+import { assertNear, intTensor, testCases, testRefusals, translated } from '../testing/an-operation.ts';
 
 const x = [[1, 2, 3], [4, 5, 6]]; // biome-ignore format: a matrix
 const line = [1, 2, 3, 4, 5];
@@ -12,14 +12,14 @@ testCases('tensors report their shapes and are reshaped', [
   ['Shape', [[x]], [1, 2, 3]],
   ['Shape', [[x]], [2], { start: 1, end: -1 }],
   ['Size', [x], 6],
-  ['Reshape', [x, whole([3, -1])], [[1, 2], [3, 4], [5, 6]]],
-  ['Reshape', [x, whole([-1, 0, 1])], [[[1], [2], [3]], [[4], [5], [6]]]],
+  ['Reshape', [x, intTensor([3, -1])], [[1, 2], [3, 4], [5, 6]]],
+  ['Reshape', [x, intTensor([-1, 0, 1])], [[[1], [2], [3]], [[4], [5], [6]]]],
   ['Flatten', [[x]], [[1, 2, 3, 4, 5, 6]]],
   ['Flatten', [[x]], x, { axis: -1 }],
   ['Squeeze', [[[[1], [2]]]], [1, 2]],
-  ['Squeeze', [[[[1], [2]]], whole([-1])], [[1, 2]]],
+  ['Squeeze', [[[[1], [2]]], intTensor([-1])], [[1, 2]]],
   ['Squeeze@11', [[[[1], [2]]]], [[1], [2]], { axes: [0] }],
-  ['Unsqueeze', [[1, 2], whole([-1, 0])], [[[1], [2]]]],
+  ['Unsqueeze', [[1, 2], intTensor([-1, 0])], [[[1], [2]]]],
   ['Unsqueeze@11', [x], [[[1, 2, 3]], [[4, 5, 6]]], { axes: [1] }],
   ['Transpose', [x], [[1, 4], [2, 5], [3, 6]]],
   ['Transpose', [[x]], [[[1], [2], [3]], [[4], [5], [6]]], { perm: [1, 2, 0] }],
@@ -29,27 +29,27 @@ testCases('tensors report their shapes and are reshaped', [
 testCases('tensors are concatenated, tiled and gathered', [
   ['Concat', [x, [[7], [8]]], [[1, 2, 3, 7], [4, 5, 6, 8]], { axis: -1 }],
   ['Concat', [x, [[7, 8, 9]]], [...x, [7, 8, 9]], { axis: 0 }],
-  ['Expand', [[[1], [2]], whole([2, 1, 2])], [[[1, 1], [2, 2]], [[1, 1], [2, 2]]]],
-  ['Tile', [[[1, 2]], whole([2, 3])], [[1, 2, 1, 2, 1, 2], [1, 2, 1, 2, 1, 2]]],
-  ['Gather', [x, whole(1)], [4, 5, 6]],
-  ['Gather', [x, whole([[-1, 0]])], [[[3, 1]], [[6, 4]]], { axis: 1 }],
+  ['Expand', [[[1], [2]], intTensor([2, 1, 2])], [[[1, 1], [2, 2]], [[1, 1], [2, 2]]]],
+  ['Tile', [[[1, 2]], intTensor([2, 3])], [[1, 2, 1, 2, 1, 2], [1, 2, 1, 2, 1, 2]]],
+  ['Gather', [x, intTensor(1)], [4, 5, 6]],
+  ['Gather', [x, intTensor([[-1, 0]])], [[[3, 1]], [[6, 4]]], { axis: 1 }],
 ]);
 
 // biome-ignore format: a table
 testCases('slices count from either end, in either direction, and stop at the ends', [
-  ['Slice', [line, whole([1]), whole([-1])], [2, 3, 4]],
-  ['Slice', [line, whole([-99]), whole([99]), whole([0]), whole([2])], [1, 3, 5]],
-  ['Slice', [line, whole([99]), whole([-99]), whole([0]), whole([-2])], [5, 3, 1]],
-  ['Slice', [line, whole([-2]), whole([0]), whole([0]), whole([-1])], [4, 3, 2]],
-  ['Slice', [line, whole([-99]), whole([-99]), whole([0]), whole([-1])], [1]],
-  ['Slice', [line, whole([3]), whole([1])], []],
-  ['Slice', [x, whole([1, 0]), whole([3, 1]), whole([-1, 0])], [[2, 3]]],
+  ['Slice', [line, intTensor([1]), intTensor([-1])], [2, 3, 4]],
+  ['Slice', [line, intTensor([-99]), intTensor([99]), intTensor([0]), intTensor([2])], [1, 3, 5]],
+  ['Slice', [line, intTensor([99]), intTensor([-99]), intTensor([0]), intTensor([-2])], [5, 3, 1]],
+  ['Slice', [line, intTensor([-2]), intTensor([0]), intTensor([0]), intTensor([-1])], [4, 3, 2]],
+  ['Slice', [line, intTensor([-99]), intTensor([-99]), intTensor([0]), intTensor([-1])], [1]],
+  ['Slice', [line, intTensor([3]), intTensor([1])], []],
+  ['Slice', [x, intTensor([1, 0]), intTensor([3, 1]), intTensor([-1, 0])], [[2, 3]]],
   ['Slice@9', [x], [[2], [5]], { starts: [1], ends: [2], axes: [1] }],
 ]);
 
 test('a tensor is split into parts of given sizes, or into equal ones with a shorter last', () => {
   const even = translated('Split', [line], { outputs: 3 });
-  const given = translated('Split', [x, whole([1, 2])], { outputs: 2, attributes: { axis: 1 } });
+  const given = translated('Split', [x, intTensor([1, 2])], { outputs: 2, attributes: { axis: 1 } });
   const expected = [[1, 2], [3, 4], [5], [[1], [4]], [[2, 3], [5, 6]]]; // biome-ignore format: tensors
   assert.deepEqual([even.length, given.length], [3, 2]);
   for (const [i, part] of expected.entries()) assertNear([...even, ...given][i], part);
@@ -57,19 +57,19 @@ test('a tensor is split into parts of given sizes, or into equal ones with a sho
 
 // biome-ignore format: a table
 testCases('tensors are padded with a number or with their own, and cropped by a negative padding', [
-  ['Pad', [x, whole([1, 0, 0, 2])], [[0, 0, 0, 0, 0], [1, 2, 3, 0, 0], [4, 5, 6, 0, 0]]],
-  ['Pad', [x, whole([1, -1]), 0.5, whole([-1])], [[0.5, 1, 2], [0.5, 4, 5]]],
-  ['Pad', [line, whole([-1, -2]), 9], [2, 3]],
+  ['Pad', [x, intTensor([1, 0, 0, 2])], [[0, 0, 0, 0, 0], [1, 2, 3, 0, 0], [4, 5, 6, 0, 0]]],
+  ['Pad', [x, intTensor([1, -1]), 0.5, intTensor([-1])], [[0.5, 1, 2], [0.5, 4, 5]]],
+  ['Pad', [line, intTensor([-1, -2]), 9], [2, 3]],
   ['Pad@9', [[1, 2]], [1, 2, 7], { pads: [0, 1], value: 7 }],
-  ['Pad', [[1, 2, 3], whole([2, 1])], [1, 1, 1, 2, 3, 3], { mode: 'edge' }],
-  ['Pad', [[1, 2, 3], whole([2, 2])], [3, 2, 1, 2, 3, 2, 1], { mode: 'reflect' }],
-  ['Pad', [[1, 2, 3], whole([2, 1])], [2, 3, 1, 2, 3, 1], { mode: 'wrap' }],
-  ['Pad', [[1, 2], whole([3, 0])], [2, 1, 2, 1, 2], { mode: 'wrap' }],
-  ['Pad', [[1, 2], whole([2, 0])], [0, 0, 1, 2]],
+  ['Pad', [[1, 2, 3], intTensor([2, 1])], [1, 1, 1, 2, 3, 3], { mode: 'edge' }],
+  ['Pad', [[1, 2, 3], intTensor([2, 2])], [3, 2, 1, 2, 3, 2, 1], { mode: 'reflect' }],
+  ['Pad', [[1, 2, 3], intTensor([2, 1])], [2, 3, 1, 2, 3, 1], { mode: 'wrap' }],
+  ['Pad', [[1, 2], intTensor([3, 0])], [2, 1, 2, 1, 2], { mode: 'wrap' }],
+  ['Pad', [[1, 2], intTensor([2, 0])], [0, 0, 1, 2]],
 ]);
 
 test('padding an integer tensor preserves its type', () => {
-  assert.deepEqual(translated('Pad', [whole([4, 5]), whole([1, 0]), whole(1)]), [whole([1, 4, 5])]);
+  assert.deepEqual(translated('Pad', [intTensor([4, 5]), intTensor([1, 0]), intTensor(1)]), [intTensor([1, 4, 5])]);
 });
 
 /** Eight channels of one row and two columns. */
@@ -86,16 +86,16 @@ testCases('channels become blocks of pixels, and blocks channels', [
 ]);
 
 testRefusals('shapes, orders and indices that do not fit are refused', 'ModelInvalid', [
-  ['Reshape', [x, whole([4, -1])], /found the shape \[4,1\.5\] for a tensor of \[2,3\]/],
-  ['Reshape', [x, whole([0, 3])], /found the shape \[0,3\]/, { allowzero: 1 }],
+  ['Reshape', [x, intTensor([4, -1])], /found the shape \[4,1\.5\] for a tensor of \[2,3\]/],
+  ['Reshape', [x, intTensor([0, 3])], /found the shape \[0,3\]/, { allowzero: 1 }],
   ['Transpose', [x], /permutation \[1,1\]/, { perm: [1, 1] }],
-  ['Gather', [x, whole(2)], /index 2; .* 2 entries/],
-  ['Gather', [x, whole(-3)], /index .* 2 entries/],
+  ['Gather', [x, intTensor(2)], /index 2; .* 2 entries/],
+  ['Gather', [x, intTensor(-3)], /index .* 2 entries/],
   ['Concat', [x, [[1, 2]]], /\[2,3\].*\[1,2\]/, { axis: 0 }],
-  ['Expand', [x, whole([2])], /found the shapes \[2,3\] and \[2\]/],
-  ['Slice', [line, whole([0]), whole([1]), whole([0]), whole([0])], /found a step of 0/],
+  ['Expand', [x, intTensor([2])], /found the shapes \[2,3\] and \[2\]/],
+  ['Slice', [line, intTensor([0]), intTensor([1]), intTensor([0]), intTensor([0])], /found a step of 0/],
 ]);
 
 testRefusals('an unknown way of padding is refused', 'NotSupported', [
-  ['Pad', [line, whole([1, 1])], /found the mode "symmetric"/, { mode: 'symmetric' }],
+  ['Pad', [line, intTensor([1, 1])], /found the mode "symmetric"/, { mode: 'symmetric' }],
 ]);

@@ -1,13 +1,12 @@
 // Operators that reshape, slice or concatenate tensors.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { stretched, sum } from '../values/arithmetic.ts';
-import { fractions, integers } from '../values/constants.ts';
-import { joined, padded, reshaped, taken, transposed } from '../values/move.ts';
+import { broadcastTo, sum } from '../values/arithmetic.ts';
+import { floats, integers } from '../values/constants.ts';
+import { concatenated, gathered, padded, reshaped, transposed } from '../values/move.ts';
 import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import {
   allInputs,
-  axisIn,
   axisOf,
   type Call,
   constantOf,
@@ -15,9 +14,10 @@ import {
   inputOf,
   intOf,
   intsOf,
+  normalizeAxis,
   type Operations,
   optionalConstant,
-  textOf,
+  stringOf,
 } from './call.ts';
 
 export const shapeOperations: Operations = {
@@ -43,7 +43,7 @@ export const shapeOperations: Operations = {
   },
   Squeeze(call) {
     const x = inputOf(call);
-    const axes = intsOf(call, 'axes', 1)?.map((axis) => axisIn(x.shape.length, axis));
+    const axes = intsOf(call, 'axes', 1)?.map((axis) => normalizeAxis(x.shape.length, axis));
     const shape = x.shape.filter((size, axis) => !(axes?.includes(axis) ?? size === 1));
     return reshaped(call.net, x, shape);
   },
@@ -51,22 +51,22 @@ export const shapeOperations: Operations = {
     const sizes = [...inputOf(call).shape];
     const given = intsOf(call, 'axes', 1) ?? [];
     const rank = sizes.length + given.length;
-    const axes = given.map((axis) => axisIn(rank, axis));
+    const axes = given.map((axis) => normalizeAxis(rank, axis));
     const shape = range(rank).map((axis) => (axes.includes(axis) ? 1 : (sizes.shift() as number)));
     return reshaped(call.net, inputOf(call), shape);
   },
   Transpose: (call) => transposed(inputOf(call), intsOf(call, 'perm') ?? range(inputOf(call).shape.length).reverse()),
-  Concat: (call) => joined(call.net, allInputs(call), axisOf(call, 0)),
-  Expand: (call) => stretched(call.net, inputOf(call), Array.from(constantOf(call, 1).data)),
+  Concat: (call) => concatenated(call.net, allInputs(call), axisOf(call, 0)),
+  Expand: (call) => broadcastTo(call.net, inputOf(call), Array.from(constantOf(call, 1).data)),
   Tile: (call) =>
     Array.from(constantOf(call, 1).data).reduce((x: Value, times, axis) => {
       const size = sizeOf(x, axis);
       const indices = range(size * times).map((index) => index % size);
-      return taken(call.net, x, axis, indices);
+      return gathered(call.net, x, axis, indices);
     }, inputOf(call)),
   Gather(call) {
     const [x, indices, axis] = [inputOf(call), constantOf(call, 1), axisOf(call, 0)];
-    const entries = taken(call.net, x, axis, Array.from(indices.data));
+    const entries = gathered(call.net, x, axis, Array.from(indices.data));
     return reshaped(call.net, entries, x.shape.toSpliced(axis, 1, ...indices.shape));
   },
   Slice: slice,
@@ -83,11 +83,11 @@ export const shapeOperations: Operations = {
     const [count = 0, depth = 0, height = 0, width = 0] = inputOf(call).shape;
     const block = intOf(call, 'blocksize', 1);
     const channels = depth / block ** 2;
-    const areChannelsFirst = textOf(call, 'mode', 'DCR') === 'CRD';
+    const areChannelsFirst = stringOf(call, 'mode', 'DCR') === 'CRD';
     const parts = areChannelsFirst ? [channels, block, block] : [block, block, channels];
     const blocks = reshaped(call.net, inputOf(call), [count, ...parts, height, width]);
-    const turned = transposed(blocks, areChannelsFirst ? [0, 1, 4, 2, 5, 3] : [0, 3, 4, 1, 5, 2]);
-    return reshaped(call.net, turned, [count, channels, height * block, width * block]);
+    const permuted = transposed(blocks, areChannelsFirst ? [0, 1, 4, 2, 5, 3] : [0, 3, 4, 1, 5, 2]);
+    return reshaped(call.net, permuted, [count, channels, height * block, width * block]);
   },
 };
 
@@ -95,13 +95,13 @@ function slice(call: Call): Value {
   const [starts = [], ends = []] = [intsOf(call, 'starts', 1), intsOf(call, 'ends', 2)];
   const [axes = range(starts.length), steps = []] = [intsOf(call, 'axes', 3), intsOf(call, 'steps', 4)];
   return axes.reduce((x: Value, given, i) => {
-    const axis = axisIn(x.shape.length, given);
+    const axis = normalizeAxis(x.shape.length, given);
     const [size, step] = [sizeOf(x, axis), steps[i] ?? 1];
     if (step === 0) throw malformed('a step of 0', 'a nonzero step');
     const [lowest, highest] = step > 0 ? [0, size] : [-1, size - 1];
     const within = (index = 0): number => Math.max(lowest, Math.min(highest, index < 0 ? index + size : index));
     const [start, end] = [Math.max(0, within(starts[i])), within(ends[i])];
-    return taken(call.net, x, axis, range(Math.max(0, Math.ceil((end - start) / step)), start, step));
+    return gathered(call.net, x, axis, range(Math.max(0, Math.ceil((end - start) / step)), start, step));
   }, inputOf(call));
 }
 
@@ -112,41 +112,41 @@ function split(call: Call): Value[] {
   let end = 0;
   return sizes.map((size) => {
     end += size;
-    return taken(call.net, x, axis, range(size, end - size));
+    return gathered(call.net, x, axis, range(size, end - size));
   });
 }
 
 /** Maps an out-of-range position to a source index, for each padding mode that copies the tensor's own values. */
-export const ownPaddings: Readonly<Record<string, (place: number, size: number) => number>> = {
-  edge: (place, size) => Math.max(0, Math.min(size - 1, place)),
-  reflect: (place, size) => size - 1 - Math.abs(size - 1 - Math.abs(place)),
-  wrap: (place, size) => ((place % size) + size) % size,
+export const paddingModes: Readonly<Record<string, (position: number, size: number) => number>> = {
+  edge: (position, size) => Math.max(0, Math.min(size - 1, position)),
+  reflect: (position, size) => size - 1 - Math.abs(size - 1 - Math.abs(position)),
+  wrap: (position, size) => ((position % size) + size) % size,
 };
 
 function pad(call: Call): Value {
   const { net } = call;
   const { length: rank } = inputOf(call).shape;
   const pads = intsOf(call, 'pads', 1) ?? [];
-  const axes = intsOf(call, 'axes', 3)?.map((axis) => axisIn(rank, axis)) ?? range(rank);
-  const mode = textOf(call, 'mode', 'constant');
-  const entryAt = Object.hasOwn(ownPaddings, mode) ? ownPaddings[mode] : undefined;
+  const axes = intsOf(call, 'axes', 3)?.map((axis) => normalizeAxis(rank, axis)) ?? range(rank);
+  const mode = stringOf(call, 'mode', 'constant');
+  const entryAt = Object.hasOwn(paddingModes, mode) ? paddingModes[mode] : undefined;
   if (!entryAt && mode !== 'constant') throw unsupported(`the mode "${mode}"`, 'constant, edge, reflect or wrap');
   const filling = optionalConstant(call, 2)?.data[0] ?? floatOf(call, 'value', 0);
   return axes.reduce((x: Value, axis, i) => {
     const [before = 0, after = 0, size = 0] = [pads[i], pads[i + axes.length], x.shape[axis]];
-    const places = range(before + size + after, -before);
-    if (entryAt) return taken(net, x, axis, places.map((place) => entryAt(place, size))); // biome-ignore format: a line
-    const isInside = (place: number): boolean => place >= 0 && place < size;
+    const positions = range(before + size + after, -before);
+    if (entryAt) return gathered(net, x, axis, positions.map((position) => entryAt(position, size))); // biome-ignore format: a line
+    const isInside = (position: number): boolean => position >= 0 && position < size;
     // A negative padding crops.
     const withZeros = padded(
       net,
-      taken(net, x, axis, places.filter(isInside)),
+      gathered(net, x, axis, positions.filter(isInside)),
       axis,
       [before, after].map((side) => Math.max(0, side)),
     );
-    if (filling === 0 || places.every(isInside)) return withZeros;
-    const margins = places.map((place) => (isInside(place) ? 0 : filling));
-    const numbers = isConstant(x) && x.data instanceof Float64Array ? integers : fractions;
-    return sum(net, withZeros, numbers(margins, x.shape.map(() => 1).with(axis, places.length)));
+    if (filling === 0 || positions.every(isInside)) return withZeros;
+    const margins = positions.map((position) => (isInside(position) ? 0 : filling));
+    const numbers = isConstant(x) && x.data instanceof Float64Array ? integers : floats;
+    return sum(net, withZeros, numbers(margins, x.shape.map(() => 1).with(axis, positions.length)));
   }, inputOf(call));
 }

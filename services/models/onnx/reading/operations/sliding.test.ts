@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { someNumbers } from '../testing/an-onnx-file.ts';
-import { flowingInput, type Nested, testCases, testRefusals, translated } from '../testing/an-operation.ts';
+import { type Nested, symbolicInput, testCases, testRefusals, translated } from '../testing/an-operation.ts';
 import { transposed } from '../values/move.ts';
-import { startNetwork } from '../values/network.ts';
+import { modelBuilder } from '../values/network.ts';
 
 /** One sample, or one filter, with these channels. */
 const of = (...channels: readonly Nested[]): Nested => [channels];
@@ -31,8 +31,8 @@ testCases('each group of filters sees its own channels', [
 ]);
 
 test('a convolution of a single channel is a plain one, without groups', () => {
-  const net = startNetwork();
-  translated('Conv', [flowingInput([1, 1, 5], net), digits], { net });
+  const net = modelBuilder();
+  translated('Conv', [symbolicInput([1, 1, 5], net), digits], { net });
   const { kind, config } = net.latest();
   assert.deepEqual([kind, config.groups], ['Conv2D', undefined]);
 });
@@ -84,9 +84,9 @@ test('a node becomes one strided layer if TensorFlow supports its strides and pa
     ['AveragePool', [], { kernel_shape: [4, 4] }, 'GlobalAveragePooling2D'],
     ['AveragePool', [], { ...same, count_include_pad: 1 }, 'ZeroPadding2D AveragePooling2D'],
   ] as const) {
-    const net = startNetwork();
-    const picture = transposed(flowingInput([1, 4, 4, 2], net), [0, 3, 1, 2]);
-    translated(operation, [picture, ...weights], { attributes, net });
+    const net = modelBuilder();
+    const image = transposed(symbolicInput([1, 4, 4, 2], net), [0, 3, 1, 2]);
+    translated(operation, [image, ...weights], { attributes, net });
     const kinds = [...net.layers.values()].map(({ kind }) => kind);
     assert.equal(kinds.join(' '), `InputLayer Reshape ${expected}`);
   }

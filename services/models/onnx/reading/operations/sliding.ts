@@ -6,8 +6,8 @@ import { sameSliding } from '@thaw/common/layers/window.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 import { product } from '../values/arithmetic.ts';
 import { arranged } from '../values/arrange.ts';
-import { fractions, transposedConstant } from '../values/constants.ts';
-import { reshaped, taken } from '../values/move.ts';
+import { floats, transposedConstant } from '../values/constants.ts';
+import { gathered, reshaped } from '../values/move.ts';
 import type { NewLayer } from '../values/network.ts';
 import { meanAlong } from '../values/reduce.ts';
 import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
@@ -15,17 +15,17 @@ import { viewOf } from '../values/views.ts';
 import { type Call, constantOf, inputOf, intOf, intsOf, namesOf, type Operations, optionalConstant } from './call.ts';
 import { type SlidingAxis, slidingAxes } from './window.ts';
 
-export const slidingOperations: Operations = {
-  Conv: (call) => onPictures(call, convolution),
-  MaxPool: (call) => onPictures(call, maxPooling),
-  AveragePool: (call) => onPictures(call, averagePooling),
+export const convPoolOperations: Operations = {
+  Conv: (call) => onImages(call, convolution),
+  MaxPool: (call) => onImages(call, maxPooling),
+  AveragePool: (call) => onImages(call, averagePooling),
 };
 
 /** The axes of [1, channels, height, width] in the order of Thaw's layers. */
 const channelsLast = [2, 3, 1];
 
 /** Runs an operator on a single image. A 1D input, such as the channels that ECA convolves, becomes one pixel row. */
-function onPictures(call: Call, slide: (call: Call, x: Value) => Value): Value {
+function onImages(call: Call, slide: (call: Call, x: Value) => Value): Value {
   const { net } = call;
   const x = inputOf(call);
   if (x.shape[0] !== 1 || x.shape.length < 3 || x.shape.length > 4) {
@@ -47,12 +47,12 @@ function convolution(call: Call, x: Value): Value {
   const kernel = transposedConstant({ ...stored, shape: [filters, depth, ...window] }, [2, 3, 1, 0]);
   const bias = optionalConstant(call, 2);
   const axes = slidingAxes(call, x, window);
-  const isByChannel = groups > 1 && depth === 1;
-  const name = isByChannel ? 'depthwise_kernel' : 'kernel';
+  const isDepthwise = groups > 1 && depth === 1;
+  const name = isDepthwise ? 'depthwise_kernel' : 'kernel';
   const layer = {
-    kind: isByChannel ? 'DepthwiseConv2D' : 'Conv2D',
+    kind: isDepthwise ? 'DepthwiseConv2D' : 'Conv2D',
     config: {
-      ...(isByChannel ? { depth_multiplier: filters / groups } : { filters, ...(groups > 1 && { groups }) }),
+      ...(isDepthwise ? { depth_multiplier: filters / groups } : { filters, ...(groups > 1 && { groups }) }),
       kernel_size: window,
       dilation_rate: axes.map(({ dilation }) => dilation),
       use_bias: bias !== undefined,
@@ -61,13 +61,13 @@ function convolution(call: Call, x: Value): Value {
     names: namesOf(call, name, 'bias'),
   };
   const [down, across] = axes.map(({ stride }) => stride);
-  const hasStrides = axes.every(({ dilation }) => dilation === 1) && (!isByChannel || down === across);
-  if (hasStrides) return slid(call, x, axes, layer);
+  const hasStrides = axes.every(({ dilation }) => dilation === 1) && (!isDepthwise || down === across);
+  if (hasStrides) return addWindowLayer(call, x, axes, layer);
   // TensorFlow does not support these strides, so compute all positions and subsample.
   const everywhere = axes.map((axis) => ({ ...axis, stride: 1 }));
   return axes.reduce(
-    (map, { stride }, i) => taken(call.net, map, i + 2, range(Math.ceil(sizeOf(map, i + 2) / stride), 0, stride)),
-    slid(call, x, everywhere, layer),
+    (map, { stride }, i) => gathered(call.net, map, i + 2, range(Math.ceil(sizeOf(map, i + 2) / stride), 0, stride)),
+    addWindowLayer(call, x, everywhere, layer),
   );
 }
 
@@ -75,13 +75,15 @@ function maxPooling(call: Call, x: Value): Value {
   const axes = poolingAxes(call, x);
   const layer = { kind: 'MaxPooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
   // Zero padding cannot change a maximum after a ReLU. Edge padding never changes it.
-  if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return slid(call, x, axes, layer);
-  const framed = axes.reduce((picture, { size, before, after }, i) => {
-    const places = range(before + size + after, -before).map((place) => Math.max(0, Math.min(size - 1, place)));
-    return taken(call.net, picture, i + 2, places);
+  if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return addWindowLayer(call, x, axes, layer);
+  const framed = axes.reduce((image, { size, before, after }, i) => {
+    const positions = range(before + size + after, -before).map((position) =>
+      Math.max(0, Math.min(size - 1, position)),
+    );
+    return gathered(call.net, image, i + 2, positions);
   }, x);
   const inside = axes.map((axis) => ({ ...axis, size: axis.before + axis.size + axis.after, before: 0, after: 0 }));
-  return slid(call, framed, inside, layer);
+  return addWindowLayer(call, framed, inside, layer);
 }
 
 function averagePooling(call: Call, x: Value): Value {
@@ -90,10 +92,10 @@ function averagePooling(call: Call, x: Value): Value {
   if (isUnpadded(axes) && axes.every(({ size, extent }) => size === extent)) return meanAlong(net, x, [2, 3]);
   const countsPadding = intOf(call, 'count_include_pad', 0) === 1;
   const layer = { kind: 'AveragePooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
-  if (isSame(axes) && !countsPadding) return slid(call, x, axes, layer);
-  const pooled = added(call, withZeros(call, x, axes), {
+  if (isSame(axes) && !countsPadding) return addWindowLayer(call, x, axes, layer);
+  const pooled = added(call, zeroPadded(call, x, axes), {
     ...layer,
-    config: { ...layer.config, ...stepsOf(axes, 'valid') },
+    config: { ...layer.config, ...strideSettings(axes, 'valid') },
   });
   // The layer divides by the full window size, so correct the windows that include uncounted padding.
   const [rows = [], columns = []] = axes.map(({ size, extent, stride, before, after, beyond }, i) => {
@@ -104,7 +106,7 @@ function averagePooling(call: Call, x: Value): Value {
   const factors = rows.flatMap((row) => columns.map((column) => row * column));
   return factors.every((factor) => factor === 1)
     ? pooled
-    : product(net, pooled, fractions(factors, pooled.shape.slice(2)));
+    : product(net, pooled, floats(factors, pooled.shape.slice(2)));
 }
 
 function poolingAxes(call: Call, x: Value): SlidingAxis[] {
@@ -124,21 +126,24 @@ function isSame(axes: readonly SlidingAxis[]): boolean {
   );
 }
 
-function stepsOf(axes: readonly SlidingAxis[], padding: 'same' | 'valid'): Settings {
+function strideSettings(axes: readonly SlidingAxis[], padding: 'same' | 'valid'): Settings {
   return { strides: axes.map(({ stride }) => stride), padding };
 }
 
 /** Adds a convolution or pooling layer with the padding of `axes`. */
-function slid(call: Call, x: Value, axes: readonly SlidingAxis[], layer: Omit<NewLayer, 'inputs'>): Value {
+function addWindowLayer(call: Call, x: Value, axes: readonly SlidingAxis[], layer: Omit<NewLayer, 'inputs'>): Value {
   const padsItself = isSame(axes) && !isUnpadded(axes);
-  const input = padsItself ? arranged(call.net, x, channelsLast) : withZeros(call, x, axes);
-  return added(call, input, { ...layer, config: { ...layer.config, ...stepsOf(axes, padsItself ? 'same' : 'valid') } });
+  const input = padsItself ? arranged(call.net, x, channelsLast) : zeroPadded(call, x, axes);
+  return added(call, input, {
+    ...layer,
+    config: { ...layer.config, ...strideSettings(axes, padsItself ? 'same' : 'valid') },
+  });
 }
 
-function withZeros({ net }: Call, x: Value, axes: readonly SlidingAxis[]): Layer {
-  const picture = arranged(net, x, channelsLast);
-  if (isUnpadded(axes)) return picture;
-  return net.shared('ZeroPadding2D', { padding: axes.map(({ before, after }) => [before, after]) }, picture);
+function zeroPadded({ net }: Call, x: Value, axes: readonly SlidingAxis[]): Layer {
+  const image = arranged(net, x, channelsLast);
+  if (isUnpadded(axes)) return image;
+  return net.shared('ZeroPadding2D', { padding: axes.map(({ before, after }) => [before, after]) }, image);
 }
 
 function added({ net }: Call, input: Layer, layer: Omit<NewLayer, 'inputs'>): Value {

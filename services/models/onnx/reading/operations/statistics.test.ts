@@ -3,32 +3,32 @@ import { test } from 'node:test';
 import {
   type Attributes,
   assertNear,
-  flowingInput,
+  intTensor,
+  symbolicInput,
   testCases,
   testRefusals,
   translated,
-  whole,
 } from '../testing/an-operation.ts';
-import { startNetwork } from '../values/network.ts';
+import { modelBuilder } from '../values/network.ts';
 
 const x = [[3, -4], [-12, 5]]; // biome-ignore format: a matrix
-const picture = [[[[1, 2], [3, 6]], [[-1, -5], [-2, -4]]]]; // biome-ignore format: a tensor
+const image = [[[[1, 2], [3, 6]], [[-1, -5], [-2, -4]]]]; // biome-ignore format: a tensor
 
 // biome-ignore format: a table
 testCases('reductions go along the named axes, or along all', [
   ['ReduceMean', [x], [[-2]]],
   ['ReduceMean', [x], x, { noop_with_empty_axes: 1 }],
-  ['ReduceMean', [x, whole([0])], [[-4.5, 0.5]], { noop_with_empty_axes: 1 }],
-  ['ReduceMax', [x, whole([-1])], [[3], [5]]],
-  ['ReduceMin', [x, whole([0])], [-12, -4], { keepdims: 0 }],
+  ['ReduceMean', [x, intTensor([0])], [[-4.5, 0.5]], { noop_with_empty_axes: 1 }],
+  ['ReduceMax', [x, intTensor([-1])], [[3], [5]]],
+  ['ReduceMin', [x, intTensor([0])], [-12, -4], { keepdims: 0 }],
   ['ReduceSum@11', [x], [-1, -7], { axes: [1], keepdims: 0 }],
-  ['ReduceSumSquare', [x, whole([1])], [[25], [169]]],
-  ['ReduceL1', [x, whole([1])], [[7], [17]]],
-  ['ReduceL2', [x, whole([1])], [[5], [13]]],
-  ['GlobalAveragePool', [picture], [[[[3]], [[-3]]]]],
-  ['ReduceMean', [picture, whole([1, 2])], [[[[0.25, -0.25]]]]],
-  ['ReduceMax', [picture, whole([1, 3])], [[[[2], [6]]]]],
-  ['GlobalMaxPool', [picture], [[[[6]], [[-1]]]]],
+  ['ReduceSumSquare', [x, intTensor([1])], [[25], [169]]],
+  ['ReduceL1', [x, intTensor([1])], [[7], [17]]],
+  ['ReduceL2', [x, intTensor([1])], [[5], [13]]],
+  ['GlobalAveragePool', [image], [[[[3]], [[-3]]]]],
+  ['ReduceMean', [image, intTensor([1, 2])], [[[[0.25, -0.25]]]]],
+  ['ReduceMax', [image, intTensor([1, 3])], [[[[2], [6]]]]],
+  ['GlobalMaxPool', [image], [[[[6]], [[-1]]]]],
 ]);
 
 const logarithms = [[[1, 3], [4, 12]].map((row) => row.map(Math.log))]; // biome-ignore format: a tensor
@@ -68,25 +68,25 @@ testCases('a kernel is standardized by its own statistics, not by the stored one
 
 test('batch normalization keeps the file’s momentum, which defaults to 0.9', () => {
   const momentum = (attributes: Attributes): unknown => {
-    const net = startNetwork();
-    translated('BatchNormalization', [flowingInput([1, 1], net), [1], [0], [0], [1]], { attributes, net });
+    const net = modelBuilder();
+    translated('BatchNormalization', [symbolicInput([1, 1], net), [1], [0], [0], [1]], { attributes, net });
     return net.latest().config.momentum;
   };
   assert.deepEqual([momentum({}), momentum({ momentum: 0.5 })], [0.9, 0.5]);
 });
 
 testRefusals('training-mode batch normalization and norms other than L2 are rejected', 'NotSupported', [
-  ['BatchNormalization', [flowingInput([1, 1])], /exported after model\.eval\(\)/, { training_mode: 1 }],
+  ['BatchNormalization', [symbolicInput([1, 1])], /exported after model\.eval\(\)/, { training_mode: 1 }],
   ['LpNormalization', [x], /found p = 1; expected 2/, { p: 1 }],
 ]);
 
 test('in older files, training-mode batch normalization is recognized by its extra outputs', () => {
-  assert.throws(() => translated('BatchNormalization@9', [flowingInput([1, 1])], { outputs: 5 }), /training mode/);
+  assert.throws(() => translated('BatchNormalization@9', [symbolicInput([1, 1])], { outputs: 5 }), /training mode/);
 });
 
 test('a softmax of a symbolic tensor is one layer, and a normalization of a constant is folded', () => {
-  const net = startNetwork();
-  translated('Softmax', [flowingInput([2], net)], { net });
+  const net = modelBuilder();
+  translated('Softmax', [symbolicInput([2], net)], { net });
   assert.deepEqual(
     [...net.layers.values()].map(({ kind }) => kind),
     ['InputLayer', 'Softmax'],

@@ -4,10 +4,9 @@ import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { applied, difference, product, quotient, sum } from '../values/arithmetic.ts';
 import { alongAxis } from '../values/arrange.ts';
 import { reshaped } from '../values/move.ts';
-import { lengthAlong, maxAlong, meanAlong, type Reduce, standardised, sumAlong } from '../values/reduce.ts';
+import { maxAlong, meanAlong, normAlong, type Reduce, standardized, sumAlong } from '../values/reduce.ts';
 import { type Constant, isConstant, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import {
-  axisIn,
   axisOf,
   type Call,
   constantOf,
@@ -16,6 +15,7 @@ import {
   intOf,
   intsOf,
   namesOf,
+  normalizeAxis,
   type Operation,
   type Operations,
   optionalConstant,
@@ -25,7 +25,7 @@ const reduction =
   (reduce: Reduce): Operation =>
   (call) => {
     const x = inputOf(call);
-    const given = intsOf(call, 'axes', 1)?.map((axis) => axisIn(x.shape.length, axis)) ?? [];
+    const given = intsOf(call, 'axes', 1)?.map((axis) => normalizeAxis(x.shape.length, axis)) ?? [];
     if (given.length === 0 && intOf(call, 'noop_with_empty_axes', 0) === 1) return x;
     const axes = given.length === 0 ? range(x.shape.length) : given;
     const reduced = reduce(call.net, x, axes);
@@ -44,7 +44,7 @@ export const statisticOperations: Operations = {
   ReduceSum: reduction(sumAlong),
   ReduceSumSquare: reduction((net, x, axes) => sumAlong(net, product(net, x, x), axes)),
   ReduceL1: reduction((net, x, axes) => sumAlong(net, applied(net, 'abs', x), axes)),
-  ReduceL2: reduction(lengthAlong),
+  ReduceL2: reduction(normAlong),
   GlobalAveragePool: (call) => meanAlong(call.net, inputOf(call), axesFrom(inputOf(call), 2)),
   GlobalMaxPool: (call) => maxAlong(call.net, inputOf(call), axesFrom(inputOf(call), 2)),
   Softmax: softmax,
@@ -53,11 +53,11 @@ export const statisticOperations: Operations = {
   LayerNormalization: layerNormalization,
   InstanceNormalization(call) {
     const x = inputOf(call);
-    return byChannel(call, standardised(call.net, x, axesFrom(x, 2), epsilonOf(call)));
+    return channelAffine(call, standardized(call.net, x, axesFrom(x, 2), epsilonOf(call)));
   },
   LpNormalization(call) {
     if (intOf(call, 'p', 2) !== 2) throw unsupported(`p = ${intOf(call, 'p', 2)}`, '2');
-    return quotient(call.net, inputOf(call), lengthAlong(call.net, inputOf(call), [axisOf(call, -1)]));
+    return quotient(call.net, inputOf(call), normAlong(call.net, inputOf(call), [axisOf(call, -1)]));
   },
 };
 
@@ -76,20 +76,20 @@ function softmax(call: Call): Value {
 }
 
 /** Default momentum: the fraction of the running statistics retained at each step. */
-const usualMomentum = 0.9;
+const defaultMomentum = 0.9;
 
 function batchNormalization(call: Call): Value {
   const { net } = call;
   const x = inputOf(call);
   if (intOf(call, 'training_mode', 0) === 1 || call.node.output.length > 1) {
     // Weight standardization (Qiao et al., 2019) is exported this way.
-    if (isConstant(x)) return byChannel(call, standardised(net, x, [0, ...axesFrom(x, 2)], epsilonOf(call)));
+    if (isConstant(x)) return channelAffine(call, standardized(net, x, [0, ...axesFrom(x, 2)], epsilonOf(call)));
     throw unsupported('batch normalization in training mode', 'a model exported after model.eval()');
   }
   const weights = ['gamma', 'beta', 'moving_mean', 'moving_variance'];
   return alongAxis(net, x, 1, {
     kind: 'BatchNormalization',
-    config: { epsilon: epsilonOf(call), momentum: floatOf(call, 'momentum', usualMomentum) },
+    config: { epsilon: epsilonOf(call), momentum: floatOf(call, 'momentum', defaultMomentum) },
     weights: Object.fromEntries(weights.map((name, i) => [name, constantOf(call, i + 1)])),
     names: namesOf(call, ...weights),
   });
@@ -100,7 +100,7 @@ function layerNormalization(call: Call): Value {
   const [x, axis, gamma] = [inputOf(call), axisOf(call, -1), constantOf(call, 1)];
   const beta: Constant = optionalConstant(call, 2) ?? { shape: gamma.shape, data: new Float32Array(gamma.data.length) };
   if (isConstant(x) || axis < x.shape.length - 1 || gamma.data.length !== sizeOf(x, axis)) {
-    return sum(net, product(net, standardised(net, x, axesFrom(x, axis), epsilonOf(call)), gamma), beta);
+    return sum(net, product(net, standardized(net, x, axesFrom(x, axis), epsilonOf(call)), gamma), beta);
   }
   const config = { epsilon: epsilonOf(call) };
   const names = namesOf(call, 'gamma', 'beta');
@@ -108,7 +108,7 @@ function layerNormalization(call: Call): Value {
 }
 
 /** Applies the per-channel scale (second input) and shift (third input), skipping no-ops. */
-function byChannel(call: Call, x: Value): Value {
+function channelAffine(call: Call, x: Value): Value {
   const { net } = call;
   const shape = [sizeOf(x, 1), ...x.shape.slice(2).fill(1)];
   const [scale, shift] = [constantOf(call, 1), constantOf(call, 2)];

@@ -2,7 +2,7 @@
 
 import { sameSliding } from '@thaw/common/layers/window.ts';
 import { sizeOf, type Value } from '../values/value.ts';
-import { type Call, intOf, intsOf, textOf } from './call.ts';
+import { type Call, intOf, intsOf, stringOf } from './call.ts';
 
 export interface SlidingAxis {
   /** The length of the input. */
@@ -20,11 +20,11 @@ export interface SlidingAxis {
 
 /** `x` is [1, channels, height, width]. The attributes of a 1D node apply to the width. */
 export function slidingAxes(call: Call, x: Value, window: readonly number[]): SlidingAxis[] {
-  const pair = (given: readonly number[] = [], usual = 1): number[] => [usual, usual, ...given].slice(-2);
+  const pair = (given: readonly number[] = [], fallback = 1): number[] => [fallback, fallback, ...given].slice(-2);
   const [strides, dilations] = [pair(intsOf(call, 'strides')), pair(intsOf(call, 'dilations'))];
   const pads = intsOf(call, 'pads') ?? [];
   const [befores, afters] = [pair(pads.slice(0, pads.length / 2), 0), pair(pads.slice(pads.length / 2), 0)];
-  const rule = textOf(call, 'auto_pad', 'NOTSET');
+  const rule = stringOf(call, 'auto_pad', 'NOTSET');
   return window.map((length, i) => {
     const [size, stride = 1, dilation = 1] = [sizeOf(x, i + 2), strides[i], dilations[i]];
     const extent = (length - 1) * dilation + 1;

@@ -11,7 +11,7 @@ import { modelMessage, type StoredTensor } from '../onnx-model.ts';
 /** The node name is also its output name. An operator of another domain is written `DOMAIN:OPERATION`. */
 export type NodeRow = readonly [name: string, operation: string, inputs: string, attributes?: Record<string, number[]>];
 
-export interface FileWishes {
+export interface FileOptions {
   readonly nodes: readonly NodeRow[];
   /** The shapes of the weights, by their names. */
   readonly weights?: Readonly<Record<string, readonly number[]>>;
@@ -38,7 +38,7 @@ export function anOnnxFile({
   input = [1, 3, 8, 8],
   dataFile,
   version = 17,
-}: FileWishes): Uint8Array {
+}: FileOptions): Uint8Array {
   const graph = {
     nodes: nodes.map(([name, operation, inputs, attributes = {}]) => ({
       name,

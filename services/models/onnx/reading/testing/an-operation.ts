@@ -8,8 +8,8 @@ import type { Operation } from '../operations/call.ts';
 import { operations } from '../operations/operations.ts';
 import { readTensor } from '../stored-tensors.ts';
 import { arranged } from '../values/arrange.ts';
-import { fractions, integers } from '../values/constants.ts';
-import { type Network, startNetwork } from '../values/network.ts';
+import { floats, integers } from '../values/constants.ts';
+import { type ModelBuilder, modelBuilder } from '../values/network.ts';
 import { type Constant, isConstant, range, type Value } from '../values/value.ts';
 import { viewOf } from '../values/views.ts';
 import { outputOf } from './an-onnx-file.ts';
@@ -26,13 +26,13 @@ export type Refusal = readonly [operation: string, inputs: readonly Input[], mes
 const isNested = (input: Nested | Value): input is Nested => typeof input === 'number' || Array.isArray(input);
 const shapeOf = (x: Nested = 0): number[] => (typeof x === 'number' ? [] : [x.length, ...shapeOf(x[0])]);
 const numbersOf = (x: Nested): number[] => (typeof x === 'number' ? [x] : x.flatMap(numbersOf));
-const valueFor = (x: Nested | Value): Value => (isNested(x) ? fractions(numbersOf(x), shapeOf(x)) : x);
+const valueFor = (x: Nested | Value): Value => (isNested(x) ? floats(numbersOf(x), shapeOf(x)) : x);
 
 /** An integer or boolean tensor. */
-export const whole = (x: Nested): Constant => integers(numbersOf(x), shapeOf(x));
+export const intTensor = (x: Nested): Constant => integers(numbersOf(x), shapeOf(x));
 
 /** Adds an input layer and returns it as a symbolic tensor. */
-export function flowingInput(shape: readonly number[], net = startNetwork()): Value {
+export function symbolicInput(shape: readonly number[], net = modelBuilder()): Value {
   const config = { batch_input_shape: [null, shape.reduce((product, size) => product * size, 1)] };
   return viewOf(net.add({ kind: 'InputLayer', config, inputs: [] }), shape);
 }
@@ -44,16 +44,16 @@ function attributeFor([name, value]: readonly [string, Attributes[string]]): Att
   return 'tensor' in value ? { ...empty, ...value } : { ...empty, floats: value, ints: value };
 }
 
-interface NodeWishes {
+interface NodeOptions {
   readonly attributes?: Attributes | undefined;
   /** How many outputs the node has. */
   readonly outputs?: number;
-  readonly net?: Network;
+  readonly net?: ModelBuilder;
 }
 
 /** The outputs of a node. */
-export function translated(operation: string, inputs: readonly Input[], wishes: NodeWishes = {}): Value[] {
-  const { attributes = {}, outputs = 1, net = startNetwork() } = wishes;
+export function translated(operation: string, inputs: readonly Input[], options: NodeOptions = {}): Value[] {
+  const { attributes = {}, outputs = 1, net = modelBuilder() } = options;
   const [opType = '', version = 20] = operation.split('@');
   const node: OnnxNode = {
     ...{ name: 'node', opType, domain: '', metadata: [] },
@@ -79,10 +79,10 @@ export function assertNear(found: Value | undefined, expected: Nested): void {
 }
 
 /** Runs the layers of a node, with the input at `index` as the model input. */
-async function ofLayers([operation, inputs, , attributes]: Case, index: number): Promise<Constant> {
-  const net = startNetwork();
+async function runAsLayers([operation, inputs, , attributes]: Case, index: number): Promise<Constant> {
+  const net = modelBuilder();
   const { shape, data } = valueFor(inputs[index] ?? 0) as Constant;
-  const [y] = translated(operation, inputs.with(index, flowingInput(shape, net)), { attributes, net }) as [Value];
+  const [y] = translated(operation, inputs.with(index, symbolicInput(shape, net)), { attributes, net }) as [Value];
   if (isConstant(y)) return y;
   const { path: output } = arranged(net, y, range(y.shape.length));
   const graph = { version: graphVersion, layers: [...net.layers.values()], input: 'backbone/input', output } as const;
@@ -95,18 +95,18 @@ function titleOf([operation, inputs, , attributes]: Case | Refusal): string {
   return [operation, ...shapes, ...(attributes ? [JSON.stringify(attributes)] : [])].join(' ');
 }
 
-/** Tests each case with constant inputs, and again with each input in `flowing` as the model input. */
-export function testCases(name: string, cases: readonly Case[], flowing: readonly number[] = [0]): void {
+/** Tests each case with constant inputs, and again with each input in `symbolic` as the model input. */
+export function testCases(name: string, cases: readonly Case[], symbolic: readonly number[] = [0]): void {
   test(name, async () => {
     for (const one of cases) {
       const [operation, inputs, expected, attributes] = one;
-      const net = startNetwork();
-      flowingInput([1], net);
+      const net = modelBuilder();
+      symbolicInput([1], net);
       try {
         const [y] = translated(operation, inputs, { attributes, net });
         // Operators with weights become layers even if their input is constant.
-        if (flowing.length === 0 || net.layers.size === 1) assertNear(y, expected);
-        for (const index of flowing) assertNear(await ofLayers(one, index), expected);
+        if (symbolic.length === 0 || net.layers.size === 1) assertNear(y, expected);
+        for (const index of symbolic) assertNear(await runAsLayers(one, index), expected);
       } catch (cause) {
         throw new Error(`${titleOf(one)}: ${(cause as Error).message}`, { cause });
       }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { someNumbers } from '../testing/an-onnx-file.ts';
-import { assertNear, flowingInput } from '../testing/an-operation.ts';
+import { assertNear, symbolicInput } from '../testing/an-operation.ts';
 import { combined, rescaled } from './arithmetic.ts';
 import { learns } from './arrange.ts';
-import { erf, fractions } from './constants.ts';
+import { erf, floats } from './constants.ts';
 import { transposed } from './move.ts';
-import { startNetwork } from './network.ts';
+import { modelBuilder } from './network.ts';
 
 const stored = (...shape: number[]) => ({ ...someNumbers(shape), weight: 'w' });
 
@@ -26,8 +26,8 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
   ['a computed factor for each channel', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
 ] as const) {
   test(`${what} ${isLearned === false ? 'is frozen' : 'is trainable under its name'}`, () => {
-    const net = startNetwork();
-    combined(net, operation, flowingInput([2, 3], net), constant);
+    const net = modelBuilder();
+    combined(net, operation, symbolicInput([2, 3], net), constant);
     const { kind: found, config } = net.latest();
     assert.deepEqual([found, config.learns, config.onnx], [kind, isLearned, weights && { weights }]);
   });
@@ -35,7 +35,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
 
 test('a stored vector is always a parameter, and so is a table unless it has only two values, like a mask', () => {
   const isParameter = (values: readonly number[], ...shape: number[]) =>
-    learns({ ...fractions(values, shape), weight: 'w' });
+    learns({ ...floats(values, shape), weight: 'w' });
   assert.deepEqual(
     [isParameter([1, 1], 2), isParameter([0, 1, 2, 0], 2, 2), isParameter([0, 0, 1, 0], 2, 2), isParameter([5], 1)],
     [true, true, false, false],
@@ -43,6 +43,6 @@ test('a stored vector is always a parameter, and so is a table unless it has onl
 });
 
 test('rescaling a constant is folded, and erf saturates far from 0', () => {
-  assertNear(rescaled(startNetwork(), fractions([1, 2]), { scale: 3, offset: 10 }), [13, 16]);
+  assertNear(rescaled(modelBuilder(), floats([1, 2]), { scale: 3, offset: 10 }), [13, 16]);
   assert.deepEqual([-20, 20].map(erf), [-1, 1]);
 });

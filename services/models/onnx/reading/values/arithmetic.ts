@@ -4,16 +4,16 @@ import type { FunctionName } from '@thaw/common/layers/functions.ts';
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { arranged, eachNumber, learns, tableOf } from './arrange.ts';
-import { computed, erf, scalar, stretchedConstant, zeros } from './constants.ts';
+import { addElementwise, arranged, learns, tableOf } from './arrange.ts';
+import { broadcastConstant, computed, erf, scalar, zeros } from './constants.ts';
 import { largestOf, withRank } from './move.ts';
-import type { Network } from './network.ts';
-import { type Constant, commonShape, type Flowing, isConstant, range, type Value } from './value.ts';
-import { sizesAlong, storedOrder, viewOf } from './views.ts';
+import type { ModelBuilder } from './network.ts';
+import { broadcastShape, type Constant, isConstant, range, type SymbolicTensor, type Value } from './value.ts';
+import { memoryOrder, sizesAlong, viewOf } from './views.ts';
 
 type Operand = Value | number;
 
-const ofNumbers: Readonly<Record<ArithmeticOperation, (a: number, b: number) => number>> = {
+const scalarOperations: Readonly<Record<ArithmeticOperation, (a: number, b: number) => number>> = {
   add: (a, b) => a + b,
   sub: (a, b) => a - b,
   mul: (a, b) => a * b,
@@ -25,20 +25,20 @@ const ofNumbers: Readonly<Record<ArithmeticOperation, (a: number, b: number) => 
 /** Operations for which Keras has a layer of two inputs. */
 const kerasKinds: Partial<Record<ArithmeticOperation, string>> = { add: 'Add', mul: 'Multiply' };
 
-export const sum = (net: Network, a: Operand, b: Operand): Value => combined(net, 'add', a, b);
-export const difference = (net: Network, a: Operand, b: Operand): Value => combined(net, 'sub', a, b);
-export const product = (net: Network, a: Operand, b: Operand): Value => combined(net, 'mul', a, b);
-export const quotient = (net: Network, a: Operand, b: Operand): Value => combined(net, 'div', a, b);
+export const sum = (net: ModelBuilder, a: Operand, b: Operand): Value => combined(net, 'add', a, b);
+export const difference = (net: ModelBuilder, a: Operand, b: Operand): Value => combined(net, 'sub', a, b);
+export const product = (net: ModelBuilder, a: Operand, b: Operand): Value => combined(net, 'mul', a, b);
+export const quotient = (net: ModelBuilder, a: Operand, b: Operand): Value => combined(net, 'div', a, b);
 
 /** Applies a binary operation with NumPy-style broadcasting. */
-export function combined(net: Network, operation: ArithmeticOperation, left: Operand, right: Operand): Value {
+export function combined(net: ModelBuilder, operation: ArithmeticOperation, left: Operand, right: Operand): Value {
   const given = [left, right].map((one) => (typeof one === 'number' ? scalar(one) : one));
-  if (given.every(isConstant)) return computed(given, ofNumbers[operation]);
-  const shape = commonShape(given.map((one) => one.shape));
+  if (given.every(isConstant)) return computed(given, scalarOperations[operation]);
+  const shape = broadcastShape(given.map((one) => one.shape));
   const operands = given.map((one) => withRank(net, one, shape.length));
   const lead = largestOf(operands);
   const longAxes = range(shape.length).filter((axis) => shape[axis] !== 1);
-  const order = storedOrder(lead, longAxes);
+  const order = memoryOrder(lead, longAxes);
   const constant = operands.find(isConstant);
   if (constant)
     return withConstant(net, lead, { operation, constant, reversed: constant === operands[0], shape, order });
@@ -57,13 +57,17 @@ interface WithConstant {
   readonly order: readonly number[];
 }
 
-function withConstant(net: Network, x: Flowing, { operation, constant, reversed, shape, order }: WithConstant): Value {
+function withConstant(
+  net: ModelBuilder,
+  x: SymbolicTensor,
+  { operation, constant, reversed, shape, order }: WithConstant,
+): Value {
   const rescaling = constant.data.length === 1 && rescalingBy(operation, constant.data[0] as number, reversed);
   if (rescaling) return rescaled(net, x, rescaling);
   const inputs = [arranged(net, x, order)];
   const sizes = sizesAlong(constant, order);
-  const isOfChannels = sizes.at(-1) === elementsOf(sizes) && sizes.at(-1) === inputs[0]?.outputShape.at(-1);
-  if (operation === 'mul' && isOfChannels && learns(constant)) {
+  const isPerChannel = sizes.at(-1) === elementsOf(sizes) && sizes.at(-1) === inputs[0]?.outputShape.at(-1);
+  if (operation === 'mul' && isPerChannel && learns(constant)) {
     const names = { weights: { gamma: constant.weight } };
     return viewOf(net.add({ kind: 'Scale', inputs, weights: { gamma: constant }, names }), shape, order);
   }
@@ -87,15 +91,15 @@ function rescalingBy(operation: ArithmeticOperation, number: number, isLeft: boo
   return operation === 'div' && !isLeft && number !== 0 ? { scale: 1 / number, offset: 0 } : null;
 }
 
-export function rescaled(net: Network, x: Value, { scale, offset }: Rescaling): Value {
+export function rescaled(net: ModelBuilder, x: Value, { scale, offset }: Rescaling): Value {
   if (isConstant(x)) return computed([x], (value) => value * scale + offset);
-  return scale === 1 && offset === 0 ? x : eachNumber(net, x, 'Rescaling', { scale, offset });
+  return scale === 1 && offset === 0 ? x : addElementwise(net, x, 'Rescaling', { scale, offset });
 }
 
 /** Broadcasts a value to a shape. */
-export function stretched(net: Network, x: Value, wanted: Shape): Value {
-  const shape = commonShape([x.shape, wanted]);
-  if (isConstant(x)) return stretchedConstant(x, shape);
+export function broadcastTo(net: ModelBuilder, x: Value, wanted: Shape): Value {
+  const shape = broadcastShape([x.shape, wanted]);
+  if (isConstant(x)) return broadcastConstant(x, shape);
   const own = withRank(net, x, shape.length);
   const missing = shape.map((size, axis) => (own.shape[axis] === size ? 1 : size));
   return product(net, own, { shape: missing, data: zeros(missing, false).fill(1) });
@@ -110,15 +114,15 @@ const functions: Readonly<Record<FunctionName, (x: number) => number>> = {
   sqrt: Math.sqrt,
 };
 
-export function applied(net: Network, name: FunctionName, x: Value): Value {
-  return isConstant(x) ? computed([x], functions[name]) : eachNumber(net, x, 'Pointwise', { function: name });
+export function applied(net: ModelBuilder, name: FunctionName, x: Value): Value {
+  return isConstant(x) ? computed([x], functions[name]) : addElementwise(net, x, 'Pointwise', { function: name });
 }
 
 const float32Max = 3.4028234663852886e38;
 
-export function clipped(net: Network, x: Value, low: number, high = Number.POSITIVE_INFINITY): Value {
+export function clipped(net: ModelBuilder, x: Value, low: number, high = Number.POSITIVE_INFINITY): Value {
   if (isConstant(x)) return computed([x], (value) => Math.min(high, Math.max(low, value)));
   const [min, max] = [Math.max(low, -float32Max), Math.min(high, float32Max)];
-  if (min !== 0) return eachNumber(net, x, 'Clip', { min, max });
-  return eachNumber(net, x, 'ReLU', max === float32Max ? {} : { max_value: max });
+  if (min !== 0) return addElementwise(net, x, 'Clip', { min, max });
+  return addElementwise(net, x, 'ReLU', max === float32Max ? {} : { max_value: max });
 }

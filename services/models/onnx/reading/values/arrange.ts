@@ -4,15 +4,20 @@ import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { transposedConstant } from './constants.ts';
-import type { Network, NewLayer } from './network.ts';
-import { type Constant, type Flowing, isConstant, range, sizeOf, type Value } from './value.ts';
-import { runsOf, sizesAlong, storedOrder, viewOf } from './views.ts';
+import type { ModelBuilder, NewLayer } from './network.ts';
+import { type Constant, isConstant, range, type SymbolicTensor, sizeOf, type Value } from './value.ts';
+import { memoryOrder, runsOf, sizesAlong, viewOf } from './views.ts';
 
 /**
  * Returns a layer that outputs the value with its axes in `order` (size-1 axes may be omitted), reshaped to `shape`.
  * Adds a Permute only if the memory order differs.
  */
-export function arranged(net: Network, x: Value, order: readonly number[], shape: Shape = sizesAlong(x, order)): Layer {
+export function arranged(
+  net: ModelBuilder,
+  x: Value,
+  order: readonly number[],
+  shape: Shape = sizesAlong(x, order),
+): Layer {
   if (isConstant(x)) return net.add({ kind: 'Table', inputs: [net.latest()], ...tableOf(x, order, shape) });
   const runs = runsOf(x, order);
   if (runs.length <= 1) return inShape(net, x.layer, shape);
@@ -22,12 +27,12 @@ export function arranged(net: Network, x: Value, order: readonly number[], shape
   return inShape(net, net.shared('Permute', { dims: runs.map((run) => stored.indexOf(run) + 1) }, apart), shape);
 }
 
-function inShape(net: Network, layer: Layer, shape: Shape): Layer {
+function inShape(net: ModelBuilder, layer: Layer, shape: Shape): Layer {
   return layer.outputShape.join() === shape.join() ? layer : net.shared('Reshape', { target_shape: shape }, layer);
 }
 
 /** Wraps a constant in a layer, for an operation that is not constant-folded. */
-export function flowing(net: Network, x: Value): Flowing {
+export function toSymbolic(net: ModelBuilder, x: Value): SymbolicTensor {
   return isConstant(x) ? viewOf(arranged(net, x, range(x.shape.length)), x.shape) : x;
 }
 
@@ -63,15 +68,15 @@ export function learns({ shape, data, weight }: Constant): boolean {
 }
 
 /** Adds an elementwise layer, for which the axis order does not matter. */
-export function eachNumber(net: Network, x: Value, kind: string, config: Settings): Flowing {
-  const from = flowing(net, x);
+export function addElementwise(net: ModelBuilder, x: Value, kind: string, config: Settings): SymbolicTensor {
+  const from = toSymbolic(net, x);
   return { ...from, layer: net.add({ kind, config, inputs: [from.layer] }) };
 }
 
 /** Applies a layer that operates on its last axis, and may resize it, to any axis of a value. */
-export function alongAxis(net: Network, x: Value, axis: number, layer: Omit<NewLayer, 'inputs'>): Flowing {
-  const from = flowing(net, x);
-  const order = [...storedOrder(from).filter((other) => other !== axis), axis];
+export function alongAxis(net: ModelBuilder, x: Value, axis: number, layer: Omit<NewLayer, 'inputs'>): SymbolicTensor {
+  const from = toSymbolic(net, x);
+  const order = [...memoryOrder(from).filter((other) => other !== axis), axis];
   const own = from.layer.outputShape;
   // A 1 x 1 feature map keeps its spatial axes.
   const isPixel = order.length === 1 && own.at(-1) === sizeOf(x, axis) && own.at(-1) === elementsOf(own);

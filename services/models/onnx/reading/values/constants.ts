@@ -2,7 +2,7 @@
 
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { type Constant, commonShape, type Numbers, range, sizeOf, unsupported } from './value.ts';
+import { broadcastShape, type Constant, type Numbers, range, sizeOf, unsupported } from './value.ts';
 
 /** Maximum element count of a folded constant: 1 GB in float32. */
 const elementsMax = 2 ** 28;
@@ -11,7 +11,7 @@ export function scalar(value: number): Constant {
   return { shape: [], data: Float32Array.of(value) };
 }
 
-export function fractions(values: readonly number[], shape: Shape = [values.length]): Constant {
+export function floats(values: readonly number[], shape: Shape = [values.length]): Constant {
   return { shape, data: Float32Array.from(values) };
 }
 
@@ -19,15 +19,15 @@ export function integers(values: readonly number[], shape: Shape = [values.lengt
   return { shape, data: Float64Array.from(values) };
 }
 
-export function isWhole({ data }: Constant): boolean {
+export function isInteger({ data }: Constant): boolean {
   return data instanceof Float64Array;
 }
 
 /** Allocates integer or float zeros for a shape. */
-export function zeros(shape: Shape, areWhole: boolean): Numbers {
+export function zeros(shape: Shape, asIntegers: boolean): Numbers {
   const length = elementsOf(shape);
   if (length <= elementsMax && shape.every((size) => Number.isInteger(size) && size >= 0)) {
-    return areWhole ? new Float64Array(length) : new Float32Array(length);
+    return asIntegers ? new Float64Array(length) : new Float32Array(length);
   }
   throw unsupported(`a constant of shape [${shape}]`, `at most ${elementsMax} elements`);
 }
@@ -39,7 +39,7 @@ export function stridesOf(shape: Shape): number[] {
 /** Gathers a constant into a new shape. `offsets` lists, per axis, the element offset of each index. */
 function read(x: Constant, offsets: readonly (readonly number[])[]): Constant {
   const shape = offsets.map(({ length }) => length);
-  const data = zeros(shape, isWhole(x));
+  const data = zeros(shape, isInteger(x));
   // Size-1 axes only shift the start, and the innermost remaining axis is a plain loop.
   const start = offsets.reduce((sum, along) => (along.length === 1 ? sum + (along[0] as number) : sum), 0);
   const [innermost = [0], ...outer] = offsets.filter(({ length }) => length !== 1).reverse();
@@ -62,17 +62,17 @@ export function transposedConstant(x: Constant, order: readonly number[]): Const
   const isInOrder = moved.every((axis, i) => axis > (moved[i - 1] ?? -1));
   if (isInOrder) return { ...x, shape: order.map((axis) => sizeOf(x, axis)) };
   const offsets = offsetsOf(x);
-  const turned = order.map((axis) => offsets[axis] ?? []);
-  return { ...read(x, turned), weight: x.weight };
+  const permuted = order.map((axis) => offsets[axis] ?? []);
+  return { ...read(x, permuted), weight: x.weight };
 }
 
-export function takenConstant(x: Constant, axis: number, indices: readonly number[]): Constant {
+export function gatheredConstant(x: Constant, axis: number, indices: readonly number[]): Constant {
   const stride = stridesOf(x.shape)[axis] as number;
   const offsets = indices.map((index) => index * stride);
   return read(x, offsetsOf(x).with(axis, offsets));
 }
 
-export function stretchedConstant(x: Constant, shape: Shape): Constant {
+export function broadcastConstant(x: Constant, shape: Shape): Constant {
   if (elementsOf(shape) === x.data.length) return { ...x, shape };
   const strides = stridesOf(x.shape);
   const strideAt = (axis: number): number => (x.shape.at(axis) === 1 ? 0 : (strides.at(axis) ?? 0));
@@ -81,7 +81,7 @@ export function stretchedConstant(x: Constant, shape: Shape): Constant {
 }
 
 export function joinedConstants(parts: readonly Constant[], axis: number, shape: Shape): Constant {
-  const data = zeros(shape, parts.every(isWhole));
+  const data = zeros(shape, parts.every(isInteger));
   const rows = elementsOf(shape.slice(0, axis));
   let at = 0;
   for (let row = 0; row < rows; row++) {
@@ -98,27 +98,27 @@ export function joinedConstants(parts: readonly Constant[], axis: number, shape:
 export function computed(
   inputs: readonly Constant[],
   compute: (a: number, b: number, c: number) => number,
-  areWhole = inputs.every(isWhole),
+  asIntegers = inputs.every(isInteger),
 ): Constant {
-  const shape = commonShape(inputs.map((input) => input.shape));
-  const data = zeros(shape, areWhole);
-  const [a = data, b = a, c = a] = inputs.map((input) => stretchedConstant(input, shape).data);
+  const shape = broadcastShape(inputs.map((input) => input.shape));
+  const data = zeros(shape, asIntegers);
+  const [a = data, b = a, c = a] = inputs.map((input) => broadcastConstant(input, shape).data);
   for (let i = 0; i < data.length; i++) {
     const value = compute(a[i] as number, b[i] as number, c[i] as number);
-    data[i] = areWhole ? Math.trunc(value) : value;
+    data[i] = asIntegers ? Math.trunc(value) : value;
   }
   return { shape, data };
 }
 
 /** Reduces along `axes`, which keep a size of 1. */
-export function foldedConstant(x: Constant, axes: readonly number[], fold: (numbers: Numbers) => number): Constant {
+export function reducedConstant(x: Constant, axes: readonly number[], fold: (numbers: Numbers) => number): Constant {
   const kept = range(x.shape.length).filter((axis) => !axes.includes(axis));
   const rows = transposedConstant(x, [...kept, ...axes]).data;
   const shape = x.shape.map((size, axis) => (axes.includes(axis) ? 1 : size));
   const length = rows.length / elementsOf(shape);
   return {
     shape,
-    data: zeros(shape, isWhole(x)).map((_, row) => fold(rows.subarray(row * length, (row + 1) * length))),
+    data: zeros(shape, isInteger(x)).map((_, row) => fold(rows.subarray(row * length, (row + 1) * length))),
   };
 }
 

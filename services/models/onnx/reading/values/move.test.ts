@@ -9,18 +9,18 @@ import fc from 'fast-check';
 import { outputOf, someNumbers } from '../testing/an-onnx-file.ts';
 import { product, sum } from './arithmetic.ts';
 import { arranged } from './arrange.ts';
-import { fractions, integers } from './constants.ts';
-import { joined, padded, reshaped, taken, transposed } from './move.ts';
-import { type Network, startNetwork } from './network.ts';
+import { floats, integers } from './constants.ts';
+import { concatenated, gathered, padded, reshaped, transposed } from './move.ts';
+import { type ModelBuilder, modelBuilder } from './network.ts';
 import { maxAlong, meanAlong } from './reduce.ts';
-import type { Flowing } from './value.ts';
+import type { SymbolicTensor } from './value.ts';
 import { type Constant, range, sizeOf, type Value } from './value.ts';
-import { storedOrder, viewOf } from './views.ts';
+import { memoryOrder, viewOf } from './views.ts';
 
 const shape = [4, 6, 3];
 
 /** A step changes a value; two numbers choose its axes and sizes. */
-type Step = (net: Network, x: Value, a: number, b: number) => Value;
+type Step = (net: ModelBuilder, x: Value, a: number, b: number) => Value;
 
 const axisBy = ({ shape: { length } }: Value, choice: number): number => choice % length;
 const divisorBy = (count: number, choice: number): number => {
@@ -39,8 +39,8 @@ const steps: Readonly<Record<string, Step>> = {
     return reshaped(net, x, [first, second, elementsOf(x.shape) / first / second]);
   },
   transpose: (_, x, a, b) => swapped(x, a, b),
-  take: (net, x, a, b) => taken(net, x, axisBy(x, a), [b % sizeOf(x, axisBy(x, a)), -1]),
-  join: (net, x, a) => joined(net, [x, someNumbers(x.shape.with(axisBy(x, a), 1)), x], axisBy(x, a)),
+  take: (net, x, a, b) => gathered(net, x, axisBy(x, a), [b % sizeOf(x, axisBy(x, a)), -1]),
+  join: (net, x, a) => concatenated(net, [x, someNumbers(x.shape.with(axisBy(x, a), 1)), x], axisBy(x, a)),
   pad: (net, x, a, b) => padded(net, x, axisBy(x, a), [b % 2, 1]),
   centre: (net, x, a) => sum(net, meanAlong(net, x, [axisBy(x, a)]), x),
   largest: (net, x, a) => maxAlong(net, x, [axisBy(x, a)]),
@@ -48,8 +48,8 @@ const steps: Readonly<Record<string, Step>> = {
   mirror: (net, x, a, b) => sum(net, x, reshaped(net, swapped(x, a, b), x.shape)),
 };
 
-function started(): { readonly net: Network; readonly x: Value } {
-  const net = startNetwork();
+function started(): { readonly net: ModelBuilder; readonly x: Value } {
+  const net = modelBuilder();
   const input = net.add({ kind: 'InputLayer', config: { batch_input_shape: [null, ...shape] }, inputs: [] });
   return { net, x: viewOf(input, shape) };
 }
@@ -97,26 +97,26 @@ test('dimensions must be non-negative integers', () => {
 
 test('a value that is joined with empty ones stays as it is', () => {
   const { net, x } = started();
-  assert.equal(joined(net, [someNumbers([0, 6, 3]), x], 0), x);
+  assert.equal(concatenated(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
 
 test('a merged axis is ordered by its innermost stride', () => {
   const { net, x } = started();
-  const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as Flowing;
-  assert.deepEqual(storedOrder(merged), [1, 0]);
+  const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as SymbolicTensor;
+  assert.deepEqual(memoryOrder(merged), [1, 0]);
 });
 
 test('an identity gather and zero-width padding add no layer, and a permutation is shared', () => {
   const { net, x } = started();
-  assert.equal(padded(net, taken(net, x, 2, [0, 1, 2]), 0, [0, 0]), x);
+  assert.equal(padded(net, gathered(net, x, 2, [0, 1, 2]), 0, [0, 0]), x);
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
 });
 
 test('an axis of size 1 that is kept follows the axis before it', () => {
   const { net, x } = started();
-  assert.deepEqual(storedOrder(reshaped(net, x, [4, 6, 1, 3]) as Flowing, [2]), [0, 1, 2, 3]);
+  assert.deepEqual(memoryOrder(reshaped(net, x, [4, 6, 1, 3]) as SymbolicTensor, [2]), [0, 1, 2, 3]);
 });
 
 test('floats concatenated with integers stay floats', () => {
-  assert.deepEqual(joined(startNetwork(), [integers([1]), fractions([0.5])], 0), fractions([1, 0.5]));
+  assert.deepEqual(concatenated(modelBuilder(), [integers([1]), floats([0.5])], 0), floats([1, 0.5]));
 });

@@ -4,12 +4,12 @@
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { arranged } from './arrange.ts';
-import { isWhole, joinedConstants, takenConstant, transposedConstant, zeros } from './constants.ts';
-import type { Network } from './network.ts';
-import { type Flowing, isConstant, malformed, range, sizeOf, type Value } from './value.ts';
-import { reshapedView, sizesAlong, storedOrder, viewOf } from './views.ts';
+import { gatheredConstant, isInteger, joinedConstants, transposedConstant, zeros } from './constants.ts';
+import type { ModelBuilder } from './network.ts';
+import { isConstant, malformed, range, type SymbolicTensor, sizeOf, type Value } from './value.ts';
+import { memoryOrder, reshapedView, sizesAlong, viewOf } from './views.ts';
 
-export function reshaped(net: Network, x: Value, shape: Shape): Value {
+export function reshaped(net: ModelBuilder, x: Value, shape: Shape): Value {
   if (elementsOf(shape) !== elementsOf(x.shape) || !shape.every((size) => Number.isInteger(size) && size >= 0)) {
     throw malformed(`the shape [${shape}] for a tensor of [${x.shape}]`, 'the same number of elements');
   }
@@ -19,7 +19,7 @@ export function reshaped(net: Network, x: Value, shape: Shape): Value {
 }
 
 /** Prepends size-1 axes up to a rank. */
-export function withRank(net: Network, x: Value, rank: number): Value {
+export function withRank(net: ModelBuilder, x: Value, rank: number): Value {
   return reshaped(net, x, [...Array<number>(rank - x.shape.length).fill(1), ...x.shape]);
 }
 
@@ -32,21 +32,21 @@ export function transposed(x: Value, order: readonly number[]): Value {
 }
 
 /** Gathers along an axis. Negative indices count from the end. */
-export function taken(net: Network, x: Value, axis: number, wanted: readonly number[]): Value {
+export function gathered(net: ModelBuilder, x: Value, axis: number, wanted: readonly number[]): Value {
   const size = sizeOf(x, axis);
   const indices = wanted.map((index) => (index < 0 ? index + size : index));
   const outside = indices.find((index) => !(index >= 0 && index < size));
   if (outside !== undefined) throw malformed(`the index ${outside}`, `an index within ${size} entries`);
   if (indices.length === size && indices.every((index, i) => index === i)) return x;
-  if (isConstant(x)) return takenConstant(x, axis, indices);
+  if (isConstant(x)) return gatheredConstant(x, axis, indices);
   const shape = x.shape.with(axis, indices.length);
   if (indices.length === 0) return { shape, data: new Float32Array() };
-  const order = storedOrder(x, [axis]);
+  const order = memoryOrder(x, [axis]);
   const config = { axis: order.indexOf(axis), indices };
   return viewOf(net.add({ kind: 'Take', config, inputs: [arranged(net, x, order)] }), shape, order);
 }
 
-export function joined(net: Network, all: readonly Value[], axis: number): Value {
+export function concatenated(net: ModelBuilder, all: readonly Value[], axis: number): Value {
   const parts = all.filter((part) => sizeOf(part, axis) > 0);
   const [one = all[0] as Value] = parts;
   if (parts.length <= 1) return one;
@@ -59,7 +59,7 @@ export function joined(net: Network, all: readonly Value[], axis: number): Value
     );
   }
   if (parts.every(isConstant)) return joinedConstants(parts, axis, shape);
-  const order = storedOrder(largestOf(parts), [axis]);
+  const order = memoryOrder(largestOf(parts), [axis]);
   // Concatenate works on the last axis, so the axes after `axis` are merged into it.
   const at = order.indexOf(axis);
   const inputs = parts.map((part) => {
@@ -71,30 +71,28 @@ export function joined(net: Network, all: readonly Value[], axis: number): Value
 }
 
 /** Adds zeros before and after an axis. */
-export function padded(net: Network, x: Value, axis: number, [before = 0, after = 0]: readonly number[]): Value {
+export function padded(net: ModelBuilder, x: Value, axis: number, [before = 0, after = 0]: readonly number[]): Value {
   if (before === 0 && after === 0) return x;
   if (isConstant(x)) {
     const margin = (size: number): Value => {
       const shape = x.shape.with(axis, size);
-      return { shape, data: zeros(shape, isWhole(x)) };
+      return { shape, data: zeros(shape, isInteger(x)) };
     };
-    return joined(net, [margin(before), x, margin(after)], axis);
+    return concatenated(net, [margin(before), x, margin(after)], axis);
   }
-  const order = storedOrder(x, [axis]);
+  const order = memoryOrder(x, [axis]);
   const [sizes, at] = [sizesAlong(x, order), order.indexOf(axis)];
   // Any axis can be padded as the width of a reshaped image.
-  const isPicture = sizes.length === 3 && at < 2;
-  const picture = isPicture
-    ? sizes
-    : [elementsOf(sizes.slice(0, at)), sizeOf(x, axis), elementsOf(sizes.slice(at + 1))];
-  const padding = [[0, 0], [0, 0]].with(isPicture ? at : 1, [before, after]); // biome-ignore format: two pairs
-  const layer = net.add({ kind: 'ZeroPadding2D', config: { padding }, inputs: [arranged(net, x, order, picture)] });
+  const isImage = sizes.length === 3 && at < 2;
+  const image = isImage ? sizes : [elementsOf(sizes.slice(0, at)), sizeOf(x, axis), elementsOf(sizes.slice(at + 1))];
+  const padding = [[0, 0], [0, 0]].with(isImage ? at : 1, [before, after]); // biome-ignore format: two pairs
+  const layer = net.add({ kind: 'ZeroPadding2D', config: { padding }, inputs: [arranged(net, x, order, image)] });
   return viewOf(layer, x.shape.with(axis, sizeOf(x, axis) + before + after), order);
 }
 
 /** Picks the largest symbolic operand, whose memory order is preserved. At least one operand must be symbolic. */
-export function largestOf(values: readonly Value[]): Flowing {
+export function largestOf(values: readonly Value[]): SymbolicTensor {
   return values
-    .filter((value): value is Flowing => !isConstant(value))
+    .filter((value): value is SymbolicTensor => !isConstant(value))
     .reduce((largest, value) => (elementsOf(value.shape) > elementsOf(largest.shape) ? value : largest));
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { flowingInput, whole } from '../testing/an-operation.ts';
-import { startNetwork } from './network.ts';
+import { intTensor, symbolicInput } from '../testing/an-operation.ts';
+import { modelBuilder } from './network.ts';
 
 test('a layer name is its sanitized module, plus the operator unless the layer is a whole node', () => {
-  const net = startNetwork();
-  flowingInput([2], net);
+  const net = modelBuilder();
+  symbolicInput([2], net);
   const ofNode = { node: 'node', weights: {} };
   for (const [module, names, name] of [
     ['blocks.0', ofNode, 'blocks.0'],
@@ -21,8 +21,8 @@ test('a layer name is its sanitized module, plus the operator unless the layer i
 });
 
 test('integer weights are converted to float32', () => {
-  const net = startNetwork();
-  flowingInput([2], net);
-  net.add({ kind: 'Scale', inputs: [net.latest()], weights: { gamma: whole([3, 4]) } });
+  const net = modelBuilder();
+  symbolicInput([2], net);
+  net.add({ kind: 'Scale', inputs: [net.latest()], weights: { gamma: intTensor([3, 4]) } });
   assert.deepEqual([...net.weights.values()], [{ shape: [2], data: Float32Array.of(3, 4) }]);
 });

@@ -21,19 +21,19 @@ export interface NewLayer {
 }
 
 /** The node that is being translated. */
-export interface Place {
+export interface NodeScope {
   /** The node's module, such as `blocks.3.attn`; empty if the file does not record it. */
   readonly module: string;
   readonly operation: string;
 }
 
-export interface Network {
+export interface ModelBuilder {
   readonly layers: ReadonlyMap<string, Layer>;
   readonly weights: ReadonlyMap<string, Tensor>;
   /** The modules of the layers, by their paths. */
   readonly modules: ReadonlyMap<string, string>;
   /** Sets the node that the next layers belong to. */
-  begin(place: Place): void;
+  begin(scope: NodeScope): void;
   add(layer: NewLayer): Layer;
   /** Adds a single-input layer without weights, or reuses an identical one. */
   shared(kind: string, config: Settings, input: Layer): Layer;
@@ -43,13 +43,13 @@ export interface Network {
   latest(): Layer;
 }
 
-export function startNetwork(): Network {
+export function modelBuilder(): ModelBuilder {
   const layers = new Map<string, Layer>();
   const weights = new Map<string, Tensor>();
   const modules = new Map<string, string>();
   const known = new Map<string, Layer>();
   const freeName = uniqueNames([]);
-  let place: Place = { module: '', operation: 'input' };
+  let scope: NodeScope = { module: '', operation: 'input' };
   let latest = '';
   const keep = (layer: Layer, values: NewLayer['weights'] = {}): Layer => {
     for (const { name, shape } of layer.weights) {
@@ -59,9 +59,9 @@ export function startNetwork(): Network {
     }
     return layer;
   };
-  const add: Network['add'] = ({ kind, config = {}, inputs, weights: values, names }) => {
-    latest = `backbone/${freeName(nameOf(place, kind, names))}`;
-    modules.set(latest, place.module);
+  const add: ModelBuilder['add'] = ({ kind, config = {}, inputs, weights: values, names }) => {
+    latest = `backbone/${freeName(nameOf(scope, kind, names))}`;
+    modules.set(latest, scope.module);
     const paths = inputs.map(({ path }) => path);
     const layer = { path: latest, kind, config: { ...config, ...(names && { onnx: names }) }, inputs: paths };
     return keep(addLayer(layers, layer), values);
@@ -71,7 +71,7 @@ export function startNetwork(): Network {
     weights,
     modules,
     begin(next) {
-      place = next;
+      scope = next;
     },
     add,
     shared(kind, config, input) {
@@ -87,11 +87,11 @@ export function startNetwork(): Network {
 }
 
 /** Helper layers that only rearrange data for another layer. */
-const serving = new Set(['Reshape', 'Permute', 'ZeroPadding2D']);
+const helperKinds = new Set(['Reshape', 'Permute', 'ZeroPadding2D']);
 
 /** A layer that is a whole module takes the module's name. Other layers append their operator. */
-function nameOf({ module, operation }: Place, kind: string, names: SourceNames | undefined): string {
-  const last = (serving.has(kind) ? kind : operation).toLowerCase();
+function nameOf({ module, operation }: NodeScope, kind: string, names: SourceNames | undefined): string {
+  const last = (helperKinds.has(kind) ? kind : operation).toLowerCase();
   const name = names?.node !== undefined && module !== '' ? module : `${module}.${last}`;
   return name.replaceAll(/[^\w.-]+/g, '_').replace(/^[\W_]+/, '') || last;
 }

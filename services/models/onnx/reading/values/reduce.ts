@@ -4,12 +4,12 @@ import type { ReducingOperation } from '@thaw/common/layers/reduction.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { applied, clipped, difference, product, quotient, sum } from './arithmetic.ts';
 import { arranged } from './arrange.ts';
-import { foldedConstant } from './constants.ts';
-import type { Network } from './network.ts';
+import { reducedConstant } from './constants.ts';
+import type { ModelBuilder } from './network.ts';
 import { isConstant, type Numbers, type Value } from './value.ts';
-import { sizesAlong, storedOrder, viewOf } from './views.ts';
+import { memoryOrder, sizesAlong, viewOf } from './views.ts';
 
-export type Reduce = (net: Network, x: Value, axes: readonly number[]) => Value;
+export type Reduce = (net: ModelBuilder, x: Value, axes: readonly number[]) => Value;
 
 function fold(numbers: Numbers, start: number, step: (a: number, b: number) => number): number {
   let result = start;
@@ -19,7 +19,7 @@ function fold(numbers: Numbers, start: number, step: (a: number, b: number) => n
 
 const total = (numbers: Numbers): number => fold(numbers, 0, (a, b) => a + b);
 
-const ofNumbers: Readonly<Record<ReducingOperation, (numbers: Numbers) => number>> = {
+const constantReducers: Readonly<Record<ReducingOperation, (numbers: Numbers) => number>> = {
   mean: (numbers) => total(numbers) / numbers.length,
   max: (numbers) => fold(numbers, Number.NEGATIVE_INFINITY, Math.max),
 };
@@ -27,13 +27,13 @@ const poolings = { mean: 'GlobalAveragePooling2D', max: 'GlobalMaxPooling2D' } a
 
 function reducing(operation: ReducingOperation): Reduce {
   return (net, x, axes) => {
-    if (isConstant(x)) return foldedConstant(x, axes, ofNumbers[operation]);
-    const order = storedOrder(x);
+    if (isConstant(x)) return reducedConstant(x, axes, constantReducers[operation]);
+    const order = memoryOrder(x);
     const stored = order.flatMap((axis, at) => (axes.includes(axis) ? [at] : []));
     if (stored.length === 0) return x;
     const inputs = [arranged(net, x, order)];
-    const isOfPlaces = order.length === 3 && stored.join() === '0,1';
-    const layer = isOfPlaces
+    const isSpatial = order.length === 3 && stored.join() === '0,1';
+    const layer = isSpatial
       ? net.add({ kind: poolings[operation], config: { keepdims: true }, inputs })
       : net.add({ kind: 'Reduction', config: { operation, axes: stored }, inputs });
     const shape = x.shape.map((size, axis) => (axes.includes(axis) ? 1 : size));
@@ -45,7 +45,7 @@ export const meanAlong = reducing('mean');
 export const maxAlong = reducing('max');
 
 export const sumAlong: Reduce = (net, x, axes) => {
-  if (isConstant(x)) return foldedConstant(x, axes, total);
+  if (isConstant(x)) return reducedConstant(x, axes, total);
   return product(net, meanAlong(net, x, axes), elementsOf(sizesAlong(x, axes)));
 };
 
@@ -53,12 +53,12 @@ export const sumAlong: Reduce = (net, x, axes) => {
 const squaresMin = 1e-30;
 
 /** The L2 norm. */
-export const lengthAlong: Reduce = (net, x, axes) =>
+export const normAlong: Reduce = (net, x, axes) =>
   applied(net, 'sqrt', clipped(net, sumAlong(net, product(net, x, x), axes), squaresMin));
 
 /** Standardizes to mean 0 and variance 1 along `axes`. */
-export function standardised(net: Network, x: Value, axes: readonly number[], epsilon: number): Value {
-  const centred = difference(net, x, meanAlong(net, x, axes));
-  const variance = meanAlong(net, product(net, centred, centred), axes);
-  return quotient(net, centred, applied(net, 'sqrt', sum(net, variance, epsilon)));
+export function standardized(net: ModelBuilder, x: Value, axes: readonly number[], epsilon: number): Value {
+  const centered = difference(net, x, meanAlong(net, x, axes));
+  const variance = meanAlong(net, product(net, centered, centered), axes);
+  return quotient(net, centered, applied(net, 'sqrt', sum(net, variance, epsilon)));
 }

@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 
-export type Value = Constant | Flowing;
+export type Value = Constant | SymbolicTensor;
 
 /** Floats are stored as float32. Integers and booleans are stored as float64, which is exact for any size or index. */
 export type Numbers = Float32Array | Float64Array;
@@ -23,15 +23,15 @@ export interface Constant {
  * A tensor that depends on the input: a strided view of a layer's output, in the ONNX graph's shape. Reshape and
  * transpose only change the view. Data moves only when a layer needs another order, so transposes can cancel out.
  */
-export interface Flowing {
+export interface SymbolicTensor {
   readonly shape: Shape;
   readonly layer: Layer;
   /** Strides of each axis in the layer's output: one run, several for a merged axis, or none for size 1. */
-  readonly axes: readonly (readonly Run[])[];
+  readonly axes: readonly (readonly StridedRun[])[];
 }
 
 /** A sequence of `size` elements, `stride` apart, in a layer's output. */
-export interface Run {
+export interface StridedRun {
   readonly size: number;
   readonly stride: number;
 }
@@ -57,7 +57,7 @@ export function range(length: number, start = 0, step = 1): number[] {
 }
 
 /** Returns the NumPy-style broadcast shape. */
-export function commonShape(shapes: readonly Shape[]): Shape {
+export function broadcastShape(shapes: readonly Shape[]): Shape {
   const rank = Math.max(...shapes.map(({ length }) => length));
   return range(rank, -rank).map((axis) => {
     const [size = 1, ...others] = new Set(shapes.map((shape) => shape.at(axis) ?? 1).filter((one) => one !== 1));

@@ -3,10 +3,10 @@
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 import { stridesOf } from './constants.ts';
-import { type Flowing, type Run, range, sizeOf } from './value.ts';
+import { range, type StridedRun, type SymbolicTensor, sizeOf } from './value.ts';
 
 /** Views a layer's output in a shape. `order` lists the axes in memory order, and may omit size-1 axes. */
-export function viewOf(layer: Layer, shape: Shape, order: readonly number[] = range(shape.length)): Flowing {
+export function viewOf(layer: Layer, shape: Shape, order: readonly number[] = range(shape.length)): SymbolicTensor {
   const strides = stridesOf(order.map((axis) => shape[axis] as number));
   const axes = shape.map((size, axis) =>
     size === 1 ? [] : [{ size, stride: strides[order.indexOf(axis)] as number }],
@@ -15,8 +15,8 @@ export function viewOf(layer: Layer, shape: Shape, order: readonly number[] = ra
 }
 
 /** Lists the runs of the given axes in order, merging contiguous ones. */
-export function runsOf({ axes }: Flowing, order: readonly number[]): Run[] {
-  const runs: Run[] = [];
+export function runsOf({ axes }: SymbolicTensor, order: readonly number[]): StridedRun[] {
+  const runs: StridedRun[] = [];
   for (const { size, stride } of order.flatMap((axis) => axes[axis] ?? [])) {
     const outer = runs.at(-1)?.stride === size * stride ? runs.pop() : undefined;
     runs.push({ size: size * (outer?.size ?? 1), stride });
@@ -25,13 +25,13 @@ export function runsOf({ axes }: Flowing, order: readonly number[]): Run[] {
 }
 
 /** Reshapes a view without moving data. Returns null if a new axis would split a run unevenly. */
-export function reshapedView(x: Flowing, shape: Shape): Flowing | null {
+export function reshapedView(x: SymbolicTensor, shape: Shape): SymbolicTensor | null {
   const runs = runsOf(x, range(x.shape.length));
-  const axes: Run[][] = [];
+  const axes: StridedRun[][] = [];
   for (const wanted of shape) {
-    const own: Run[] = [];
+    const own: StridedRun[] = [];
     for (let missing = wanted; missing > 1; ) {
-      const { size, stride } = runs.shift() as Run;
+      const { size, stride } = runs.shift() as StridedRun;
       const taken = Math.min(size, missing);
       if (size % taken !== 0 || missing % taken !== 0) return null;
       own.push({ size: taken, stride: (stride * size) / taken });
@@ -47,7 +47,7 @@ export function reshapedView(x: Flowing, shape: Shape): Flowing | null {
  * Returns the axes in memory order, which needs the least data movement. Size-1 axes are omitted unless listed in
  * `kept`; those follow their preceding axis.
  */
-export function storedOrder(x: Flowing, kept: readonly number[] = []): number[] {
+export function memoryOrder(x: SymbolicTensor, kept: readonly number[] = []): number[] {
   const innermost = (axis: number): number => Math.min(...(x.axes[axis] ?? []).map(({ stride }) => stride));
   const order = range(x.shape.length)
     .filter((axis) => sizeOf(x, axis) > 1)
@@ -61,6 +61,6 @@ export function storedOrder(x: Flowing, kept: readonly number[] = []): number[] 
 }
 
 /** Returns the layer output shape for these axes of a value. A scalar has shape [1]. */
-export function sizesAlong(x: Pick<Flowing, 'shape'>, order: readonly number[]): number[] {
+export function sizesAlong(x: Pick<SymbolicTensor, 'shape'>, order: readonly number[]): number[] {
   return order.length === 0 ? [1] : order.map((axis) => sizeOf(x, axis));
 }

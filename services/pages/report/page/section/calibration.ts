@@ -1,13 +1,13 @@
 // Report section on calibration: whether the model's confidence matches its accuracy.
 
-import { calibrationFigures } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
-import { type CalibrationCell, type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
+import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
+import { type CalibrationBin, type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { reliabilityChart } from '../../../chart/reliability-chart.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { countText, groupedText, percentText, scoreText } from '../../../number-text.ts';
-import { note, numbers, type Section, tableMarkup } from '../../../parts.ts';
+import { collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 /** Calibration errors below this are within the noise of a typical test set. */
@@ -25,8 +25,8 @@ function sectionOf(test: ClassifierTest): Section {
   if (cells.every(({ count }) => count === 0)) {
     return { ...frame, body: note('The trainers reported no confidence values.') };
   }
-  const { sure, right, error } = calibrationFigures(cells);
-  const about = `The mean confidence is ${percentText(sure)} and the accuracy is ${percentText(right)}.`;
+  const { sure: meanConfidence, right: accuracy, error } = calibrationMetrics(cells);
+  const about = `The mean confidence is ${percentText(meanConfidence)} and the accuracy is ${percentText(accuracy)}.`;
   const title = 'Reliability diagram';
   const chart = reliabilityChart({ id: 'chart-calibration', title, description: about, cells });
   const body = markup`<div class="halves"><figure><figcaption>${title}</figcaption>${chart}${legend([
@@ -35,10 +35,10 @@ function sectionOf(test: ClassifierTest): Section {
     { name: 'perfect calibration', swatch: { kind: 'mark' } },
     { name: 'samples', swatch: { kind: 'fill', style: 6 } },
   ])}</figure><div>
-<p class="brought"><b>${scoreText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(sure, right, error)}</p>
+<p class="brought"><b>${scoreText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(meanConfidence, accuracy, error)}</p>
 ${temperatureMarkup(test)}
 ${note('The expected calibration error is the gap between confidence and accuracy in ten bins, weighted by bin size (Guo et al. 2017). 0 is perfect.')}
-${numbers('Calibration as a table', calibrationTable(cells))}</div></div>`;
+${collapsible('Calibration as a table', calibrationTable(cells))}</div></div>`;
   return { ...frame, body };
 }
 
@@ -49,18 +49,20 @@ function temperatureMarkup({ calibrated }: PageData['report']['test']): Markup |
   return markup`<p>These probabilities use a temperature of <b>${String(temperature)}</b>, fitted on ${countText(samples, 'validation sample')}. The logits are divided by it before the softmax, which changes no predicted class. Before scaling, the calibration error is ${scoreText(errorBefore)} and the cross-entropy ${scoreText(crossEntropyBefore)}; after scaling they are ${scoreText(errorAfter)} and ${scoreText(crossEntropyAfter)}.</p>`;
 }
 
-function verdict(sure: number, right: number, error: number): string {
+function verdict(meanConfidence: number, accuracy: number, error: number): string {
   if (error < smallError) return 'The model is well calibrated.';
-  if (sure > right + smallError) return 'The model is overconfident: treat its probabilities with caution.';
-  if (right > sure + smallError) return 'The model is underconfident: its accuracy exceeds its confidence.';
+  if (meanConfidence > accuracy + smallError)
+    return 'The model is overconfident: treat its probabilities with caution.';
+  if (accuracy > meanConfidence + smallError)
+    return 'The model is underconfident: its accuracy exceeds its confidence.';
   return 'They match on average, but not in every confidence bin.';
 }
 
-interface CellRow extends CalibrationCell {
+interface CellRow extends CalibrationBin {
   readonly range: string;
 }
 
-function calibrationTable(cells: readonly CalibrationCell[]) {
+function calibrationTable(cells: readonly CalibrationBin[]) {
   const percent = (cell: number): number => Math.round((cell / cells.length) * 100);
   const rows = cells.map((cell, i): CellRow => ({ ...cell, range: `${percent(i)}–${percent(i + 1)} %` }));
   return tableMarkup<CellRow>({

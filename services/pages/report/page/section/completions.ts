@@ -8,12 +8,12 @@ import type { PageData } from '../page-data.ts';
 export function completionsSection({ report: { task, completions = [] } }: PageData): readonly Section[] {
   if (completions.length === 0) return [];
   const given = task === 'chat' ? 'questions' : 'prompts';
-  const said = `The ${given} are from the test set. Tokens are sampled as in thaw generate.`;
-  return [{ id: 'completions', title: 'Sample generations', body: [note(said), ...completions.map(comparison)] }];
+  const about = `The ${given} are from the test set. Tokens are sampled as in thaw generate.`;
+  return [{ id: 'completions', title: 'Sample generations', body: [note(about), ...completions.map(comparison)] }];
 }
 
 function comparison({ prompt, before, after }: Completion): Markup {
-  const written = (when: string, text: string): Markup =>
+  const generation = (when: string, text: string): Markup =>
     markup`<div><h3>${when}</h3><blockquote><b>${prompt}</b>${text}</blockquote></div>`;
-  return markup`<div class="compared">${written('before training', before)}${written('after training', after)}</div>`;
+  return markup`<div class="compared">${generation('before training', before)}${generation('after training', after)}</div>`;
 }

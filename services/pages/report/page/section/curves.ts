@@ -1,12 +1,12 @@
 // Curves of losses, accuracies and the learning rate over the epochs, with the stages as a background.
 
-import { figuresIn } from '@thaw/common/results/metric-text.ts';
+import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import { none, shortText } from '@thaw/common/text/number-text.ts';
 import { type ChartedRun, chartsMarkup, epochCharts } from '../../../epoch-charts.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { countText, measuredText, scoreText, secondsText } from '../../../number-text.ts';
-import { type Column, note, numbers, type Section, tableMarkup } from '../../../parts.ts';
-import type { EpochFigures } from '../../../run-history.ts';
+import { type Column, collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
+import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 
 /** Maximum number of rows in the epoch table. The event log has all epochs. */
@@ -20,22 +20,22 @@ export function curvesSection({ report, history }: PageData): Section {
   return { id: 'curves', title: 'Training', body: [charts, missing, epochTable(report, epochs)] };
 }
 
-export function chartedRun({ stages, test }: PageData['report'], epochs: readonly EpochFigures[]): ChartedRun {
+export function chartedRun({ stages, test }: PageData['report'], epochs: readonly EpochMetrics[]): ChartedRun {
   const shown = stages.map(({ name, best }) => ({ name, bestEpoch: best.epoch }));
   return { epochs, stages: shown, chosenEpoch: test.epoch };
 }
 
-type EpochColumn = Column<EpochFigures>;
+type EpochColumn = Column<EpochMetrics>;
 
 /** Columns for the metrics of the job's task; logs of an older version of Thaw may lack some. */
-function metricColumns(epochs: readonly EpochFigures[]): EpochColumn[] {
-  const known = figuresIn(epochs.findLast(({ validation }) => validation)?.validation ?? {});
+function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
+  const known = namedMetricsIn(epochs.findLast(({ validation }) => validation)?.validation ?? {});
   const others = known.filter(({ name, isOptional }) => name !== 'loss' && !isOptional);
-  const column = (title: string, name: string, of: (epoch: EpochFigures) => object | null): EpochColumn => ({
+  const column = (title: string, name: string, of: (epoch: EpochMetrics) => object | null): EpochColumn => ({
     title,
     isNumber: true,
     cell: (epoch) => {
-      const found = figuresIn(of(epoch) ?? {}).find((figure) => figure.name === name);
+      const found = namedMetricsIn(of(epoch) ?? {}).find((metric) => metric.name === name);
       return found ? measuredText(name, found.value) : none;
     },
   });
@@ -46,11 +46,11 @@ function metricColumns(epochs: readonly EpochFigures[]): EpochColumn[] {
   ];
 }
 
-function epochTable({ stages }: PageData['report'], epochs: readonly EpochFigures[]): Markup {
+function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetrics[]): Markup {
   const every = Math.max(1, Math.ceil(epochs.length / rowsMax));
   const bests = new Set(stages.map(({ best }) => best.epoch));
   const rows = epochs.filter(({ epoch }, i) => i % every === 0 || i === epochs.length - 1 || bests.has(epoch));
-  const table = tableMarkup<EpochFigures>({
+  const table = tableMarkup<EpochMetrics>({
     caption: 'Metrics per epoch',
     rows,
     columns: [
@@ -68,5 +68,5 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochFigure
     ],
   });
   const left = every === 1 ? null : note(`One epoch in ${every} is shown; events.jsonl has all of them.`);
-  return markup`${numbers('All epochs as a table (★ is the best of its stage)', table)}${left}`;
+  return markup`${collapsible('All epochs as a table (★ is the best of its stage)', table)}${left}`;
 }

@@ -1,6 +1,6 @@
 // Report section on the feature cache: the time saved, and whether features from earlier runs were read or recomputed.
 
-import type { FeatureGain, LevelChoice } from '@thaw/common/results/report.ts';
+import type { FeatureCacheReport, LevelChoice } from '@thaw/common/results/report.ts';
 import { bytesText, none } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { countText, groupedText, secondsText } from '../../../number-text.ts';
@@ -25,7 +25,7 @@ export function featureCacheSection({ report }: PageData): Section {
   return { ...frame, body };
 }
 
-function facts(gain: FeatureGain): Fact[] {
+function facts(gain: FeatureCacheReport): Fact[] {
   const { computed, fromMemory, fromDisk, misses, proved, corrupt, memoryBytes, writtenBytes } = gain;
   const shown: readonly (readonly [count: number, fact: Fact])[] = [
     [1, ['computed', countText(computed, 'sample')]],

@@ -3,11 +3,11 @@
 
 import { none } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
-import { oldTaskFigure } from '../../../epoch-charts.ts';
+import { previousTaskChart } from '../../../epoch-charts.ts';
 import { markup } from '../../../markup.ts';
 import { countText, percentText } from '../../../number-text.ts';
-import { note, numbers, type Section, tableMarkup } from '../../../parts.ts';
-import type { EpochFigures } from '../../../run-history.ts';
+import { collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
+import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 import { chartedRun } from './curves.ts';
 
@@ -17,7 +17,7 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
   const { before, after, maxDrop, onExceed } = oldTask;
   const epochs = history.epochs.filter(({ retention }) => retention !== null);
   const chosen = test.epoch + 1;
-  const chart = oldTaskFigure(chartedRun(report, history.epochs), before);
+  const chart = previousTaskChart(chartedRun(report, history.epochs), before);
   const left = after ? `; with the exported weights it is ${percentText(after.accuracy)}` : '';
   const rule =
     maxDrop === null
@@ -30,12 +30,12 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
   const body = markup`<div class="halves"><div>${chart}${key}</div><div>
 <p>Before training, the pretrained classifier's accuracy was ${percentText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${left}. ${rule}</p>
 ${note('The pretrained classifier head is unchanged, so any drop comes from fine-tuning the backbone. The trained model contains only the new head.')}
-${numbers('Forgetting as a table', epochTable(epochs))}</div></div>`;
+${collapsible('Forgetting as a table', epochTable(epochs))}</div></div>`;
   return [{ id: 'forgetting', title: 'Forgetting', body }];
 }
 
-function epochTable(epochs: readonly EpochFigures[]) {
-  return tableMarkup<EpochFigures>({
+function epochTable(epochs: readonly EpochMetrics[]) {
+  return tableMarkup<EpochMetrics>({
     caption: 'Accuracy on the previous task after each epoch',
     rows: epochs,
     columns: [

@@ -1,7 +1,7 @@
 // Report section with thumbnails of the most confident test errors. These often reveal wrong labels, outliers or
 // overlapping classes.
 
-import { otherWords } from '@thaw/common/results/metric-text.ts';
+import { metricsSummary } from '@thaw/common/results/metric-text.ts';
 import type { WorstMistake } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Markup, markup } from '../../../markup.ts';
@@ -50,7 +50,7 @@ function introduction({ wrong, shown, noun, areLabelled, areMarked }: Shown): st
 }
 
 function verdict({ truth, prediction, figures = {} }: WorstMistake, thumbnail: Thumbnail | undefined): Markup {
-  if (truth === undefined) return markup`<p>${prediction ?? otherWords(figures)}</p>`;
+  if (truth === undefined) return markup`<p>${prediction ?? metricsSummary(figures)}</p>`;
   if (thumbnail?.kind === 'asked')
     return markup`<p>expected: <b>${truth}</b><br>predicted: <b class="wrong">${prediction ?? ''}</b></p>`;
   return markup`<p><b>${truth}</b><br>predicted as <b class="wrong">${prediction ?? ''}</b></p>`;
@@ -58,6 +58,7 @@ function verdict({ truth, prediction, figures = {} }: WorstMistake, thumbnail: T
 
 function card(mistake: WorstMistake, alternative: string, thumbnail: Thumbnail | undefined): Markup {
   const { id, probability } = mistake;
-  const sure = probability === undefined ? null : markup`<p class="sure">${percentText(probability)} confidence</p>`;
-  return markup`<li>${thumbnailMarkup(thumbnail, alternative)}${verdict(mistake, thumbnail)}${sure}<p class="file">${id}</p></li>`;
+  const confidence =
+    probability === undefined ? null : markup`<p class="sure">${percentText(probability)} confidence</p>`;
+  return markup`<li>${thumbnailMarkup(thumbnail, alternative)}${verdict(mistake, thumbnail)}${confidence}<p class="file">${id}</p></li>`;
 }

@@ -8,7 +8,7 @@ import { note, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 import { thumbnailMarkup } from './thumbnail.ts';
 
-export function nearDuplicatesSection({ report, job, lookAlikes }: PageData): Section {
+export function nearDuplicatesSection({ report, job, nearDuplicatePairs }: PageData): Section {
   const { noun } = modalityOf(job.task);
   const frame = { id: 'near-duplicates', title: 'Near-duplicates across splits' };
   const { nearDuplicates: check, samples } = report;
@@ -20,18 +20,20 @@ export function nearDuplicatesSection({ report, job, lookAlikes }: PageData): Se
     .join(', ');
   if (listed.length === 0) return { ...frame, body: note(`None among the ${noun}s compared: ${looked}.`) };
   const shown =
-    lookAlikes.length < found.test + found.validation ? ` The ${lookAlikes.length} most similar pairs are shown.` : '';
+    nearDuplicatePairs.length < found.test + found.validation
+      ? ` The ${nearDuplicatePairs.length} most similar pairs are shown.`
+      : '';
   const about = `${countText(found.test, noun)} in the test set and ${found.validation} in the validation set have a near-duplicate in another split, so these metrics overestimate the performance on new ${noun}s.`;
   const body = [
     note(`${about} Compared: ${looked}.${shown}`),
-    markup`<ul class="mistakes">${lookAlikes.map((pair, i) => card(listed[i] as NearDuplicate, pair, noun))}</ul>`,
+    markup`<ul class="mistakes">${nearDuplicatePairs.map((pair, i) => card(listed[i] as NearDuplicate, pair, noun))}</ul>`,
   ];
   return { ...frame, body };
 }
 
 function card(
   { set, id, other, likeness }: NearDuplicate,
-  [one, second]: PageData['lookAlikes'][number],
+  [one, second]: PageData['nearDuplicatePairs'][number],
   noun: string,
 ): Markup {
   return markup`<li>${thumbnailMarkup(one, `${set} ${noun} ${id}`)}${thumbnailMarkup(second, `${other.set} ${noun} ${other.id}`)}<p class="sure">${(likeness * 100).toFixed(2)} % similar</p><p class="file">${set}: ${id}</p><p class="file">${other.set}: ${other.id}</p></li>`;

@@ -2,7 +2,7 @@
 
 import { markup } from '../../../markup.ts';
 import { groupedText } from '../../../number-text.ts';
-import { type Fact, factList, numbers, type Section } from '../../../parts.ts';
+import { collapsible, type Fact, factList, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export function reproduceSection({ report, job, origin }: PageData): Section {
@@ -26,6 +26,6 @@ export function reproduceSection({ report, job, origin }: PageData): Section {
 <pre><code>thaw run JOB.yaml --out ANOTHER-FOLDER</code></pre>
 <p>produces the weights digest below. Another engine class rounds differently and gives a different digest.</p>
 ${factList(facts)}
-${numbers('The job with every default filled in', markup`<pre tabindex="0"><code>${JSON.stringify(job, null, 2)}</code></pre>`)}`;
+${collapsible('The job with every default filled in', markup`<pre tabindex="0"><code>${JSON.stringify(job, null, 2)}</code></pre>`)}`;
   return { id: 'reproduce', title: 'How to reproduce', body };
 }

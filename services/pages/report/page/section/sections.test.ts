@@ -5,8 +5,8 @@ import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
 import { goldenFile } from '../../../../../test/support/golden.ts';
 import type { Section } from '../../../parts.ts';
-import { pictureCode } from '../../picture-code.ts';
-import { shownSelection, stagesInResult } from '../../trained-blocks.ts';
+import { imageCode } from '../../picture-code.ts';
+import { retainedStageCount, shownSelection } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
 import { badSamplesSection } from './bad-samples.ts';
 import { calibrationSection } from './calibration.ts';
@@ -126,7 +126,7 @@ test('near-duplicates are reported with how many samples were compared', () => {
   const pair = { set: 'test', id: 'a', other: { set: 'train', id: 'b' }, likeness: 0.9987 };
   const check = { compared: { train: 100, test: 10 }, found: { test: 1, validation: 2 }, listed: [pair] };
   const none = { kind: 'none', reason: 'x' } as const;
-  const shown = { ...data({ nearDuplicates: check } as never), lookAlikes: [[none, none]] } as PageData;
+  const shown = { ...data({ nearDuplicates: check } as never), nearDuplicatePairs: [[none, none]] } as PageData;
   const words = wordsOf(nearDuplicatesSection(shown));
   golden('near-duplicates', words);
   assert.match(words, / 99\.87 % similar test: a train: b$/);
@@ -137,7 +137,7 @@ test('blocks are listed with the ratio that decided their order', () => {
   const [section] = rankingSection(data({ ranking }));
   assert.match(section ? wordsOf(section) : '', / 64 training samples, .* top 0\.25 0\.5 2$/);
   const stages = [{}, { rolledBack: {} }, {}] as unknown as Report['stages'];
-  assert.equal(stagesInResult({ stages }), 2);
+  assert.equal(retainedStageCount({ stages }), 2);
   const job = { stages: [{ select: ['head/**', 'ranked(1)'] }] } as unknown as PageData['job'];
   assert.deepEqual(shownSelection(job, {}, 0), ['head/**', 'ranked(1)']);
   assert.deepEqual(shownSelection(job, { ranking }, 0), ['head/**', 'block(top)']);
@@ -161,7 +161,7 @@ test('the code of the model card reads images as the model was trained', () => {
     std: [4, 5, 6],
   };
   const code = (written: readonly string[], possible: readonly string[], ending = 'softmax') =>
-    pictureCode(settings as never, { written, possible, ending } as never).join('\n');
+    imageCode(settings as never, { written, possible, ending } as never).join('\n');
   const all = code(['keras'], ['keras', 'timm', 'tfjs']);
   assert.match(all, /\[\.\.\., ::-1\]\n {4}return \(\(pixels \* 0\.5 - \[1, 2, 3\]\) \/ \[4, 5, 6\]\)/);
   assert.match(all, /\[4, 6, 3\], 'float32'\)\.reverse\(2\);/);
@@ -172,7 +172,7 @@ test('the code of the model card reads images as the model was trained', () => {
   assert.equal(code(['onnx'], ['onnx']), '');
   assert.doesNotMatch(code([], ['tfjs']), /Python/);
   assert.ok(all.includes('pixels.mul(0.5).sub([1, 2, 3]).div([4, 5, 6])'));
-  const inOrder = pictureCode({ ...settings, channelOrder: 'rgb' } as never, {
+  const inOrder = imageCode({ ...settings, channelOrder: 'rgb' } as never, {
     written: [],
     possible: ['keras', 'tfjs'],
     ending: 'softmax',

@@ -1,14 +1,14 @@
 // Report section with each stage's cost and gain, and a breakdown of its time.
 
 import type { Metrics, StepParts } from '@thaw/common/results/figures.ts';
-import { isLess, metricRules, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, metricRules, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { bytesText, none, shortText } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { stackedBars } from '../../../chart/stacked-bars.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { countText, dateText, groupedText, measuredText, secondsText } from '../../../number-text.ts';
-import { type Fact, factList, note, numbers, type Section, tableMarkup } from '../../../parts.ts';
-import type { EpochFigures } from '../../../run-history.ts';
+import { collapsible, type Fact, factList, note, type Section, tableMarkup } from '../../../parts.ts';
+import type { EpochMetrics } from '../../../run-history.ts';
 import { shownSelection } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
 
@@ -20,7 +20,7 @@ const restName = 'evaluate, store, wait';
 export function stagesSection(data: PageData): Section {
   const { stages } = data.report;
   const cards = stages.map((stage, index) => stageCard(data, stage, index));
-  return { id: 'stages', title: 'Stages', body: [markup`<div class="cards">${cards}</div>`, timeSplit(data)] };
+  return { id: 'stages', title: 'Stages', body: [markup`<div class="cards">${cards}</div>`, timeBreakdown(data)] };
 }
 
 function stageCard(data: PageData, stage: Stage, index: number): Markup {
@@ -33,7 +33,7 @@ function stageCard(data: PageData, stage: Stage, index: number): Markup {
     i === 0 ? '' : ', ',
     markup`<code>${pattern}</code>`,
   ]);
-  return markup`<article><h3><span class="ordinal">${index + 1}</span> ${stage.name}</h3>${broughtMarkup(data, stage, index)}
+  return markup`<article><h3><span class="ordinal">${index + 1}</span> ${stage.name}</h3>${gainMarkup(data, stage, index)}
 ${factList([
   ['trainable', trains],
   [
@@ -66,7 +66,7 @@ function rolledBackFacts({ rolledBack }: Stage): Fact[] {
 }
 
 /** Renders a stage's gain in the metric that selects its best epoch. */
-function broughtMarkup(data: PageData, stage: Stage, index: number): Markup {
+function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
   const { metric } = stage.best;
   const text = (value: number): string => measuredText(metric, value);
   const after = stage.best.value;
@@ -76,10 +76,10 @@ function broughtMarkup(data: PageData, stage: Stage, index: number): Markup {
     return markup`<p class="brought"><b>${text(after)}</b> <span>${name}, starting from an untrained head</span></p>`;
   }
   const isShare = metricRules.get(metric)?.shown === 'percent';
-  const isBetter = isLess(metric) ? after < before : after > before;
+  const isBetter = isLowerBetter(metric) ? after < before : after > before;
   const change = isShare ? `${signed((after - before) * 100, 1)} points` : signed(after - before, 4);
-  const sign = markup`<em class="${after === before ? 'same' : isBetter ? 'better' : 'worse'}">${change}</em>`;
-  return markup`<p class="brought">${text(before)} → <b>${text(after)}</b> ${sign} <span>${name}</span></p>`;
+  const delta = markup`<em class="${after === before ? 'same' : isBetter ? 'better' : 'worse'}">${change}</em>`;
+  return markup`<p class="brought">${text(before)} → <b>${text(after)}</b> ${delta} <span>${name}</span></p>`;
 }
 
 /** Validation metrics of the weights that the stage began with; undefined for the first stage. */
@@ -102,19 +102,19 @@ function epochsBefore({ report }: PageData, stage: number): number {
   return report.stages.slice(0, stage).reduce((sum, { epochs }) => sum + epochs, 0);
 }
 
-function epochsOf({ history }: PageData, stage: number): EpochFigures[] {
+function epochsOf({ history }: PageData, stage: number): EpochMetrics[] {
   return history.epochs.filter((epoch) => epoch.stage === stage);
 }
 
-interface Split {
+interface TimeBreakdown {
   readonly name: string;
   /** Seconds for each of partNames, then for the rest. */
   readonly values: readonly number[];
   readonly seconds: number;
 }
 
-function timeSplit(data: PageData): Insert {
-  const splits = data.report.stages.flatMap((stage, index): Split[] => {
+function timeBreakdown(data: PageData): Insert {
+  const splits = data.report.stages.flatMap((stage, index): TimeBreakdown[] => {
     if (stage.reused) return [];
     const own = epochsOf(data, index);
     const parts = partNames.map((part) => own.reduce((sum, epoch) => sum + (epoch.parts?.[part] ?? 0), 0));
@@ -134,7 +134,7 @@ function timeSplit(data: PageData): Insert {
   const entries = parts.map((name, i) => ({ name, swatch: { kind: 'fill', style: i + 1 } as const }));
   return markup`<div class="halves later"><figure><figcaption>Time breakdown</figcaption>${chart}${legend(entries)}</figure><div>
 ${note(`Each phase shows the time of the slowest trainer.${unknownNote(data)}`)}
-${factList(partsExplained)}${numbers('Time breakdown as a table', splitTable(splits, parts))}</div></div>`;
+${factList(partsExplained)}${collapsible('Time breakdown as a table', splitTable(splits, parts))}</div></div>`;
 }
 
 const partsExplained: readonly Fact[] = [
@@ -152,12 +152,12 @@ function unknownNote(data: PageData): string {
     : ` ${countText(unknown, 'epoch')} reported no breakdown; that time counts as "${restName}".`;
 }
 
-function describedSplit({ name, values, seconds }: Split, parts: readonly string[]): string {
+function describedSplit({ name, values, seconds }: TimeBreakdown, parts: readonly string[]): string {
   return `${name}, ${secondsText(seconds)}: ${values.map((value, i) => `${parts[i]} ${secondsText(value)}`).join(', ')}.`;
 }
 
-function splitTable(splits: readonly Split[], parts: readonly string[]): Markup {
-  return tableMarkup<Split>({
+function splitTable(splits: readonly TimeBreakdown[], parts: readonly string[]): Markup {
+  return tableMarkup<TimeBreakdown>({
     caption: 'Time breakdown per stage',
     rows: splits,
     columns: [
@@ -165,7 +165,7 @@ function splitTable(splits: readonly Split[], parts: readonly string[]): Markup 
       ...parts.map((title, i) => ({
         title,
         isNumber: true,
-        cell: ({ values }: Split) => secondsText(values[i] ?? 0),
+        cell: ({ values }: TimeBreakdown) => secondsText(values[i] ?? 0),
       })),
       { title: 'total', isNumber: true, cell: ({ seconds }) => secondsText(seconds) },
     ],

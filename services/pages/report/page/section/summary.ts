@@ -2,9 +2,9 @@
 
 import { servingText } from '@thaw/common/repeat/serving.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
-import { figuresIn } from '@thaw/common/results/metric-text.ts';
+import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/common/results/report.ts';
-import { modelWords, nounOf } from '@thaw/common/tasks.ts';
+import { modelDescription, nounOf } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import {
@@ -16,7 +16,7 @@ import {
   scoreText,
   secondsText,
 } from '../../../number-text.ts';
-import { stagesInResult } from '../../trained-blocks.ts';
+import { retainedStageCount } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
 
 const lossTitles: Readonly<Record<string, string>> = {
@@ -42,7 +42,7 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
     ['trainers', String(trainers.length), report.engineClass.device],
   ];
   return markup`<header><p class="kind">Thaw training report</p><h1>${report.name}</h1>
-<p class="lead">${modelWords(report.task, test.classes)}, fine-tuned in ${countText(stagesInResult(report), 'stage')}; finished <time datetime="${new Date(endedAt).toISOString()}">${dateText(endedAt)}</time>.</p>
+<p class="lead">${modelDescription(report.task, test.classes)}, fine-tuned in ${countText(retainedStageCount(report), 'stage')}; finished <time datetime="${new Date(endedAt).toISOString()}">${dateText(endedAt)}</time>.</p>
 <p class="lead">Pretrained model: ${origin}.</p>
 ${(report.warnings ?? []).map((warning) => markup`<p class="note">Warning: ${warning}.</p>`)}
 <dl class="tiles">${tiles.map(([term, value, about]) => markup`<div><dt>${term}</dt><dd><b>${value}</b><span>${about}</span></dd></div>`)}</dl>
@@ -63,31 +63,32 @@ type Tile = readonly [term: string, value: string, about: string];
 
 /** Returns a tile per metric except the loss. To save space, only the first title names the split. */
 function metricTiles({ baseline, task }: Report, test: TestReport): Tile[] {
-  const shown = figuresIn(test).filter(({ name }) => name !== 'loss');
+  const shown = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
   return shown.map(({ name, title, about, value }, i) => {
     const before = baseline?.[name];
-    const meaning = name === 'accuracy' ? `${groupedText(rightOf(test))} of ${groupedText(test.count)} correct` : about;
+    const meaning =
+      name === 'accuracy' ? `${groupedText(correctCount(test))} of ${groupedText(test.count)} correct` : about;
     const note = before === undefined ? meaning : `${measuredText(name, before)} before training`;
     return [i === 0 ? `test ${title}` : title, measuredText(name, value), note ?? countText(test.count, nounOf(task))];
   });
 }
 
-function rightOf({ accuracy = 0, count }: Pick<TestReport, 'accuracy' | 'count'>): number {
+function correctCount({ accuracy = 0, count }: Pick<TestReport, 'accuracy' | 'count'>): number {
   return count === 0 ? 0 : Math.round(accuracy * count);
 }
 
 function intervalNote({ accuracy, count }: TestReport): string {
   if (count === 0) return 'No test sample could be read.';
   if (accuracy === undefined) return '';
-  const [low, high] = wilsonInterval(rightOf({ accuracy, count }), count);
+  const [low, high] = wilsonInterval(correctCount({ accuracy, count }), count);
   return `With ${countText(count, 'test sample')}, the 95 % confidence interval (Wilson) of the accuracy is ${percentText(low)} to ${percentText(high)}.`;
 }
 
 /** Wilson's confidence interval (1927) of a proportion at 95 %, without continuity correction. */
-export function wilsonInterval(right: number, count: number): [number, number] {
+export function wilsonInterval(correct: number, count: number): [number, number] {
   if (count === 0) return [0, 1];
   const z = 1.959964;
-  const share = right / count;
+  const share = correct / count;
   const middle = share + (z * z) / (2 * count);
   const half = z * Math.sqrt((share * (1 - share)) / count + (z * z) / (4 * count * count));
   const scale = 1 + (z * z) / count;

@@ -2,8 +2,8 @@
 
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { ConfusedPair } from '@thaw/common/objectives/classification/confused-pairs.ts';
-import { definedOfClass } from '@thaw/common/objectives/classification/defined-figures.ts';
-import { type ClassifierTest, classifierTest, type FigureTable, type TestReport } from '@thaw/common/results/report.ts';
+import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/defined-figures.ts';
+import { type ClassifierTest, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { heatTable } from '../../../chart/heat-table.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
@@ -25,7 +25,7 @@ export function testResultsSection({ report }: PageData): Section {
 /** Renders the test's detail tables, including the confusion matrix and per-class metrics of a classifier. */
 export function testTables(test: Omit<TestReport, 'epoch' | 'badSamples'>): Markup[] {
   const ofClasses = classifierTest(test);
-  return [...(ofClasses ? [classTables(ofClasses)] : []), ...figureTables(test)];
+  return [...(ofClasses ? [classTables(ofClasses)] : []), ...metricTables(test)];
 }
 
 function classTables(test: Test): Markup {
@@ -42,7 +42,7 @@ function tested({ test: { epoch, count, badSamples }, testViews }: PageData['rep
   return note(`${sets}${seen}${unreadable}`);
 }
 
-function figureTables({ tables = [] }: Pick<TestReport, 'tables'>): Markup[] {
+function metricTables({ tables = [] }: Pick<TestReport, 'tables'>): Markup[] {
   return tables.map(({ title, columns, rows }) =>
     tableMarkup({
       caption: title,
@@ -50,7 +50,7 @@ function figureTables({ tables = [] }: Pick<TestReport, 'tables'>): Markup[] {
       columns: columns.map((name, i) => ({
         title: name,
         isNumber: rows.every((row) => typeof row[i] === 'number'),
-        cell: (row: FigureTable['rows'][number]) => String(row[i] ?? ''),
+        cell: (row: MetricTable['rows'][number]) => String(row[i] ?? ''),
       })),
     }),
   );
@@ -102,7 +102,7 @@ function classTable({ perClass, confusedPairs }: Test): Markup {
   // The list is reversed, so that the most frequent pair of a class is the one that stays.
   const mostly = new Map([...confusedPairs].reverse().map((pair) => [pair.truth, pair]));
   const rows = perClass.map(
-    (one): ClassRow => ({ ...one, ...definedOfClass(one), confusedWith: confusedWith(mostly.get(one.class)) }),
+    (one): ClassRow => ({ ...one, ...withUndefinedAsNaN(one), confusedWith: confusedWith(mostly.get(one.class)) }),
   );
   const ratio = (title: string, of: (row: ClassRow) => number) => ({
     title,

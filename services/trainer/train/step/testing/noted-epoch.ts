@@ -102,7 +102,7 @@ export function anEpoch(options: Options = {}) {
     memoryBytes: 1e6,
     blockSize,
     board,
-    checkpoint: async () => {},
+    checkCanceled: async () => {},
     loadBlock,
   });
   const collective = {
@@ -130,7 +130,7 @@ export function anEpoch(options: Options = {}) {
     stage: { name: 'head', microBatch, learningRate: 1, warmupSteps: 0, curve: 'constant', ...options.stage },
     program,
     layout,
-    features: noted(features, asked),
+    features: recorded(features, asked),
     loadBlock,
     grids: { input: [{ offset: 0, height: 1, width: 1, channels: 1 }], boundary: [] },
     stepsPerEpoch: perEpoch,
@@ -149,20 +149,20 @@ export function anEpoch(options: Options = {}) {
   const generation: Generation = { number: 1, members, shardOwners: [0, 0], firstStep: 1 };
   const directive = { ...aDirective(steps, options.soFar), ...options.directive };
   const done: StepDone[] = [];
-  const snapshots: EpochWork['snapshots'] = {
+  const checkpoints: EpochWork['checkpoints'] = {
     isHaltAgreed: ({ acknowledgedPlan }) => acknowledgedPlan === haltingPlan,
     known: () => options.plan?.(done.length + 1) ?? 0,
     afterStep: async (step) => void done.push(step),
   };
-  const places: (readonly [step: number, samples: number])[] = [];
-  const place = { term: 1, revision: 1, generation, self: 0, handOver: noStateTransfer, ...options.member };
-  const of = { ...place, directive, context, runtime, collective, link, snapshots };
+  const positions: (readonly [step: number, samples: number])[] = [];
+  const membership = { term: 1, revision: 1, generation, self: 0, handOver: noStateTransfer, ...options.member };
+  const of = { ...membership, directive, context, runtime, collective, link, checkpoints };
   const trained = trainEpoch({
     ...of,
     gradients,
-    applied: (step, { count }) => void places.push([step, Number(count)]),
+    applied: (step, { count }) => void positions.push([step, Number(count)]),
   });
-  return { trained, seen, asked, updates, contributed, board, done, places };
+  return { trained, seen, asked, updates, contributed, board, done, places: positions };
 }
 
 function aContext(options: Options): JobContext {
@@ -195,7 +195,7 @@ function aDirective([firstStep, lastStep]: readonly [number, number], soFar: Epo
 }
 
 /** Wraps a source to record each fill, and how many samples each step prepares and prefetches. */
-function noted(source: FeatureSource, asked: string[]): FeatureSource {
+function recorded(source: FeatureSource, asked: string[]): FeatureSource {
   return {
     ...source,
     fill(refs, later) {
