@@ -1,5 +1,5 @@
-// The checks that are no test of behaviour, as tests all the same, so that the one summary at the end names what failed.
-// `npm run check` is this file and the tidy rules.
+// Runs the static checks as tests, so that their failures appear in the test summary. `npm run check` runs this file and
+// the tidy rules.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -8,13 +8,13 @@ import { type TestContext, test } from 'node:test';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { compiledScript } from './support/compiled-script.ts';
 
-/** Paths of the programs that npm installed, so that none is looked for on PATH. */
+/** The tools are run from here, never from PATH. */
 const modules = path.join(repositoryRoot, 'node_modules');
 
 const generator = JSON.stringify(path.join(repositoryRoot, 'scripts', 'generate.ts'));
 
 const checks = {
-  // Each further checker would work out the shared types again.
+  // Each additional checker would resolve the shared types again.
   types: () => [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '--checkers', '1', '-p', repositoryRoot],
   'lint and format': () => [path.join(modules, '@biomejs', 'biome', 'bin', 'biome'), 'check', '--error-on-warnings'],
   'generated files are fresh': async (context: TestContext) => [
@@ -32,7 +32,7 @@ for (const [name, argumentsOf] of Object.entries(checks)) {
 
 function runNode(args: readonly string[]): Promise<{ readonly ok: boolean; readonly output: string }> {
   return new Promise((resolve, reject) => {
-    // TypeScript's compiler is written in Go, and collects its garbage less often.
+    // TypeScript's compiler is written in Go; GOGC makes it collect garbage less often.
     const env = { GOGC: '400', ...process.env };
     const child = spawn(process.execPath, args, { cwd: repositoryRoot, env, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';

@@ -1,6 +1,6 @@
 // Dashboard of a job's internals, for debugging slow or unexpected behavior.
 
-import { dashboardOfJob, jobMetric, rate } from './one-job.ts';
+import { dashboardOfJob, jobMetric, rate } from './job-queries.ts';
 import { quotient, row, timeSeries } from './panels.ts';
 
 /**

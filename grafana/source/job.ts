@@ -5,7 +5,7 @@ import { metricRules } from '@thaw/common/results/metric-text.ts';
 import { phases } from '@thaw/common/results/phase.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import { dashboardOfJob, inState, jobMetric, rate } from './one-job.ts';
+import { dashboardOfJob, inState, jobMetric, rate } from './job-queries.ts';
 import { annotation, quotient, row, stackedSeries, stat, table, timeSeries, valueMapping } from './panels.ts';
 
 const working = ', phase=~"features|compute|apply|evaluate"';

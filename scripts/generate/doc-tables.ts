@@ -6,7 +6,7 @@ import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { benchmarkTables, headlineTable } from './benchmark-tables.ts';
 import { tableOf } from './markdown-table.ts';
-import { modelTable } from './network-table.ts';
+import { modelTable } from './model-table.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
 
 const marked = /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- end -->)/g;

@@ -1,8 +1,8 @@
 // The CLI's entry point. It reads the environment, registers the commands and prints their errors. Exit statuses: 0
 // success, 1 failure, 2 usage error, 130 interrupted by the user.
 
+import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { allCommands } from './program/all-commands.ts';
 import { failed } from './program/exit-status.ts';
 import { processWorld } from './program/process-world.ts';

@@ -10,8 +10,8 @@
 // which takes over from its predecessor and leaves the job to its successor on SIGTERM. After the job ends, it keeps
 // serving the status until SIGTERM.
 
+import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { reportEnd, reportError } from './program/ending.ts';
 import { readEnvironment } from './program/environment.ts';
 import { serveOnCluster } from './program/serve-on-cluster.ts';

@@ -3,7 +3,7 @@
 
 import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts';
 import type { PerSplit } from '@thaw/common/data/manifest.ts';
-import { distinctViews } from '@thaw/common/job/alike-views.ts';
+import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf, type WindowCounts } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { ThroughputUnit } from '@thaw/common/modalities/modality.ts';
@@ -18,9 +18,9 @@ import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { totalTestViews } from '@thaw/plan/test-view-rows.ts';
+import { totalTestViews } from '@thaw/plan/total-test-views.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
-import { sentBytes, type TrainingMethod, trainingMethods } from '@thaw/plan/ways-to-train.ts';
+import { sentBytes, type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
 import { maxJobSeconds } from './core/stages/remaining-time.ts';
 
 export interface PlanSummary {

@@ -17,7 +17,7 @@ import {
   writeTinyQuestions,
   writeTinyTexts,
 } from '../../test/support/fixtures/tiny-texts.ts';
-import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/given-job.ts';
+import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
 import { prepareAgain } from './prepare-again.ts';
 
 /** What a run is prepared as today, when `begun` is what an earlier Thaw wrote beside its results in `out`. */

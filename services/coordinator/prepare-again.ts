@@ -4,7 +4,7 @@
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import type { SavedJob } from './output/given-job.ts';
+import type { SavedJob } from './output/saved-job.ts';
 
 /**
  * Prepares the job again and throws what prepareJob() throws. Whether it is still the same job is checked by

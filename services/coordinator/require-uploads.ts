@@ -12,10 +12,10 @@ import {
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
-import { isUploading } from '@thaw/fetching/begun-uploads.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
 import { PackageUnreachable } from '@thaw/fetching/packages/fetch-package.ts';
-import type { JobText } from './output/given-job.ts';
+import { isUploading } from '@thaw/fetching/upload-markers.ts';
+import type { JobText } from './output/saved-job.ts';
 
 /** Throws NotUploaded if a source is missing or incomplete, and JobInvalid. */
 export async function requireUploads({ jobText, fileName, baseDir }: JobText, cacheDirectory: string): Promise<void> {

@@ -12,14 +12,15 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
-import { searchInBackground } from '@thaw/datasets/near-duplicates/search-beside.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { searchInBackground } from '@thaw/datasets/near-duplicates/background-search.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { createBlobService } from './adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from './adapters/blob-store.ts';
 import { brokerTimeoutMilliseconds, connectBroker, watchBroker } from './adapters/broker.ts';
+import { checkpointStore, findCheckpoint } from './adapters/checkpoint-store.ts';
 import { type OpenEventStream, openEventStream } from './adapters/event-stream.ts';
 import { createFeatureService } from './adapters/feature-service.ts';
 import { isDiskFull, orFullDisk } from './adapters/full-disk.ts';
@@ -28,8 +29,7 @@ import { openJobKey } from './adapters/job-key.ts';
 import { createJobsService } from './adapters/jobs-service.ts';
 import { createSampleService } from './adapters/sample-service.ts';
 import { createSessionService, type SessionService } from './adapters/session-service.ts';
-import { checkpointStore, findCheckpoint } from './adapters/snapshot-store.ts';
-import { createStageCache } from './adapters/stage-cache/kept-stages.ts';
+import { createStageCache } from './adapters/stage-cache/stage-cache.ts';
 import { isLostWithProcess } from './core/checkpoints/take-over.ts';
 import { withPause } from './core/pauses/pause-point.ts';
 import { continueLog } from './core/state/event-log.ts';
@@ -41,8 +41,8 @@ import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metri
 import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
-import { Coordinator, type CoordinatorPorts, type FirstEvent, type Inherited } from './runtime/coordinator.ts';
-import type { LoadedCheckpoint } from './runtime/ports.ts';
+import { Coordinator, type FirstEvent, type Inherited } from './runtime/coordinator.ts';
+import type { CoordinatorPorts, LoadedCheckpoint } from './runtime/ports.ts';
 import { createSeenSamples } from './runtime/seen-samples.ts';
 import { storeArtifacts } from './store-artifacts.ts';
 import { startTracking } from './tracking/start-tracking.ts';
@@ -86,7 +86,7 @@ export interface RunOptions {
   /** When true, takes over a run and its trainers from a dead or stalled coordinator. */
   readonly takeOver: boolean;
   /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
-  readonly trainerPlaces?: number | undefined;
+  readonly trainerSlots?: number | undefined;
   /** Called once this process owns the job. Until then, the output folder may belong to another coordinator. */
   readonly taken: () => Promise<void>;
   readonly log: Logger;
@@ -295,7 +295,7 @@ async function coordinate({
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,
     natsUrl: natsUrls.trainer,
-    trainerPlaces: options.trainerPlaces && trainerSlotsIn(availableMemory(), needs, options.trainerPlaces),
+    trainerSlots: options.trainerSlots && trainerSlotsIn(availableMemory(), needs, options.trainerSlots),
     isReplaced: options.replaced !== undefined,
     exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(lookalikes && { lookalikes }) }),
     withdraw: () => removeExport(out),

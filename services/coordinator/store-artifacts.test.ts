@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { digestOf, fileNameOf } from '@thaw/common/data/digest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
-import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { diskBlobStore } from './adapters/blob-store.ts';

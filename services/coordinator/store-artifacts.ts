@@ -3,13 +3,13 @@
 
 import { mkdir } from 'node:fs/promises';
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
-import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
+import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
-import { weightsCacheKey } from '@thaw/common/tensors/weight-findings.ts';
+import { weightsCacheKey } from '@thaw/common/tensors/weight-digests.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 import { weightBlobs } from './weight-blobs.ts';

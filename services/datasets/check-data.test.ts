@@ -6,7 +6,7 @@ import { temporaryFolder, writeFiles } from '../../test/support/fixtures/tempora
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../test/support/fixtures/tiny-texts.ts';
 import { checkData } from './check-data.ts';
-import { photograph } from './formats/annotations/testing/take-pictures.ts';
+import { photograph } from './formats/annotations/testing/load-images.ts';
 import { smallBucket } from './remote/testing/small-bucket.ts';
 import { assertMessages } from './testing/assert-messages.ts';
 

@@ -1,7 +1,7 @@
 // Reads every sample of a job's dataset before training, and reports missing, unreadable and duplicate samples.
 
 import { badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
-import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import {
   type DataManifest,
   fileIdentityOf,
@@ -9,18 +9,18 @@ import {
   splitNames,
   timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
-import { readConcurrency } from '@thaw/common/data/reads-at-once.ts';
+import { readConcurrency } from '@thaw/common/data/read-concurrency.ts';
 import { fileLocation, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { Chunker, SampleCheck } from '@thaw/common/modalities/modality.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './cutting/cut-samples.ts';
+import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chunking/chunk-samples.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';
 import { incompleteRowText } from './formats/tables/missing.ts';
-import { findSamples, type IndexedDataset, indexFound } from './index-data-set.ts';
+import { findSamples, type IndexedDataset, indexFound } from './index-dataset.ts';
 import type { IndexOptions } from './locate-source.ts';
 import type { SampleList } from './sample-list.ts';
 

@@ -4,10 +4,10 @@ import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { readSampleTable } from './formats/tables/csv-list.ts';
 import { missingText } from './formats/tables/missing.ts';
+import { readSampleTable } from './formats/tables/sample-table.ts';
 import type { SampleList } from './sample-list.ts';
-import { assignSplits } from './splits/divide-samples.ts';
+import { assignSplits } from './splits/assign-splits.ts';
 
 interface GuessedGroup {
   /** The column to group by, if grouping leaves samples for every split. */

@@ -5,7 +5,7 @@ import { defaultMicroBatch } from '@thaw/common/job/resolve.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { writeVideos } from './formats/actions/testing/take-moments.ts';
+import { writeVideos } from './formats/actions/testing/load-segments.ts';
 import { guessJob, isSampleTable } from './guess-job.ts';
 
 type Files = Readonly<Record<string, string | Buffer>>;

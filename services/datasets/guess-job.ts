@@ -16,16 +16,16 @@ import { boris } from './formats/actions/boris.ts';
 import { masks } from './formats/annotations/masks/masks.ts';
 import { isInClassFolder } from './formats/annotations/pair-files.ts';
 import { yolo } from './formats/annotations/yolo.ts';
+import { DataPath, isSampleFile } from './formats/data-path.ts';
 import { beginsWithTags } from './formats/entities/list-entities.ts';
-import { fileKinds } from './formats/folders/passed-over.ts';
+import { fileKinds } from './formats/folders/skipped-files.ts';
 import { detectableFormats, findData, formats } from './formats/formats.ts';
-import { DataPath, isSampleFile } from './formats/listed-place.ts';
 import { jsonFileNames, type ListedObject, objectsOf } from './formats/tables/json-objects.ts';
 import { missingText } from './formats/tables/missing.ts';
 import { firstTarMembers } from './formats/tars/tar-shards.ts';
-import { textFilesAt, textOf } from './formats/texts/text-lists.ts';
+import { textFilesAt, textOf } from './formats/texts/text-files.ts';
 import { guessGroup } from './guess-group.ts';
-import { guessTable } from './guess-list.ts';
+import { guessTable } from './guess-table.ts';
 import { requireClasses } from './splits/class-checks.ts';
 
 export interface GuessedJob {

@@ -4,8 +4,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { findColumns } from './formats/tables/list-columns.ts';
-import type { CsvRows } from './formats/tables/list-rows.ts';
+import { findColumns } from './formats/tables/table-columns.ts';
+import type { CsvRows } from './formats/tables/table-rows.ts';
 import { hasUsualLabel, withLabelColumn } from './formats/tags/flag-columns.ts';
 import { taggedRows } from './formats/tags/tagged-rows.ts';
 

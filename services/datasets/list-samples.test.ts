@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { classesIn } from '@thaw/common/data/regions.ts';
+import { classesIn } from '@thaw/common/data/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { photograph } from './formats/annotations/testing/take-pictures.ts';
+import { photograph } from './formats/annotations/testing/load-images.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 
 type Lists = readonly [train: string, validation: string, test: string];

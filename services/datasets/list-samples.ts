@@ -1,15 +1,15 @@
 // Lists the samples of a job's dataset, from one source or from one source per split.
 
 import { realpath } from 'node:fs/promises';
-import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat, ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
-import { mergeClasses } from './formats/annotations/classes/region-names.ts';
-import { requireSameKeypoints } from './formats/annotations/keypoints/settle-skeleton.ts';
+import { mergeClasses } from './formats/annotations/classes/remap-classes.ts';
+import { requireSameKeypoints } from './formats/annotations/keypoints/resolve-skeleton.ts';
+import { DataPath } from './formats/data-path.ts';
 import { findData, supportsTables } from './formats/formats.ts';
-import { DataPath } from './formats/listed-place.ts';
 import type { SampleReadOptions } from './formats/sample-format.ts';
 import { tarsAt } from './formats/tars/tar-shards.ts';
 import { type IndexOptions, locate } from './locate-source.ts';

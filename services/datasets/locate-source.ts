@@ -5,9 +5,9 @@ import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { exampleData } from './examples/example-data.ts';
-import { expandPath } from './formats/named-files.ts';
+import { expandPath } from './formats/brace-expansion.ts';
 
 export interface IndexOptions extends WithDownloadListener {
   /** Folder where relative `file:` paths start. */

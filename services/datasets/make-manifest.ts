@@ -13,7 +13,7 @@ import {
   splitNames,
 } from '@thaw/common/data/manifest.ts';
 import type { FileDigestColumn, StampedFiles } from './digests/digest-files.ts';
-import { remapClasses } from './formats/annotations/classes/region-names.ts';
+import { remapClasses } from './formats/annotations/classes/remap-classes.ts';
 import type { ListedSample, SampleList } from './sample-list.ts';
 
 export interface ManifestParts {

@@ -1,6 +1,6 @@
 // Inspects a few samples of each split before training, and warns about anomalies.
 
-import { DigestCache } from '@thaw/common/data/kept-findings.ts';
+import { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { type DataManifest, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';

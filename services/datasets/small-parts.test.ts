@@ -9,10 +9,10 @@ import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { writeModel } from '../../test/support/fixtures/tiny-texts.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { FileDigestColumn } from './digests/digest-files.ts';
-import { mapConcurrently } from './each-ahead.ts';
-import { readDistinctFiles } from './each-once.ts';
-import { eosTokenFor } from './end-mark.ts';
+import { eosTokenFor } from './eos-token.ts';
 import { locate } from './locate-source.ts';
+import { mapConcurrently } from './map-concurrently.ts';
+import { readDistinctFiles } from './read-distinct-files.ts';
 import { readLabels } from './read-labels.ts';
 import { SampleList } from './sample-list.ts';
 

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { type DownloadOptions, download } from './download.ts';
-import { parseSourceUrl } from './remote-address.ts';
+import { parseSourceUrl } from './source-url.ts';
 
 type Answer = readonly [status: number, headers?: OutgoingHttpHeaders, body?: string];
 

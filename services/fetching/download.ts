@@ -3,10 +3,10 @@
 
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { WithDownloadListener } from './fetching.ts';
+import type { WithDownloadListener } from './download-listener.ts';
 import { compressionOf, type Refusal } from './file-server.ts';
-import type { SourceUrl } from './remote-address.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from './try-again.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from './retry-request.ts';
+import type { SourceUrl } from './source-url.ts';
 
 export interface DownloadLimits {
   readonly bytesMax: number;

@@ -9,7 +9,7 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { fetchSource } from '@thaw/models/sources/fetch-source.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
-import { dropConnection } from './testing/break-off.ts';
+import { dropConnection } from './testing/drop-connection.ts';
 
 const content = Buffer.from(Array.from({ length: 300_000 }, (_, i) => (i * i) % 251));
 const other = Buffer.from(content).reverse();

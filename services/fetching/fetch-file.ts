@@ -12,8 +12,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, temporarySuffix, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
 import { type DownloadLimits, download, etagFile } from './download.ts';
-import type { WithDownloadListener } from './fetching.ts';
-import type { SourceUrl } from './remote-address.ts';
+import type { WithDownloadListener } from './download-listener.ts';
+import type { SourceUrl } from './source-url.ts';
 
 export interface FetchedFile {
   /** Absolute path. The file name comes from the URL. */

@@ -2,8 +2,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readRemote } from './read-remote.ts';
-import { percentEncoded } from './remote-address.ts';
 import type { BucketRoot } from './remote-root.ts';
+import { percentEncoded } from './source-url.ts';
 
 export interface ListedObject {
   /** Key of the object, below the root. */

@@ -1,9 +1,9 @@
 // Reads a file from a web server or bucket into memory, with retries. Stall time, size and attempts are limited.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { WithDownloadListener } from './fetching.ts';
+import type { WithDownloadListener } from './download-listener.ts';
 import { compressionOf, type FileServer } from './file-server.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from './try-again.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from './retry-request.ts';
 
 export interface RemoteFile {
   readonly server: FileServer;

@@ -4,8 +4,8 @@
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { RemoteFile } from './read-remote.ts';
-import { percentEncoded, withoutSecrets } from './remote-address.ts';
 import { type S3Bucket, s3Bucket } from './s3-server.ts';
+import { percentEncoded, withoutSecrets } from './source-url.ts';
 import { webServer } from './web-server.ts';
 
 export interface RemoteRoot {

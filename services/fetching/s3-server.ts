@@ -3,8 +3,8 @@
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
-import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import { awsDomain } from './aws-regions.ts';
 import type { FileServer } from './file-server.ts';

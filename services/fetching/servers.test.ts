@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { isUploading, markUploadComplete, markUploadStarted } from './begun-uploads.ts';
 import { compressionOf, isBusy, refusalOf } from './file-server.ts';
 import { hubAccount } from './hub/hub-account.ts';
 import { openHub } from './hub/hub-server.ts';
 import { bucketRoot, webRoot } from './remote-root.ts';
 import { s3Bucket } from './s3-server.ts';
+import { isUploading, markUploadComplete, markUploadStarted } from './upload-markers.ts';
 
 const answer = (status: number, headers: Readonly<Record<string, string>> = {}) =>
   new Response(null, { status, headers });

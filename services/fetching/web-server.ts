@@ -1,7 +1,7 @@
 // Requests files from web servers. Each redirect is validated before it is followed, and credentials are sent only to
 // the original host.
 
-import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { type FileServer, type Refusal, refusalOf } from './file-server.ts';
 import { redirectTarget } from './redirect.ts';
 

@@ -4,15 +4,15 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { HeadChoice } from '@thaw/common/job/schema/head-layer.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
-import { withoutPackedAttention } from '@thaw/common/model/texts-apart.ts';
+import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
-import type { ExportableModel } from './finished-network.ts';
+import type { ExportableModel } from './exportable-model.ts';
 import { ggufProblem } from './gguf/gguf-files.ts';
 import { protobufBytesMax } from './large-fields.ts';
 import { sourceInput } from './onnx/source-names.ts';
+import { causalLmProgram, isCausalLm } from './program/causal-lm-program.ts';
 import { modelProgram } from './program/model-program.ts';
-import { causalLmProgram, isCausalLm } from './program/writer-program.ts';
 import { timmProblem, transformersProblem } from './torch/torch-files.ts';
 
 /** Activations that Keras or TensorFlow.js does not have under that name. */

@@ -7,14 +7,14 @@ import { chain } from '../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../test/support/tensor-distance.ts';
 import { areTorchNames } from './builtin/builtin-weights.ts';
+import { imageProcessor } from './image-processor.ts';
 import { inKerasLayers } from './keras/in-keras-layers.ts';
 import { groupNames } from './keras/keras-group-names.ts';
 import { lastName, snakeCase, splitCounter } from './keras/stored-layer.ts';
+import { forwardMacs, stepMacs } from './mac-count.ts';
 import { fromOriginLayout, originShape, toOriginLayout } from './peft/origin-modules.ts';
 import { readPeftConfig } from './peft/peft-config.ts';
-import { imageProcessor } from './picture-processor.ts';
-import { forwardMacs, stepMacs } from './products.ts';
-import { tinyCausalLm } from './program/testing/tiny-writer.ts';
+import { tinyCausalLm } from './program/testing/tiny-causal-lm.ts';
 import { refuseByName } from './sources/refused-files.ts';
 import { thawMetadata } from './sources/thaw-metadata.ts';
 

@@ -7,7 +7,7 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { preTokenizers } from '../../test/support/fixtures/made-decoders.ts';
+import { preTokenizers } from '../../test/support/fixtures/synthetic-decoders.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';

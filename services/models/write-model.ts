@@ -12,7 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import type { ExportableModel } from './finished-network.ts';
+import type { ExportableModel } from './exportable-model.ts';
 import { writeGguf } from './gguf/gguf-files.ts';
 import { writeKerasArchive } from './keras/write-archive.ts';
 import { writeKerasH5 } from './keras/write-h5.ts';

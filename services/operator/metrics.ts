@@ -3,7 +3,7 @@
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { callbackCounters, labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
+import { callbackCounters, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import type { Registry } from 'prom-client';
 import { sweepMetrics } from './sweep-metrics.ts';
 

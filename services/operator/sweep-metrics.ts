@@ -1,7 +1,7 @@
 // Prometheus metrics for sweeps: their progress and their trials' validation metrics.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
+import { labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import type { Registry } from 'prom-client';
 

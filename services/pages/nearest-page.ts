@@ -5,7 +5,7 @@ import { groupedText } from './number-text.ts';
 import { note } from './parts.ts';
 import { thumbnailMarkup } from './report/page/section/thumbnail.ts';
 import type { Thumbnail } from './report/page/thumbnails.ts';
-import { standalonePage } from './whole-page.ts';
+import { standalonePage } from './standalone-page.ts';
 
 export interface ShownSample {
   /** Null for a literal text query. */

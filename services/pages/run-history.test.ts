@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { epochRecordsPerStageMax } from '@thaw/coordinator/core/stages/kept-epochs.ts';
+import { epochRecordsPerStageMax } from '@thaw/coordinator/core/stages/epoch-history.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { someRun } from '@thaw/coordinator/testing/some-page-data.ts';
 import { loggedEpochs, runHistory } from './run-history.ts';

@@ -4,7 +4,7 @@
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { stepMetrics } from '@thaw/common/evaluation/step-figures.ts';
+import { stepMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
-import { typicalFlopsPerSecond } from '@thaw/models/products.ts';
+import { typicalFlopsPerSecond } from '@thaw/models/mac-count.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { clipCosts } from './clip-costs.ts';
 

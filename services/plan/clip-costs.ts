@@ -2,9 +2,9 @@
 
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
-import { forwardMacs } from '@thaw/models/products.ts';
+import { forwardMacs } from '@thaw/models/mac-count.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { hasTypicalSpeed, typicalMacsPerSecond } from './usual-times.ts';
+import { hasTypicalSpeed, typicalMacsPerSecond } from './time-estimates.ts';
 
 export interface ClipCost extends Pick<ClipSettings, 'frames' | 'height' | 'width'> {
   /** Duration of one forward pass. */

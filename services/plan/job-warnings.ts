@@ -3,7 +3,7 @@
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { modelOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { selectionProblem } from '@thaw/common/model/stages/select.ts';
 import { flipWarnings } from '@thaw/datasets/formats/annotations/keypoints/flip-warnings.ts';
 import { mixWarnings } from './mixing.ts';

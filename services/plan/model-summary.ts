@@ -7,8 +7,8 @@ import { sequenceLengthMax } from '@thaw/common/modalities/texts/text-settings.t
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
+import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import { blocksOf, cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
-import { contextLengthOf } from '@thaw/common/model/text-places.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { modalities } from '@thaw/common/tasks.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';

@@ -10,11 +10,11 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { timeLine, withTimeLine } from '@thaw/common/model/windows.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { inflateForClips } from '@thaw/models/sources/for-samples.ts';
+import { inflateForClips } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { withGrid } from '@thaw/models/sources/with-grid.ts';
-import { locateModelField, withJobLocation } from './job-places.ts';
+import { locateModelField, withJobLocation } from './error-locations.ts';
 
 export interface Pretrained {
   /** The source model, adapted to the job's input shape. */

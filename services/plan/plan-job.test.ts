@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { syntheticFamilies, writeSyntheticModel } from '../../test/support/fixtures/made-family.ts';
-import { imageSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../test/support/fixtures/image-settings.ts';
+import { syntheticFamilies, writeSyntheticModel } from '../../test/support/fixtures/synthetic-family.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyClasses, writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';

@@ -8,15 +8,15 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { jobSettingsDigest } from '@thaw/common/job/result-facts.ts';
-import { modelOutput } from '@thaw/common/model/network-output.ts';
+import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { unscaled } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { windowCounts } from '@thaw/datasets/cutting/cut-videos.ts';
-import type { TrainableModel } from './build-network.ts';
-import type { PreviousTask } from './old-task.ts';
+import { windowCounts } from '@thaw/datasets/chunking/chunk-videos.ts';
+import type { TrainableModel } from './build-model.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { estimateTimes } from './usual-times.ts';
+import type { PreviousTask } from './previous-task.ts';
+import { estimateTimes } from './time-estimates.ts';
 
 interface Planned {
   readonly job: ResolvedJob;

@@ -16,14 +16,14 @@ import {
   locateRetentionField,
   locateStageField,
   withJobLocation,
-} from './job-places.ts';
+} from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { mixesInput, mixWarnings, requireCutmixGrid } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
-import { withPreviousTask } from './old-task.ts';
-import { sharedCacheLocation } from './shared-place.ts';
-import { totalTestViews } from './test-view-rows.ts';
-import { estimateForwardSeconds, hasTypicalSpeed, relativeSpeedOf, typicalMacsPerSecond } from './usual-times.ts';
+import { withPreviousTask } from './previous-task.ts';
+import { sharedCacheLocation } from './shared-cache-location.ts';
+import { estimateForwardSeconds, hasTypicalSpeed, relativeSpeedOf, typicalMacsPerSecond } from './time-estimates.ts';
+import { totalTestViews } from './total-test-views.ts';
 
 function aJob(spec: object): ParsedJob {
   const whole = { model: {}, train: {}, trainers: {}, ...spec };

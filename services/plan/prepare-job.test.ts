@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { imageSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../test/support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyClasses, writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';

@@ -2,10 +2,10 @@
 // stage sizes. It starts no processes and writes no outputs, so `thaw plan` and `thaw validate` use it too. All user
 // errors are detected here and reported with their location in the file.
 
+import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { microBatchMaxOf } from '@thaw/common/data/block-size.ts';
-import { lossMaskStats } from '@thaw/common/data/learned-parts.ts';
+import { lossMaskStats } from '@thaw/common/data/loss-mask-stats.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import { unpackAnnotations } from '@thaw/common/data/regions.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-library.ts';
@@ -20,24 +20,24 @@ import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { ChunkingCallback } from '@thaw/datasets/cutting/cut-progress.ts';
-import { type ChunkedData, chunkSamples } from '@thaw/datasets/cutting/cut-samples.ts';
+import { type ChunkedData, chunkSamples } from '@thaw/datasets/chunking/chunk-samples.ts';
+import type { ChunkingCallback } from '@thaw/datasets/chunking/chunking-progress.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
-import { eosTokenFor } from '@thaw/datasets/end-mark.ts';
-import { type IndexedDataset, indexDataset } from '@thaw/datasets/index-data-set.ts';
+import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
+import { type IndexedDataset, indexDataset } from '@thaw/datasets/index-dataset.ts';
 import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
 import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
-import { withAdapterWeights } from '@thaw/models/adapted-network.ts';
+import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
-import { buildTrainableModel, type TrainableModel } from './build-network.ts';
-import { locateDataField, locateRetentionField, withJobLocation } from './job-places.ts';
+import { buildTrainableModel, type TrainableModel } from './build-model.ts';
+import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
-import { openPreviousTask, type PreviousTask, withPreviousTask } from './old-task.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { sharedCacheLocation } from './shared-place.ts';
+import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
+import { sharedCacheLocation } from './shared-cache-location.ts';
 
 export interface PrepareOptions {
   readonly jobText: string;

@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import { epochSettingsDigest, stageSettingsDigest } from '@thaw/common/job/result-facts.ts';
+import { epochSettingsDigest, stageSettingsDigest } from '@thaw/common/job/settings-digests.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
@@ -15,7 +15,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { timeLine, windowsOfSample } from '@thaw/common/model/windows.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
-import { locateStageField, withJobLocation } from './job-places.ts';
+import { locateStageField, withJobLocation } from './error-locations.ts';
 import { requireCutmixGrid } from './mixing.ts';
 import type { PreparedStage } from './prepared-job.ts';
 

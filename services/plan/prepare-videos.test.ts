@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../test/support/fixtures/tempora
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
 import { prepareJob } from './prepare-job.ts';
-import { estimateForwardSeconds } from './usual-times.ts';
+import { estimateForwardSeconds } from './time-estimates.ts';
 
 let folder = '';
 const endings: (() => Promise<void>)[] = [];

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
-import { modelOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';

@@ -4,11 +4,11 @@
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
-import { distinctViews } from '@thaw/common/job/alike-views.ts';
+import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { scoresMax } from '@thaw/common/layers/attention.ts';
 import type { Graph, Layer, WeightSpec } from '@thaw/common/model/graph.ts';
-import { outputLayer } from '@thaw/common/model/network-output.ts';
+import { outputLayer } from '@thaw/common/model/model-output.ts';
 import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -19,7 +19,7 @@ import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { totalTestViews } from './test-view-rows.ts';
+import { totalTestViews } from './total-test-views.ts';
 
 const floatBytes = 4;
 /** Memory of a trainer before its weights, as measured: Node, TensorFlow's library, and its working memory. */

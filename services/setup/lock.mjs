@@ -41,7 +41,7 @@ async function waitForLock(file) {
     if (isGone(owner)) {
       if (await dropStale(file, owner)) continue;
     } else if (!told) {
-      process.stderr.write(`thaw set-up: waiting for another setup (${owner})\n`);
+      process.stderr.write(`thaw setup: waiting for another setup (${owner})\n`);
       told = true;
     }
     if (performance.now() > until) {

@@ -59,7 +59,7 @@ test('a second setup reports whom it waits for, and begins when the first has en
   await withLock(folder, async () => {
     const said = nextComplaint(context);
     second = withLock(folder, async () => void order.push('second'));
-    assert.match(String(await Promise.race([said, second])), /^thaw set-up: waiting .* \(process \d+ /);
+    assert.match(String(await Promise.race([said, second])), /^thaw setup: waiting .* \(process \d+ /);
     order.push('first');
   });
   await second;

@@ -12,7 +12,7 @@ export async function reportProblems(work) {
   } catch (error) {
     const problem = error instanceof SetupError ? error.message : storageProblem(error);
     if (problem === null) throw error; // a bug in setup
-    process.stderr.write(`thaw set-up: ${problem}\n`);
+    process.stderr.write(`thaw setup: ${problem}\n`);
     process.exitCode = 1;
   }
 }

@@ -105,9 +105,9 @@ export async function runs(command, args) {
  */
 export async function timed(what, work) {
   const start = performance.now();
-  process.stderr.write(`thaw set-up: ${what} …\n`);
+  process.stderr.write(`thaw setup: ${what} …\n`);
   await work();
-  process.stderr.write(`thaw set-up: ${what}: done in ${((performance.now() - start) / 1000).toFixed(1)} s\n`);
+  process.stderr.write(`thaw setup: ${what}: done in ${((performance.now() - start) / 1000).toFixed(1)} s\n`);
 }
 
 const silentMilliseconds = 3000;
@@ -117,7 +117,7 @@ const silentMilliseconds = 3000;
  * @param {string} what @param {() => Promise<void>} work
  */
 export async function announceIfSlow(what, work) {
-  const timer = setTimeout(() => process.stderr.write(`thaw set-up: ${what} …\n`), silentMilliseconds);
+  const timer = setTimeout(() => process.stderr.write(`thaw setup: ${what} …\n`), silentMilliseconds);
   try {
     await work();
   } finally {

@@ -58,7 +58,7 @@ test('a part of setup reports what it is, and then how long it took', async (con
     await Promise.resolve();
     now = 2800;
   });
-  assert.deepEqual(said, ['thaw set-up: ffmpeg …\n', 'thaw set-up: ffmpeg: done in 2.3 s\n']);
+  assert.deepEqual(said, ['thaw setup: ffmpeg …\n', 'thaw setup: ffmpeg: done in 2.3 s\n']);
 });
 
 test('a part that is quick as a rule reports what it is only after three seconds', async (context) => {
@@ -68,7 +68,7 @@ test('a part that is quick as a rule reports what it is only after three seconds
   await announceIfSlow('slow', async () => context.mock.timers.tick(3000));
   assert.deepEqual(
     said.filter((text) => text.startsWith('thaw')),
-    ['thaw set-up: slow …\n'],
+    ['thaw setup: slow …\n'],
   );
 });
 

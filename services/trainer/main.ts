@@ -6,15 +6,15 @@
 import { randomBytes } from 'node:crypto';
 import v8 from 'node:v8';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { lowerCpuPriority } from '@thaw/common/system/cpu-priority.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { programFlags } from '@thaw/common/system/program-list.ts';
-import { lowerCpuPriority } from '@thaw/common/system/yield-processor.ts';
 import { awaitLauncher } from './await-launcher.ts';
 import { commsThread } from './comms/comms-link.ts';
 import { commsOptions } from './program/comms-options.ts';
-import { shutDownAfter } from './program/ending.ts';
 import { readEnvironment } from './program/environment.ts';
 import { exitStatus } from './program/exit-status.ts';
+import { shutDownAfter } from './program/shutdown.ts';
 import { exitOnEarlySigterm, leaveOnSignal } from './program/signals.ts';
 import { runTrainer } from './train/trainer.ts';
 

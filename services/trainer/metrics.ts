@@ -1,6 +1,6 @@
 // Every metric that a trainer serves.
 
-import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/read-figures.ts';
+import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from './comms/progress-board.ts';

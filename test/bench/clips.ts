@@ -15,7 +15,7 @@ import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorfl
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.ts';
 import { kerasPython } from '../support/keras.ts';
-import { timmGraph } from '../support/made-timm.ts';
+import { timmGraph } from '../support/synthetic-timm.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { type ClipEpochs, clipEpochs } from './clip-epochs.ts';
 import { runPeer } from './peer.ts';

@@ -10,7 +10,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
 import { digitsJob } from '../support/digits-job.ts';
-import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { type Spread, spreadOf } from './spread.ts';
 

@@ -9,7 +9,7 @@ import { pythonWith } from '../support/python.ts';
 import { weightsFile, writeBenchJob } from './bench-job.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
-import { writeImages } from './pictures.ts';
+import { writeImages } from './synthetic-images.ts';
 import { timedRun } from './thaw-run.ts';
 
 export interface EpochTimeResult {

@@ -14,7 +14,7 @@ import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { cpuSeconds } from './cpu-seconds.ts';
 import { askOften, type LoadResult } from './load.ts';
-import { writeImages } from './pictures.ts';
+import { writeImages } from './synthetic-images.ts';
 
 const sources = { resnet18: 'hf:timm/resnet18.a1_in1k', mobilenetV2: 'hf:timm/mobilenetv2_100.ra_in1k' } as const;
 /** Number of concurrent requests. */

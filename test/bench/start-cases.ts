@@ -4,7 +4,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
-import { writeImages } from './pictures.ts';
+import { writeImages } from './synthetic-images.ts';
 
 export interface StartCase {
   readonly network: string;

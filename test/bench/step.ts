@@ -15,9 +15,9 @@ import { torchPython } from '../support/torch.ts';
 import { type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
-import { writeImages } from './pictures.ts';
 import { type Spread, spreadOf } from './spread.ts';
 import type { StepMemberOptions, StepTimes } from './step-member.ts';
+import { writeImages } from './synthetic-images.ts';
 
 export interface StepResult {
   readonly network: NetworkName;

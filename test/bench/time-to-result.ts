@@ -12,7 +12,7 @@ import { torchPython } from '../support/torch.ts';
 import { type BenchStage, type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
-import { writeImages } from './pictures.ts';
+import { writeImages } from './synthetic-images.ts';
 import { timedRun } from './thaw-run.ts';
 
 export interface TimeToResult {

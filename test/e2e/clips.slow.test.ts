@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
-import { writeClipModel } from '../support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';

@@ -5,9 +5,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { adapterStages, unfreezingStages, writeFamilyJob } from '../support/fixtures/made-family.ts';
+import { trainedBy } from '../support/determinism.ts';
+import { adapterStages, unfreezingStages, writeFamilyJob } from '../support/fixtures/synthetic-family.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
-import { trainedBy } from '../support/same-bits.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 import { runThaw } from '../support/thaw-process.ts';
 

@@ -6,12 +6,12 @@ import { readdir, readFile, readlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { splitSamples } from '@thaw/datasets/splits/split-samples.ts';
+import { reportIn } from '../support/determinism.ts';
 import { writeDiscs } from '../support/fixtures/discs.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { reportIn } from '../support/same-bits.ts';
 import { eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
 const endings: (() => Promise<unknown>)[] = [];

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { chromiumFile, withPage } from '../support/chromium.ts';
-import { writeClipModel } from '../support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';

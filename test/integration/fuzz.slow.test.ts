@@ -25,7 +25,7 @@ import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { createExchange, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
 import { geometryDefaults, geometryOf } from '@thaw/trainer/collective/core/geometry.ts';
-import { type SeededRandom, seededRandom } from '../sim/chance.ts';
+import { type SeededRandom, seededRandom } from '../sim/random.ts';
 
 const frames = 900_000;
 const messages = 100_000;

@@ -12,7 +12,7 @@ import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createSampleService } from '@thaw/coordinator/adapters/sample-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
-import { indexDataset } from '@thaw/datasets/index-data-set.ts';
+import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
 import { tarFile } from '../support/fixtures/tar-file.ts';

@@ -9,7 +9,7 @@ import { plainText, wrapText } from '@thaw/cli/view/display-width.ts';
 import { foldUpdate } from '@thaw/cli/view/fold-update.ts';
 import { historyLines } from '@thaw/cli/view/history.ts';
 import { paint } from '@thaw/cli/view/styled-line.ts';
-import { simulateRun } from '@thaw/cli/view/testing/played-run.ts';
+import { simulateRun } from '@thaw/cli/view/testing/simulated-run.ts';
 import { TerminalScreen } from '@thaw/cli/view/testing/terminal-screen.ts';
 import { initialViewState } from '@thaw/cli/view/view-state.ts';
 

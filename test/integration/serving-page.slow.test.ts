@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PredictionQueue } from '@thaw/cli/serving/answer-queue.ts';
 import { generateRoute } from '@thaw/cli/serving/generate-route.ts';
+import type { GenerationQueue } from '@thaw/cli/serving/generation-queue.ts';
 import { type Route, startModelServer } from '@thaw/cli/serving/model-server.ts';
 import { predictRoute } from '@thaw/cli/serving/predict-route.ts';
-import type { GenerationQueue } from '@thaw/cli/serving/writing-queue.ts';
+import type { PredictionQueue } from '@thaw/cli/serving/prediction-queue.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 

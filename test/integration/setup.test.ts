@@ -86,7 +86,7 @@ for (const { what, programs, options, packages = true, expected } of lacking) {
     const { status, output } = await machine.setUp(options).ended;
     assert.equal(status, 1);
     const last = output.trim().split('\n').at(-1) ?? '';
-    assert.match(last, /^thaw set-up: /);
+    assert.match(last, /^thaw setup: /);
     assert.match(last, expected);
     assert.ok(!existsSync(engineOf(machine)), 'nothing half-made counts as an engine');
   });

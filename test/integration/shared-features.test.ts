@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
+import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';

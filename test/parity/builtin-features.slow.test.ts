@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { builtinNames, smallestImage } from '@thaw/common/job/builtin-networks.ts';
+import { builtinNames, smallestImage } from '@thaw/common/job/builtin-models.ts';
 import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';

@@ -7,9 +7,9 @@ import * as tf from '@tensorflow/tfjs-core';
 import * as layersLibrary from '@tensorflow/tfjs-layers';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { registerFallbackKernels } from '../support/fallback-kernels.ts';
 import { frozenCases, type LayerCase, layerCases } from '../support/layer-cases.ts';
 import { caseValues, layerGradients, layerOutput, outputFactors } from '../support/layer-gradients.ts';
-import { registerFallbackKernels } from '../support/lend-kernels.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 

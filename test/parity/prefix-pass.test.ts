@@ -11,7 +11,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
-import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const selections = [['head/**'], ['head/**', 'last(1)'], ['head/**', 'last(2)'], ['head/**', 'last(5)']];

@@ -9,9 +9,9 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { Engine, EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
-import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
-import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();

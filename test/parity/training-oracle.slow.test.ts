@@ -21,16 +21,16 @@ import {
   smallClasses,
   smallGraph,
   smallPreprocessing,
-} from '@thaw/trainer/testing/small-network.ts';
+} from '@thaw/trainer/testing/small-model.ts';
 import { enterStage, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
 import { applyUpdate, type ReducedGradient, type UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
-import { imageSettingsOf } from '../support/fixtures/picture-settings.ts';
-import { registerFallbackKernels } from '../support/lend-kernels.ts';
+import { registerFallbackKernels } from '../support/fallback-kernels.ts';
+import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { reduce, type ShardBatch, shardGradients } from '../support/production-step.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 import { agreement, farthest } from './oracle/agreement.ts';
-import type { OracleNetwork } from './oracle/network.ts';
+import type { OracleNetwork } from './oracle/model.ts';
 import { type Gradients, oracleGradients, oracleStep } from './oracle/training.ts';
 
 const tolerance = 1e-5;

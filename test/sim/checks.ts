@@ -7,7 +7,7 @@ import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMess
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import { passParts } from './first-pass.ts';
 import { InvariantViolation } from './journal.ts';
-import { samplesOf } from './small-network.ts';
+import { samplesOf } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 

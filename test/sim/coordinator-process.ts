@@ -2,7 +2,7 @@
 // the real one: decide, persist the state, then run the effects. It can crash and recover from disk.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import { planMessage } from '@thaw/coordinator/core/checkpoints/snapshots.ts';
+import { planMessage } from '@thaw/coordinator/core/checkpoints/checkpoints.ts';
 import { isLostWithProcess } from '@thaw/coordinator/core/checkpoints/take-over.ts';
 import { decide } from '@thaw/coordinator/core/decide.ts';
 import { directiveFor } from '@thaw/coordinator/core/membership/directive.ts';
@@ -17,9 +17,9 @@ import { createLiveness } from '@thaw/coordinator/runtime/liveness.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import { restartLater } from './faults.ts';
 import { Housekeeping } from './housekeeping.ts';
-import { ProcessClock } from './own-clock.ts';
+import { ProcessClock } from './process-clock.ts';
+import { ProcessPause } from './process-pause.ts';
 import { ModelSessions } from './sessions.ts';
-import { ProcessPause } from './standstill.ts';
 import type { World } from './world.ts';
 
 const tickMilliseconds = 250;

@@ -6,7 +6,7 @@ import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { Task } from './program.ts';
-import { check, memberIndexIn } from './trainer-life.ts';
+import { check, memberIndexIn } from './trainer-loop.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 export function* evaluateParts(

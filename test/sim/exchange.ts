@@ -20,7 +20,7 @@ import {
   vectorsWith,
   wordVector,
 } from '@thaw/trainer/collective/shared-buffers.ts';
-import type { StageTensors } from './small-network.ts';
+import type { StageTensors } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 const smallCut: GeometryOptions = { sliceBytesMin: 48, frameBytes: 32, windowChunks: 2, maxPendingBytes: 1024 * 1024 };

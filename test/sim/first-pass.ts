@@ -3,7 +3,7 @@
 
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Task } from './program.ts';
-import { interruptible, memberIndexIn } from './trainer-life.ts';
+import { interruptible, memberIndexIn } from './trainer-loop.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 export const passParts = 12;

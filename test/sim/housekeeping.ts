@@ -1,11 +1,11 @@
 // The coordinator's disk operations, each with its own delay: saving a checkpoint, reading the newest one, exporting,
 // and garbage collection. Blobs are removed sequentially, and only if they are still unreferenced at that time.
 
+import { chosenWeights } from '@thaw/coordinator/core/state/accepted-stages.ts';
+import { statesOf } from '@thaw/coordinator/core/state/cached-stage.ts';
+import { decodeCheckpoint, encodeCheckpoint } from '@thaw/coordinator/core/state/checkpoint.ts';
 import type { Effect } from '@thaw/coordinator/core/state/events.ts';
-import { statesOf } from '@thaw/coordinator/core/state/kept-stage.ts';
 import { referenced } from '@thaw/coordinator/core/state/references.ts';
-import { decodeCheckpoint, encodeCheckpoint } from '@thaw/coordinator/core/state/snapshot.ts';
-import { chosenWeights } from '@thaw/coordinator/core/state/standing.ts';
 import type { Checkpoint, JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorProcess } from './coordinator-process.ts';
 import { InvariantViolation } from './journal.ts';

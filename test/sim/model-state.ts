@@ -21,14 +21,7 @@ import {
   type UpdateRule,
 } from '@thaw/trainer/train/state/update-rule.ts';
 import type { TransferredState } from '@thaw/trainer/train/step/state-transfer.ts';
-import {
-  computeGradient,
-  type ShardStep,
-  type StageTensors,
-  source,
-  stageTensors,
-  wholeModel,
-} from './small-network.ts';
+import { computeGradient, type ShardStep, type StageTensors, source, stageTensors, wholeModel } from './small-model.ts';
 
 export const learningRate = 0.01;
 

@@ -4,7 +4,7 @@
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import { aPlan, aStage } from '@thaw/coordinator/testing/builders.ts';
-import { type SeededRandom, seededRandom } from './chance.ts';
+import { type SeededRandom, seededRandom } from './random.ts';
 
 export const faultKinds = [
   'kill',

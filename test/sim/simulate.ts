@@ -2,7 +2,6 @@
 // compared with the first at the end.
 
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
-import { type SeededRandom, seededRandom } from './chance.ts';
 import { Checks } from './checks.ts';
 import { CoordinatorProcess } from './coordinator-process.ts';
 import { firstDifference } from './difference.ts';
@@ -13,6 +12,7 @@ import { FrameNetwork } from './frame-network.ts';
 import { InvariantViolation, Journal } from './journal.ts';
 import { Launcher } from './launcher.ts';
 import { Machines } from './machines.ts';
+import { type SeededRandom, seededRandom } from './random.ts';
 import { faultFree, type Scenario, scenarioOf } from './scenario.ts';
 import { VirtualTime } from './virtual-time.ts';
 import type { World } from './world.ts';

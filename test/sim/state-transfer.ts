@@ -11,7 +11,7 @@ import type { Applied, HeldPart } from '@thaw/trainer/train/state/update-rule.ts
 import { groupOf, hasToBeWhole, wholeFrom } from '@thaw/trainer/train/step/state-transfer.ts';
 import { InvariantViolation } from './journal.ts';
 import type { Task } from './program.ts';
-import { interruptible, memberIndexIn, reducedAfter } from './trainer-life.ts';
+import { interruptible, memberIndexIn, reducedAfter } from './trainer-loop.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 type Apply = (part: HeldPart | null) => Applied | null;

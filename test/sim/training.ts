@@ -1,19 +1,19 @@
 // Simulated training: runs a directive's steps, and applies each with the production optimizer once all gradients have
 // arrived.
 
-import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-figures.ts';
+import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Trained } from '@thaw/proto/gen/thaw/v1/Trained.ts';
 import type { Applied, HeldPart } from '@thaw/trainer/train/state/update-rule.ts';
-import { isHaltAgreed } from '@thaw/trainer/train/step/snapshots.ts';
+import { isHaltAgreed } from '@thaw/trainer/train/step/checkpoints.ts';
 import type { Reduced } from './exchange.ts';
 import { learningRate } from './model-state.ts';
 import type { Task } from './program.ts';
 import { StateTransfer } from './state-transfer.ts';
-import { computed, exchanged, hostedShards, memberIndexIn, openExchange, restore } from './trainer-life.ts';
+import { computed, exchanged, hostedShards, memberIndexIn, openExchange, restore } from './trainer-loop.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 /** Returns null if the members agreed to halt before the end of the epoch. */

@@ -1,6 +1,5 @@
 // The shared context that connects all components of a simulated run.
 
-import type { Purpose, SeededRandom } from './chance.ts';
 import type { Checks } from './checks.ts';
 import type { CoordinatorProcess } from './coordinator-process.ts';
 import type { Disk } from './disk.ts';
@@ -8,6 +7,7 @@ import type { FrameNetwork } from './frame-network.ts';
 import type { Journal } from './journal.ts';
 import type { Launcher } from './launcher.ts';
 import type { Machines } from './machines.ts';
+import type { Purpose, SeededRandom } from './random.ts';
 import type { Range, Scenario } from './scenario.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { VirtualTime } from './virtual-time.ts';

@@ -8,7 +8,7 @@ import { openImageReader } from '@thaw/common/modalities/images/open-reader.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.ts';
-import { imageSettingsOf } from './fixtures/picture-settings.ts';
+import { imageSettingsOf } from './fixtures/image-settings.ts';
 
 export interface DigitsJobOptions {
   /** Extra lines of `spec.train`, without indentation. */

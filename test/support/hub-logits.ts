@@ -4,7 +4,7 @@
 import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
-import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-image.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { splitCheckFolder } from '@thaw/datasets/near-duplicates/kept-check.ts';
+import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
 
 /** Makes the folder and returns its path. */

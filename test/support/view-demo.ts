@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createRunView } from '@thaw/cli/view/open-run-view.ts';
 import { type RunEnding, viewMode } from '@thaw/cli/view/run-view.ts';
-import { simulateRun } from '@thaw/cli/view/testing/played-run.ts';
+import { simulateRun } from '@thaw/cli/view/testing/simulated-run.ts';
 
 const { values } = parseArgs({
   options: {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { openTrainedModel } from '../inference/open-result.ts';
+import { openTrainedModel } from '../inference/open-trained-model.ts';
 import { readJobText } from './options.ts';
 import { suggestSimilarFile } from './similar-file.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir, symlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { cutFolder } from '@thaw/datasets/cutting/kept-cuts.ts';
-import { writtenFolder } from '@thaw/datasets/written-samples.ts';
+import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
+import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownedEntries, readCache, toRemove } from './cache-contents.ts';
 

@@ -4,9 +4,9 @@
 
 import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { digestCacheFolder } from '@thaw/common/data/digest-cache.ts';
+import { durationFolder } from '@thaw/common/data/duration-cache.ts';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
-import { digestCacheFolder } from '@thaw/common/data/kept-findings.ts';
-import { durationFolder } from '@thaw/common/data/kept-lengths.ts';
 import { type EvictableEntry, entriesToEvict, type Limits } from '@thaw/coordinator/adapters/stage-cache/limits.ts';
 import {
   type CachedStage,
@@ -15,13 +15,13 @@ import {
   removeFiles,
   stageFolder,
 } from '@thaw/coordinator/adapters/stage-cache/stage-folder.ts';
-import { cutFolder } from '@thaw/datasets/cutting/kept-cuts.ts';
+import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { digestFolder } from '@thaw/datasets/digests/digest-files.ts';
-import { tarFolder } from '@thaw/datasets/formats/tars/kept-tars.ts';
-import { splitCheckFolder } from '@thaw/datasets/near-duplicates/kept-check.ts';
-import { writtenFolder } from '@thaw/datasets/written-samples.ts';
+import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
+import { tarFolder } from '@thaw/datasets/formats/tars/tar-index-cache.ts';
+import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import { removeLevel, type StoredLevel, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
-import { sampleCacheFolder } from '@thaw/trainer/data/kept-samples.ts';
+import { sampleCacheFolder } from '@thaw/trainer/data/sample-cache.ts';
 
 export interface CacheEntry extends EvictableEntry {
   /**

@@ -4,7 +4,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { fakeKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { nameOnCluster, readJob, refuseMissing, resource, sweepResource } from './cluster-job.ts';
 
 test('a job is found by its name or its file, and a sweep by its file, in the namespace that is named', async (context) => {

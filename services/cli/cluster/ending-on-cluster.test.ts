@@ -8,7 +8,7 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { fakeKubectl, workspaceResponses } from '../testing/played-kubectl.ts';
+import { fakeKubectl, workspaceResponses } from '../testing/fake-kubectl.ts';
 import type { RunView } from '../view/run-view.ts';
 import { resource } from './cluster-job.ts';
 import { endingOnCluster } from './ending-on-cluster.ts';

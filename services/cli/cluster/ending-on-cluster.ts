@@ -3,7 +3,7 @@
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, resultFolder, workspaceFolder } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { Report } from '@thaw/common/results/report.ts';

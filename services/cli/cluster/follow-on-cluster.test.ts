@@ -5,7 +5,7 @@ import { startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { Stopping } from '../processes/signals.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { fakeKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
 import { resource } from './cluster-job.ts';

@@ -14,7 +14,7 @@ import { subscribeToJob } from '../job-control/watch-job.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { RunView } from '../view/run-view.ts';
 import { type ObjectRef, terminalCondition } from './cluster-job.ts';
-import { trainerProblemText, waitingText } from './condition-words.ts';
+import { trainerProblemText, waitingText } from './condition-text.ts';
 import { pageOfJob } from './job-facts.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readPods } from './pod-logs.ts';

@@ -4,8 +4,8 @@
 import { conditionOf, type FineTuneJob, type JobProgressStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { ports, resultFolder, roleName } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
-import type { LivePageLink } from '../view/page-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
+import type { LivePageLink } from '../view/live-page-link.ts';
 import type { StatusFacts } from '../view/status-lines.ts';
 import { type ClusterObject, terminalCondition } from './cluster-job.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -7,13 +7,13 @@ import { logsCommand } from '../commands/logs.ts';
 import type { TimedLine } from '../logs/log-files.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { FinalOutput, fakeKubectl, type KubectlResponses, workspaceResponses } from '../testing/played-kubectl.ts';
+import { FinalOutput, fakeKubectl, type KubectlResponses, workspaceResponses } from '../testing/fake-kubectl.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { type ClusterObject, resource } from './cluster-job.ts';
 import { printPodLogs } from './logs-on-cluster.ts';
 import { followPodLogs, podsOf, readPodLogs } from './pod-logs.ts';
-import { aFakeCluster } from './testing/played-cluster.ts';
+import { aFakeCluster } from './testing/fake-cluster.ts';
 
 const job = 'get finetunejobs.thaw.dev digits';
 const pod = (role: string, name: string, restartCount = 0) => ({

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FineTuneJob, RepeatStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { fakeKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { resource } from './cluster-job.ts';
 import { lastRunOf, runNow } from './repeated-runs.ts';
 

@@ -15,14 +15,14 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { runCommand } from '../commands/run.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { FinalOutput, type KubectlResponses } from '../testing/played-kubectl.ts';
+import { FinalOutput, type KubectlResponses } from '../testing/fake-kubectl.ts';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
-import { simulateRun } from '../view/testing/played-run.ts';
+import { simulateRun } from '../view/testing/simulated-run.ts';
 import type { World } from '../world.ts';
 import { trainOnCluster } from './run-on-cluster.ts';
-import { aFakeCluster, fakeCluster } from './testing/played-cluster.ts';
+import { aFakeCluster, fakeCluster } from './testing/fake-cluster.ts';
 
 const { updates, report } = simulateRun();
 const lines = updates.flatMap(({ update }) => update.events);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { fakeKubectl } from '../testing/played-kubectl.ts';
+import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { resource } from './cluster-job.ts';
 import { untilObject, watchObject } from './watch-object.ts';

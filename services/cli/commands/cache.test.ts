@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
-import { createStageCache } from '@thaw/coordinator/adapters/stage-cache/kept-stages.ts';
+import { createStageCache } from '@thaw/coordinator/adapters/stage-cache/stage-cache.ts';
 import { resultFile, stageFolder } from '@thaw/coordinator/adapters/stage-cache/stage-folder.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -2,7 +2,7 @@
 
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
-import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/stage-cache/kept-stages.ts';
+import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/stage-cache/stage-cache.ts';
 import { Command, Option } from 'commander';
 import { ageText, byteCount, parseAge } from '../cache/amounts.ts';
 import { type CacheEntry, installedFolders, ownedEntries, readCache, toRemove } from '../cache/cache-contents.ts';

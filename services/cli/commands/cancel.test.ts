@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
-import { cancelCommand } from './steer.ts';
+import { cancelCommand } from './control.ts';
 
 for (const { what, args, state, event, asked, written, complaints, status } of [
   {

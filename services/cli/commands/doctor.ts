@@ -16,7 +16,7 @@ import {
   checkPackages,
   checkSharp,
   checkTools,
-} from '../doctor/installed-parts.ts';
+} from '../doctor/installed-components.ts';
 import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from '../doctor/machine-checks.ts';
 import { checkS3 } from '../doctor/s3-check.ts';
 import { chooseGpus } from '../doctor/self-test/choose-gpus.ts';

@@ -6,7 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openEmbeddingSet } from '../embeddings/vector-files.ts';
+import { openEmbeddingSet } from '../embeddings/embedding-files.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { embedCommand } from './embed.ts';
 import { nearestCommand } from './nearest.ts';

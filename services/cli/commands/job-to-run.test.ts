@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { parse } from 'yaml';

@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { before, describe, it } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';

@@ -3,8 +3,8 @@
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';
+import type { LogSelection } from '../job-control/run-handle.ts';
 import { jobArgument } from '../job-control/running-job.ts';
-import type { LogSelection } from '../job-control/steered-run.ts';
 import { logPrinter } from '../logs/print-logs.ts';
 import type { World } from '../world.ts';
 

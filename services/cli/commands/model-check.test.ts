@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { syntheticDecoders, writeSyntheticOutput } from '../../../test/support/fixtures/made-decoders.ts';
+import { syntheticDecoders, writeSyntheticOutput } from '../../../test/support/fixtures/synthetic-decoders.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { checkText } from '../export-check/check-text.ts';

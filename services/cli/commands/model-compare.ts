@@ -4,7 +4,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { positiveInteger, setOption } from '../arguments/options.ts';
 import { defaultComparisons } from '../comparing/candidates.ts';
-import { compareModels } from '../comparing/compare-networks.ts';
+import { compareModels } from '../comparing/compare-models.ts';
 import { comparisonText } from '../comparing/comparison-text.ts';
 import { defaultColumns } from '../inference/text-columns.ts';
 import { unlessStopped } from '../job-control/unless-stopped.ts';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openTrainedModel } from '../inference/open-result.ts';
+import { openTrainedModel } from '../inference/open-trained-model.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { exportCommand } from './model-export.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -5,8 +5,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { readJobText } from '../arguments/options.ts';
+import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { downloadReporter } from '../view/download-progress.ts';
-import { announceIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 

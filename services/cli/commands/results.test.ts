@@ -7,10 +7,10 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { claimOutput, writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { fakeCluster } from '../cluster/testing/played-cluster.ts';
+import { fakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type KubectlResponses, workspaceResponses } from '../testing/played-kubectl.ts';
+import { type KubectlResponses, workspaceResponses } from '../testing/fake-kubectl.ts';
 import { downloadFolder, resultsCommand } from './results.ts';
 
 test("a download avoids a local run's folder, but replaces an earlier download", async (context) => {

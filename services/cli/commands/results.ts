@@ -6,7 +6,7 @@ import path from 'node:path';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';

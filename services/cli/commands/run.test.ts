@@ -6,7 +6,7 @@ import { access, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { writeSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';

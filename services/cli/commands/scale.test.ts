@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
-import { scaleCommand } from './steer.ts';
+import { scaleCommand } from './control.ts';
 
 for (const [state, to, said] of [
   ['Training', '8', 'scaling from 2 trainers to 8'],

@@ -3,8 +3,8 @@
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';
+import type { RunStatus } from '../job-control/run-handle.ts';
 import { jobArgument } from '../job-control/running-job.ts';
-import type { RunStatus } from '../job-control/steered-run.ts';
 import { createStatusWatch } from '../view/status-watch.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';

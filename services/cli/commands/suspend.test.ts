@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
 import type { World } from '../world.ts';
-import { resumeCommand, suspendCommand } from './steer.ts';
+import { resumeCommand, suspendCommand } from './control.ts';
 
 const notSuspended = 'found a job that is not suspended (Training); expected one that is';
 

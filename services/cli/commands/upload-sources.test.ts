@@ -5,10 +5,10 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { fakeCluster } from '../cluster/testing/played-cluster.ts';
+import { fakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { workspaceResponses } from '../testing/played-kubectl.ts';
+import { workspaceResponses } from '../testing/fake-kubectl.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { uploadCommand } from './upload.ts';
 

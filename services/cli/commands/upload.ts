@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { fileSources, isInClusterFolder } from '@thaw/common/cluster/job-sources.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { isSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';

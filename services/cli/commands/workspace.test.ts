@@ -3,7 +3,7 @@ import files from 'node:fs/promises';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { isUploading } from '@thaw/fetching/begun-uploads.ts';
+import { isUploading } from '@thaw/fetching/upload-markers.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { replace, withoutPauses } from '../testing/scripted-processes.ts';

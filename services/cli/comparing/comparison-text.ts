@@ -7,7 +7,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { bytesText, plural, shortText } from '@thaw/common/text/number-text.ts';
 import { table } from '../inference/text-columns.ts';
 import { plainText, wrapText } from '../view/display-width.ts';
-import type { ComparedMetric } from './fold-figures.ts';
+import type { ComparedMetric } from './fold-metrics.ts';
 import type { RankedModel, Ranking } from './ranking.ts';
 
 export interface Comparison extends Ranking {

@@ -1,7 +1,7 @@
 // Ranks models by their metric, marks those that do not differ significantly from the best, and recommends one. Pure.
 
 import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
-import { spreadOf } from '@thaw/common/sweep/tested-figures.ts';
+import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
 
 export interface MeasuredModel {
   readonly source: string;

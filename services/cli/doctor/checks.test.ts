@@ -5,7 +5,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { cachedFfmpeg } from '../../setup/locations.mjs';
 import { shellPrograms } from '../../setup/testing/shell-programs.ts';
 import { fetchAdvice, reasonOf } from './check.ts';
-import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp, checkTools } from './installed-parts.ts';
+import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp, checkTools } from './installed-components.ts';
 import { checkS3 } from './s3-check.ts';
 
 test('S3 is reported as sources will find it, without any key', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { makeStubEngine } from '../../../test/support/fixtures/hollow-engine.ts';
+import { makeStubEngine } from '../../../test/support/fixtures/stub-engine.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { scriptedModels } from '../testing/scripted-processes.ts';

@@ -4,7 +4,7 @@ import type { InstalledImage } from '@thaw/common/environment/installed-image.ts
 import type { World } from '../world.ts';
 import { type Check, fetchAdvice, imageAdvice } from './check.ts';
 import { checkImageEngines } from './engine-checks.ts';
-import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp } from './installed-parts.ts';
+import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp } from './installed-components.ts';
 import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from './machine-checks.ts';
 import { checkS3 } from './s3-check.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import os from 'node:os';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { cgroupCpuLimit } from '../processes/processors.ts';
-import { mockMachine } from '../processes/testing/pretended-machine.ts';
-import { checkNodeVersion } from './installed-parts.ts';
+import { cgroupCpuLimit } from '../processes/cpu-cores.ts';
+import { mockMachine } from '../processes/testing/mock-machine.ts';
+import { checkNodeVersion } from './installed-components.ts';
 import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from './machine-checks.ts';
 
 describe('the limit on CPU cores', () => {

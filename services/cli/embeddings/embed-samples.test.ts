@@ -11,8 +11,8 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import type { ModelScript } from '../testing/scripted-processes.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { embedSamples } from './embed-samples.ts';
+import { openEmbeddingSet } from './embedding-files.ts';
 import { withScratch } from './named-samples.ts';
-import { openEmbeddingSet } from './vector-files.ts';
 
 const golden = goldenFile(import.meta.url);
 

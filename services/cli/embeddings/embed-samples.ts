@@ -14,13 +14,13 @@ import type { NamedFile } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
-import { computeEmbeddings, type EmbeddingRunOptions } from './compute-vectors.ts';
+import { computeEmbeddings, type EmbeddingRunOptions } from './compute-embeddings.ts';
+import { openEmbedder } from './embedder.ts';
+import { embeddingWriter, isNpy, requireOutputPath } from './embedding-files.ts';
+import { type EmbeddingMetadata, type EmbeddingWriter, embeddingsVersion } from './embedding-set.ts';
 import { areClips, type EmbeddingContext, entryFields, entryOf, listSamples } from './named-samples.ts';
-import { npySidecars } from './npy-vectors.ts';
+import { npySidecars } from './npy-embeddings.ts';
 import { sampleNotes } from './sample-notes.ts';
-import { embeddingWriter, isNpy, requireOutputPath } from './vector-files.ts';
-import { openEmbedder } from './vector-network.ts';
-import { type EmbeddingMetadata, type EmbeddingWriter, embeddingsVersion } from './vector-set.ts';
 
 export interface EmbedOptions {
   readonly out: string;

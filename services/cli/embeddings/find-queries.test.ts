@@ -7,12 +7,12 @@ import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
+import { openEmbedder } from './embedder.ts';
+import { openEmbeddingSet } from './embedding-files.ts';
+import type { EmbeddingMetadata, Entry } from './embedding-set.ts';
 import { findQueries } from './find-queries.ts';
 import { withScratch } from './named-samples.ts';
-import { writeEmbeddings } from './testing/stored-vectors.ts';
-import { openEmbeddingSet } from './vector-files.ts';
-import { openEmbedder } from './vector-network.ts';
-import type { EmbeddingMetadata, Entry } from './vector-set.ts';
+import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
 const golden = goldenFile(import.meta.url);
 

@@ -5,18 +5,20 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { anySample } from '@thaw/common/tasks.ts';
-import { isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
+import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import { suggestSimilarFile } from '../arguments/similar-file.ts';
 import type { EngineChoice } from '../inference/engine-choice.ts';
 import { fromStdin, type NamedFile, tableExtensions } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
-import { computeEmbeddings } from './compute-vectors.ts';
+import { computeEmbeddings } from './compute-embeddings.ts';
+import { type Embedder, openEmbedder } from './embedder.ts';
+import type { EmbeddingMetadata, EmbeddingSet, Entry } from './embedding-set.ts';
 import {
   type EmbeddingContext,
   entryOf,
@@ -28,8 +30,6 @@ import {
 } from './named-samples.ts';
 import type { Query } from './nearest-rows.ts';
 import { type SampleNotes, sampleNotes } from './sample-notes.ts';
-import { type Embedder, openEmbedder } from './vector-network.ts';
-import type { EmbeddingMetadata, EmbeddingSet, Entry } from './vector-set.ts';
 
 /** An embedding set with the file name that the user gave. */
 export interface NamedSet extends EmbeddingSet {

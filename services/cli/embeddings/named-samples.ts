@@ -9,16 +9,16 @@ import { buffer } from 'node:stream/consumers';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
-import { isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
+import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { shownPath } from '../arguments/paths.ts';
 import { fromStdin, type ListedFiles, listFiles, type NamedFile } from '../inference/list-files.ts';
 import { unlessStopped } from '../job-control/unless-stopped.ts';
 import { downloadReporter } from '../view/download-progress.ts';
 import type { World } from '../world.ts';
-import type { Entry, EntryField } from './vector-set.ts';
+import type { Entry, EntryField } from './embedding-set.ts';
 
 /** Context of a running command. */
 export interface EmbeddingContext {

@@ -6,7 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { capturedWorld } from '../testing/captured-world.ts';
 import { withScratch } from './named-samples.ts';
 import { showNearest } from './show-nearest.ts';
-import { writeEmbeddings } from './testing/stored-vectors.ts';
+import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
 it('shows a text that is its own id once, and replaces its own page but no other', async (context) => {
   const cwd = await temporaryFolder(context);

@@ -13,6 +13,7 @@ import { makeThumbnails, type Thumbnail } from '@thaw/pages/report/page/thumbnai
 import { defaultColumns, elideEnd, elideStart, widest } from '../inference/text-columns.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
+import { openEmbeddingSet } from './embedding-files.ts';
 import {
   findQueries,
   type LocatedEntry,
@@ -23,7 +24,6 @@ import {
 } from './find-queries.ts';
 import type { EmbeddingContext } from './named-samples.ts';
 import { nearestRows } from './nearest-rows.ts';
-import { openEmbeddingSet } from './vector-files.ts';
 
 export interface NearestOptions extends QueryOptions {
   readonly top: number;

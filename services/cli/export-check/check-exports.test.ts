@@ -13,7 +13,7 @@ import { type Spawned, scriptedModels, scriptedPrograms } from '../testing/scrip
 import { writeTextResult } from '../testing/text-results.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import { checkExports } from './check-exports.ts';
-import type { RuntimeOutput } from './export-program.ts';
+import type { RuntimeOutput } from './export-runtime.ts';
 import { llamaCpp } from './llama-cpp.ts';
 
 const folder = await temporaryFolder({ after });

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { contextLengthOf } from '@thaw/common/model/text-places.ts';
+import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import type { Difference, ExportCheck } from '@thaw/common/results/export-check.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 import {
@@ -19,16 +19,16 @@ import {
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { TopLogprobs } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import type { TopLogprobs } from '@thaw/trainer/generation/top-logprobs.ts';
 import { withInference } from '@thaw/trainer/inference/inference-process.ts';
 import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
-import { openTrainedModel, type TrainedModel } from '../inference/open-result.ts';
-import { engineComponents, ensureComponents } from '../processes/needed-parts.ts';
+import { openTrainedModel, type TrainedModel } from '../inference/open-trained-model.ts';
+import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
 import { watchSignals } from '../processes/signals.ts';
 import type { World } from '../world.ts';
-import { compareOutput, comparePrompt, type TokenDecoder } from './compare-answers.ts';
-import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-program.ts';
-import { exportRuntimes } from './programs.ts';
+import { compareOutput, comparePrompt, type TokenDecoder } from './compare-outputs.ts';
+import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-runtime.ts';
+import { exportRuntimes } from './runtimes.ts';
 
 /** Maximum number of generated tokens to compare, and number of top tokens compared at each position. */
 const [answerTokensMax, listed] = [32, 8];

@@ -4,11 +4,11 @@ import { request } from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TopLogprobs } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import type { TopLogprobs } from '@thaw/trainer/generation/top-logprobs.ts';
 import { z } from 'zod';
 import type { Child } from '../processes/child.ts';
-import type { ExportRuntime, RuntimeOutput, RuntimePrompt, RuntimeRequest } from './export-program.ts';
-import { loadErrorOf, withExternalProcess } from './outside-process.ts';
+import type { ExportRuntime, RuntimeOutput, RuntimePrompt, RuntimeRequest } from './export-runtime.ts';
+import { loadErrorOf, withExternalProcess } from './external-process.ts';
 
 const pollMilliseconds = 50;
 /**

@@ -5,8 +5,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fixedDate } from '@thaw/common/modalities/texts/chat-template.ts';
 import { repositoryRoot } from '../../setup/locations.mjs';
-import type { ExportRuntime, RuntimeOutput } from './export-program.ts';
-import { missingCode, withExternalProcess } from './outside-process.ts';
+import type { ExportRuntime, RuntimeOutput } from './export-runtime.ts';
+import { missingCode, withExternalProcess } from './external-process.ts';
 
 const library = '@huggingface/transformers';
 

@@ -3,8 +3,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fixedDate } from '@thaw/common/modalities/texts/chat-template.ts';
-import type { ExportRuntime, RuntimeOutput } from './export-program.ts';
-import { missingCode, withExternalProcess } from './outside-process.ts';
+import type { ExportRuntime, RuntimeOutput } from './export-runtime.ts';
+import { missingCode, withExternalProcess } from './external-process.ts';
 
 /** Reads prompts from the file in the first argument and writes outputs to the file in the second. */
 const script = `

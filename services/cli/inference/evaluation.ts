@@ -3,11 +3,11 @@
 
 import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { type TestViews, testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { modelOutput } from '@thaw/common/model/network-output.ts';
-import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/defined-figures.ts';
-import { definedTest } from '@thaw/common/results/defined-test.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
 import { metricText, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import { type ClassDetails, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
+import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
@@ -15,7 +15,7 @@ import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
 import { percentText } from '../view/number-text.ts';
 import { confusionText } from './confusion-text.ts';
-import type { TrainedModel } from './open-result.ts';
+import type { TrainedModel } from './open-trained-model.ts';
 import { elideEnd, widest } from './text-columns.ts';
 
 export interface BadSample {

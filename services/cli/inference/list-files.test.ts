@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';

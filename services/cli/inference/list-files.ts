@@ -6,7 +6,7 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { DataPath, isSampleFile } from '@thaw/datasets/formats/listed-place.ts';
+import { DataPath, isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 import { listPieces, type PieceOptions } from './list-pieces.ts';

@@ -1,6 +1,6 @@
 // Lists the samples of a folder or table, with byte ranges for samples that are stored inline or in a tar archive.
 
-import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import type { SampleReadOptions } from '@thaw/datasets/formats/sample-format.ts';
 import type { ListedSample } from '@thaw/datasets/sample-list.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
@@ -21,7 +21,7 @@ export interface PieceOptions extends SampleReadOptions {
 export async function listPieces(location: string, field: string, { cacheDirectory, ...options }: PieceOptions) {
   // Imported lazily, so that other commands start faster.
   const { listSamplesAt: listPlace } = await import('@thaw/datasets/list-samples.ts');
-  const { listWithExtraction: listWriting } = await import('@thaw/datasets/written-samples.ts');
+  const { listWithExtraction: listWriting } = await import('@thaw/datasets/extracted-samples.ts');
   const { labels, columns, endMark, hasPairs } = options;
   const source = JSON.stringify([location, labels, columns, endMark, hasPairs]);
   const lengths = new DurationCache(cacheDirectory);

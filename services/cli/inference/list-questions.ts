@@ -83,7 +83,7 @@ async function questionForContexts(
   given: readonly NamedFile[],
   { question, context, listing }: SingleQuestion,
 ): Promise<ListedFiles> {
-  const { listWithExtraction: listWriting } = await import('@thaw/datasets/written-samples.ts');
+  const { listWithExtraction: listWriting } = await import('@thaw/datasets/extracted-samples.ts');
   const typed = given.filter(({ name }) => name !== fromStdin);
   const piped = given.filter(({ name }) => name === fromStdin);
   const names = typed.map(({ name }) => name);

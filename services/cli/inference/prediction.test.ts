@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { classPredictions } from '@thaw/common/objectives/classification/answers.ts';
+import { classPredictions } from '@thaw/common/objectives/classification/predictions.ts';
 import fc from 'fast-check';
 import { displayWidth } from '../view/display-width.ts';
 import { lowConfidenceHint, predictionTable } from './prediction.ts';

@@ -1,6 +1,6 @@
 // Formats per-file predictions as a table.
 
-import { defaultConfidenceThreshold } from '@thaw/common/objectives/object-detection/found-boxes.ts';
+import { defaultConfidenceThreshold } from '@thaw/common/objectives/object-detection/predictions.ts';
 import type { FormattedPrediction, PredictionFormat } from '@thaw/common/objectives/objective.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
 import { elideEnd, elideStart, widest } from './text-columns.ts';

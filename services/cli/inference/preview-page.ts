@@ -2,7 +2,7 @@
 // labels and augmentations that hide the subject.
 
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
-import { distinctViews } from '@thaw/common/job/alike-views.ts';
+import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import type { Modality, Overlay } from '@thaw/common/modalities/modality.ts';
 import { noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
@@ -10,16 +10,16 @@ import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import type { Label, Mask } from '@thaw/common/objectives/label.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { background } from '@thaw/datasets/formats/annotations/classes/class-words.ts';
+import { background } from '@thaw/datasets/formats/annotations/classes/reserved-classes.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, sectionMarkup } from '@thaw/pages/parts.ts';
-import { standalonePage } from '@thaw/pages/whole-page.ts';
+import { standalonePage } from '@thaw/pages/standalone-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { labelsOf } from '@thaw/trainer/data/labels.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';
 import sharp from 'sharp';
-import { type ChatDecoder, lossMaskLegend, lossMaskMarkup, lossMaskStyle } from './learned-tokens.ts';
+import { type ChatDecoder, lossMaskLegend, lossMaskMarkup, lossMaskStyle } from './loss-mask-markup.ts';
 
 /** Number of samples shown per split. */
 const shown = { train: 24, validation: 8 } as const;

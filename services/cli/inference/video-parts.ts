@@ -2,7 +2,7 @@
 
 import { PieceList } from '@thaw/common/data/columns.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import { chunksIn } from '@thaw/datasets/cutting/cut-videos.ts';
+import { chunksIn } from '@thaw/datasets/chunking/chunk-videos.ts';
 import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 
 export function videoParts(videos: LabeledSamples, windowing: Windowing): LabeledSamples {

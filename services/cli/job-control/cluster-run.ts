@@ -18,7 +18,7 @@ import { untilObject } from '../cluster/watch-object.ts';
 import { oneLineStatus, statusLines } from '../view/status-lines.ts';
 import type { World } from '../world.ts';
 import { untilEnded } from './cancel-on-cluster.ts';
-import { type ResumePoint, type RunHandle, type RunStatus, sweepHasNoTrainers } from './steered-run.ts';
+import { type ResumePoint, type RunHandle, type RunStatus, sweepHasNoTrainers } from './run-handle.ts';
 import { unlessStopped } from './unless-stopped.ts';
 
 /** `found` is the resource, or null if the job does not exist. */

@@ -9,8 +9,8 @@ import type { World } from '../world.ts';
 import { clusterRun } from './cluster-run.ts';
 import { localRun } from './local-run.ts';
 import { localSweep } from './local-sweep.ts';
+import type { RunHandle } from './run-handle.ts';
 import { findRun } from './running-job.ts';
-import type { RunHandle } from './steered-run.ts';
 
 /** `given` is the argument as typed. Throws SourceNotFound, JobInvalid, or NotRunning if no run exists. */
 export async function openRunHandle(world: World, given: string, options: ClusterOptions): Promise<RunHandle> {

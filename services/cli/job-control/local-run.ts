@@ -4,8 +4,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { adviceText } from '@thaw/common/results/advice-text.ts';
+import { describePhase } from '@thaw/common/results/describe-phase.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
-import { describePhase } from '@thaw/common/results/phase-words.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
@@ -18,8 +18,8 @@ import { progressText } from '../view/progress-text.ts';
 import { statusLines } from '../view/status-lines.ts';
 import { line } from '../view/styled-line.ts';
 import type { World } from '../world.ts';
+import type { LogSelection, RunHandle, RunStatus } from './run-handle.ts';
 import { callCoordinator, connectToRun, type FoundRun, readLiveness, untilOver, withRun } from './running-job.ts';
-import type { LogSelection, RunHandle, RunStatus } from './steered-run.ts';
 import { unlessStopped } from './unless-stopped.ts';
 import { reopenMilliseconds, subscribeToJob } from './watch-job.ts';
 

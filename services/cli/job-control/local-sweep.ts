@@ -16,14 +16,14 @@ import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
 import { oneLineStatus, type StatusFacts, statusLines } from '../view/status-lines.ts';
 import type { World } from '../world.ts';
 import { printUntilOver } from './local-run.ts';
-import { type FoundRun, notRunningError, type RunLiveness, readLiveness, untilOver } from './running-job.ts';
 import {
   defaultCancelReason,
   type LogSelection,
   type RunHandle,
   type RunStatus,
   sweepHasNoTrainers,
-} from './steered-run.ts';
+} from './run-handle.ts';
+import { type FoundRun, notRunningError, type RunLiveness, readLiveness, untilOver } from './running-job.ts';
 import { unlessStopped } from './unless-stopped.ts';
 
 const pollMilliseconds = 1000;

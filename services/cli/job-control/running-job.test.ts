@@ -10,7 +10,7 @@ import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { type RunAddress, readRunAddress, writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { scaleCommand } from '../commands/steer.ts';
+import { scaleCommand } from '../commands/control.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type ServedOptions, type ServedRun, serveRun } from '../testing/served-run.ts';
 import { callCoordinator, connectToRun, findRun } from './running-job.ts';

@@ -4,7 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
-import type { TrainedModel } from '../inference/open-result.ts';
+import type { TrainedModel } from '../inference/open-trained-model.ts';
 
 type Trained = Pick<TrainedModel, 'task' | 'labelForm'>;
 

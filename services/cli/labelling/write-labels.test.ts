@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import type { TrainedModel } from '../inference/open-result.ts';
+import type { TrainedModel } from '../inference/open-trained-model.ts';
 import { chosenWriter } from './chosen-writer.ts';
 import { type SuggestedFile, writeLabels } from './write-labels.ts';
 

@@ -6,17 +6,17 @@ import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import { splitPair } from '@thaw/common/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
-import { typesIn } from '@thaw/common/objectives/token-classification/tags.ts';
+import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.ts';
 import { temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { LabelWriter, ModelLabelInfo, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
 import type { NamedFile } from '../inference/list-files.ts';
-import { readsPairs, type TrainedModel } from '../inference/open-result.ts';
-import { doing } from './new-place.ts';
+import { readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
+import { doing } from './destination.ts';
 
 export interface SuggestedFile extends NamedFile, Suggestion {
   /** Path of the copy, relative to the common parent folder of all files. */

@@ -14,7 +14,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { natsServerPath } from '../../setup/locations.mjs';
 import { type BrokerOptions, startBroker, withFewThreads } from './broker.ts';
 import { startChild } from './child.ts';
-import { mockMachine } from './testing/pretended-machine.ts';
+import { mockMachine } from './testing/mock-machine.ts';
 import { fakeBrokerPort, fakeRunProcesses } from './testing/run-processes.ts';
 
 const skip = natsServerPath(process.env) ? false : 'nats-server is missing: run ./thaw doctor';

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { memoryRemedy, watchOomKills } from '@thaw/common/system/memory-kills.ts';
+import { memoryRemedy, watchOomKills } from '@thaw/common/system/oom-kills.ts';
 
 export interface ChildOptions {
   /** Name of the process in logs and messages: coordinator, trainer-0, nats-server. */

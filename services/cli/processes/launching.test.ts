@@ -12,11 +12,11 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { goldenFile } from '../../../test/support/golden.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import type { Child } from './child.ts';
+import { ensureComponents } from './ensure-components.ts';
 import { withLargePages } from './large-pages.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
-import { ensureComponents } from './needed-parts.ts';
 import { watchSignals } from './signals.ts';
-import { mockMachine } from './testing/pretended-machine.ts';
+import { mockMachine } from './testing/mock-machine.ts';
 import { type FakeRunProcess, fakeBrokerPort, fakeRunProcesses } from './testing/run-processes.ts';
 
 const golden = goldenFile(import.meta.url);

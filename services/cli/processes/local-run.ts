@@ -18,12 +18,12 @@ import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { startBroker } from './broker.ts';
 import { type Child, type ChildOptions, startChild } from './child.ts';
 import { type CoordinatorChild, type ReadyCoordinator, startCoordinator } from './coordinator.ts';
-import type { Started } from './keep-process.ts';
-import { engineComponents, ensureComponents } from './needed-parts.ts';
+import { usableCpuCores } from './cpu-cores.ts';
+import { engineComponents, ensureComponents } from './ensure-components.ts';
 import { operatorAccess } from './operator-access.ts';
-import { usableCpuCores } from './processors.ts';
 import type { Stopping } from './signals.ts';
 import { startTrainers } from './start-trainers.ts';
+import type { Started } from './supervise-process.ts';
 import { assignGpus } from './trainer-gpus.ts';
 
 export interface LocalRunOptions {

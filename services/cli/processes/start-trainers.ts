@@ -8,8 +8,8 @@ import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-lis
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Child, ChildOptions } from './child.ts';
+import { engineComponents } from './ensure-components.ts';
 import { withLargePages } from './large-pages.ts';
-import { engineComponents } from './needed-parts.ts';
 import { freeNames, trainerIndex } from './restart-policy.ts';
 import { type assignGpus, gpuEnvironment } from './trainer-gpus.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { overTheWire } from '../view/testing/played-run.ts';
+import { overTheWire } from '../view/testing/simulated-run.ts';
 import { type Child, startChild } from './child.ts';
 import type { LostProcess } from './local-run.ts';
 import { superviseTrainers, type TrainersOptions } from './trainers.ts';

@@ -7,8 +7,8 @@ import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { type Child, describeExit, processLostError } from './child.ts';
+import { type Reason, reportedExitReason } from './exit-reason.ts';
 import type { LostProcess } from './local-run.ts';
-import { type Reason, reportedExitReason } from './own-reason.ts';
 import { freeNames, restartDecision, restartsText, type Verdict } from './restart-policy.ts';
 
 export interface TrainersOptions {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { processWorld } from './process-world.ts';
 
 const started = { cwd: () => '/here', execArgv: ['--import', 'tsx'], argv: ['node', 'main.ts', 'run'] };

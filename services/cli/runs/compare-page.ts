@@ -10,7 +10,7 @@ import { lineChart } from '@thaw/pages/chart/line-chart.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { type Column, factList, note, type Section, sectionMarkup, tableMarkup } from '@thaw/pages/parts.ts';
 import { sortScript } from '@thaw/pages/sort-script.ts';
-import { standalonePage } from '@thaw/pages/whole-page.ts';
+import { standalonePage } from '@thaw/pages/standalone-page.ts';
 import { type ComparedRun, influences } from './compared-run.ts';
 import { type TestedRuns, testedSections } from './tested-sections.ts';
 

@@ -5,15 +5,15 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decisiveFields } from '@thaw/common/job/job-digest.ts';
 import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
-import { validatedEpoch } from '@thaw/common/results/judged-epoch.ts';
 import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { validatedEpoch } from '@thaw/common/results/validated-epoch.ts';
 import { ranked, type Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { Settings } from '@thaw/common/sweep/schema.ts';
-import { readSavedJob } from '@thaw/coordinator/output/given-job.ts';
 import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
+import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { ComparedRun } from './compared-run.ts';
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isLowerBetter, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
+import { testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { Comparison } from './compare-page.ts';

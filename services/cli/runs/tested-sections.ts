@@ -3,7 +3,7 @@
 
 import { metricText, metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
-import { spreadText, type TestedMetric } from '@thaw/common/sweep/tested-figures.ts';
+import { spreadText, type TestedMetric } from '@thaw/common/sweep/tested-metrics.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '@thaw/pages/parts.ts';
 import { testTables } from '@thaw/pages/report/page/section/test-results.ts';

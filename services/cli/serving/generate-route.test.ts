@@ -5,8 +5,8 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TextRequest } from '@thaw/trainer/inference/messages.ts';
 import { generateRoute } from './generate-route.ts';
+import type { GenerationQueue } from './generation-queue.ts';
 import { type ModelServer, startModelServer } from './model-server.ts';
-import type { GenerationQueue } from './writing-queue.ts';
 
 /** A model that says each word again, and breaks off at "break". */
 const asked: TextRequest[] = [];

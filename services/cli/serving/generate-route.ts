@@ -4,12 +4,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { defaultSampling } from '@thaw/trainer/generation/choose-token.ts';
+import { defaultSampling } from '@thaw/trainer/generation/sample-token.ts';
 import { z } from 'zod';
-import { createBodies, errorResponse, type HttpResponse, openEvents, sendJson } from './http-answers.ts';
+import { type GenerationQueue, requireCapacity } from './generation-queue.ts';
+import { createBodies, errorResponse, type HttpResponse, openEvents, sendJson } from './http-responses.ts';
 import type { Route } from './model-server.ts';
-import { type RequestBody, readBody } from './sent-body.ts';
-import { type GenerationQueue, requireCapacity } from './writing-queue.ts';
+import { type RequestBody, readBody } from './request-body.ts';
 
 /** Maximum size of a request body. Only a few thousand characters fit in a model's context. */
 const bodyBytesMax = 2 ** 20;

@@ -8,7 +8,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import { openTrainedModel, type TrainedModel } from '../inference/open-result.ts';
+import { openTrainedModel, type TrainedModel } from '../inference/open-trained-model.ts';
 import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { isWorkerLost, openModelQueue } from './model-queue.ts';
 

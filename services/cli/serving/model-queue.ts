@@ -5,8 +5,8 @@ import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
-import { inputPreprocessing } from '../inference/asked-rows.ts';
-import type { TrainedModel } from '../inference/open-result.ts';
+import { inputPreprocessing } from '../inference/model-inputs.ts';
+import type { TrainedModel } from '../inference/open-trained-model.ts';
 import { modelProcesses, threadsOf } from '../processes/model-processes.ts';
 
 export interface ModelQueueOptions {

@@ -4,10 +4,10 @@ import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import type { PredictionQueue, ServedPrediction } from './answer-queue.ts';
-import { sendJson } from './http-answers.ts';
+import { sendJson } from './http-responses.ts';
 import { type Endpoint, type ModelServer, startModelServer } from './model-server.ts';
 import { predictRoute } from './predict-route.ts';
+import type { PredictionQueue, ServedPrediction } from './prediction-queue.ts';
 import { type SentSample, samplesMax } from './request-samples.ts';
 
 /** A model that reports how long a sample is, and cannot read one that begins with "x". */

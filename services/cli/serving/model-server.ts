@@ -4,14 +4,14 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { hostOf, isLoopback, localDialAddress } from '@thaw/common/environment/address.ts';
-import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { listenOn } from '@thaw/common/environment/http-listen.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { foreignHost } from '@thaw/common/environment/local-host.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
 import { chatError, chatErrorResponse, isOpenAiPath } from './chat/chat-errors.ts';
-import { errorResponse, type HttpResponse, headers, sendJson } from './http-answers.ts';
-import { answerPreflight, isPreflight, setCorsHeaders } from './other-origins.ts';
+import { answerPreflight, isPreflight, setCorsHeaders } from './cors.ts';
+import { errorResponse, type HttpResponse, headers, sendJson } from './http-responses.ts';
 import { servingMetrics } from './serving-metrics.ts';
 import { type ServedModel, type ServedPage, servingPage } from './serving-page.ts';
 

@@ -3,10 +3,10 @@
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { scoreNumber } from '../arguments/options.ts';
-import { optionApplies } from '../inference/found-regions.ts';
-import type { PredictionQueue } from './answer-queue.ts';
-import { createBodies, sendJson, tooBusy } from './http-answers.ts';
+import { optionApplies } from '../inference/localizer.ts';
+import { createBodies, sendJson, tooBusy } from './http-responses.ts';
 import type { Route } from './model-server.ts';
+import type { PredictionQueue } from './prediction-queue.ts';
 import { expectedBody, type ModelInputKind, samplesMax, samplesOf } from './request-samples.ts';
 
 export interface PredictOptions extends ModelInputKind {

@@ -6,7 +6,7 @@ import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { z } from 'zod';
-import { type RequestBody, readBody, type SentFile } from './sent-body.ts';
+import { type RequestBody, readBody, type SentFile } from './request-body.ts';
 
 /** A sample in a request. Its name defaults to "sample". */
 export interface SentSample extends SentFile {

@@ -6,9 +6,9 @@ import { workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { aFakeCluster, fakeCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster, fakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { noOpenShift } from '../testing/played-kubectl.ts';
+import { noOpenShift } from '../testing/fake-kubectl.ts';
 import { type ServeOnCluster, serveOnCluster } from './serve-on-cluster.ts';
 
 const settings = {

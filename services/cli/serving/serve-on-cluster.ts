@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';

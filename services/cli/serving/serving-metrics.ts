@@ -1,6 +1,6 @@
 // Prometheus metrics of `thaw serve`.
 
-import { callbackGauges } from '@thaw/common/metrics/read-figures.ts';
+import { callbackGauges } from '@thaw/common/metrics/callback-metrics.ts';
 import { Counter, Histogram, type Registry } from 'prom-client';
 
 export interface ServingMetrics {

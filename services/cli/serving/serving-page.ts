@@ -4,10 +4,10 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { contentPolicy } from '@thaw/pages/content-policy.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
-import { standalonePage } from '@thaw/pages/whole-page.ts';
-import { readsPairs, type TrainedModel } from '../inference/open-result.ts';
+import { standalonePage } from '@thaw/pages/standalone-page.ts';
+import { readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
+import { generationPage, type PageParts } from './generation-page.ts';
 import { objectsScript, objectsStyle } from './objects-script.ts';
-import { generationPage, type PageParts } from './writing-page.ts';
 
 const more = ["connect-src 'self'"];
 

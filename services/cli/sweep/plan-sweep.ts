@@ -1,8 +1,8 @@
 // Sweep summary for `thaw plan` and `thaw validate`: the number of trials, their shared stages and the work saved.
 
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
+import { type SweepCost, type SweepShape, sweepCost } from '@thaw/common/sweep/cost.ts';
 import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { type SweepCost, type SweepShape, sweepCost } from '@thaw/common/sweep/price.ts';
 import { countOf } from '@thaw/common/sweep/search-space.ts';
 import { searchOf } from '@thaw/common/sweep/suggest.ts';
 import { sweepSeconds } from '@thaw/common/sweep/sweep-seconds.ts';
@@ -10,7 +10,7 @@ import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { World } from '../world.ts';
 import { prepareSweep, readSweepFile, type SweepChoice } from './read-sweep.ts';
-import { trialConcurrency } from './trial-room.ts';
+import { trialConcurrency } from './trial-concurrency.ts';
 
 export interface SweepForecast extends SweepCost, SweepShape {
   readonly name: string;

@@ -3,15 +3,15 @@
 import path from 'node:path';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
+import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import { namedJob, type ParsedSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import { sweepShape } from '@thaw/common/sweep/sweep-shape.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
 import { readJobText } from '../arguments/options.ts';
+import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { downloadReporter } from '../view/download-progress.ts';
-import { announceIfSlow } from '../view/said-if-slow.ts';
 import type { World } from '../world.ts';
 import { readFolds } from './read-folds.ts';
 import type { ReadSweep } from './sweep-folder.ts';

@@ -15,7 +15,7 @@ import type { RunOptions } from '../commands/run-options.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { isForSweep, sweepFolder, sweepLocally } from './sweep-command.ts';
 import { readSweepRecord, writeTrialJob } from './sweep-folder.ts';
-import { fakeTrials, type Outcome, writeTrained } from './testing/played-trials.ts';
+import { fakeTrials, type Outcome, writeTrained } from './testing/fake-trials.ts';
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
 const usual: RunOptions = {

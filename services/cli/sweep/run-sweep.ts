@@ -7,13 +7,13 @@ import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { mapSources } from '@thaw/common/job/short-form.ts';
-import { definedTest } from '@thaw/common/results/defined-test.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/common/sweep/advance.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { trialJobWithSharedFeatures } from '@thaw/common/sweep/features-for-all.ts';
 import { jobsOfValues, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { trialJobWithSharedFeatures } from '@thaw/common/sweep/shared-features.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { folderWith } from '@thaw/coordinator/output/job-folder.ts';
@@ -31,7 +31,7 @@ import { watchSignals } from '../processes/signals.ts';
 import { comparePage } from '../runs/compare-page.ts';
 import { sweepComparison } from '../runs/sweep-comparison.ts';
 import type { World } from '../world.ts';
-import { evaluateFolds } from './judge-folds.ts';
+import { evaluateFolds } from './evaluate-folds.ts';
 import { prepareSweep } from './read-sweep.ts';
 import { runTrial, type TrialOutcome } from './run-trial.ts';
 import { nothingShared, type Shared, SharedStages } from './shared-stages.ts';
@@ -44,7 +44,7 @@ import {
   writeTrialJob,
 } from './sweep-folder.ts';
 import type { SweepEnding, SweepView } from './sweep-view.ts';
-import { trialConcurrency } from './trial-room.ts';
+import { trialConcurrency } from './trial-concurrency.ts';
 
 export interface SweepOptions extends Pick<RunOptions, 'trainers' | 'fresh' | 'overwrite'> {
   readonly out: string;

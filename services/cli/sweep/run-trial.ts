@@ -8,9 +8,9 @@ import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { newEvents } from '@thaw/common/results/job-event.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { SweepShape } from '@thaw/common/sweep/price.ts';
+import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
-import { readSavedJob } from '@thaw/coordinator/output/given-job.ts';
+import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { readJobText } from '../arguments/options.ts';
 import { hasExplicitReplicas } from '../commands/job-to-run.ts';
 import { successOf } from '../commands/run-ending.ts';
@@ -20,7 +20,7 @@ import type { Child } from '../processes/child.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import { trialProgress } from './trial-standing.ts';
+import { trialProgress } from './trial-progress.ts';
 
 export interface TrialRun {
   readonly world: World;

@@ -2,7 +2,7 @@
 // wait.
 
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { SweepShape } from '@thaw/common/sweep/price.ts';
+import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 
 export interface Shared {
   /** Reports the stage that the trial has reached. Call it with Infinity when the trial ends. */

@@ -7,8 +7,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
+import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import type { GivenSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { stringify } from 'yaml';
 

@@ -5,9 +5,9 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { aFakeCluster } from '../cluster/testing/played-cluster.ts';
+import { aFakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { runCommand } from '../commands/run.ts';
-import type { KubectlResponses } from '../testing/played-kubectl.ts';
+import type { KubectlResponses } from '../testing/fake-kubectl.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 
 const file = 'kind: FineTuneSweep\nspec:\n  job: tiny.yaml\n  parameters: {train.seed: {values: [1, 2]}}\n';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { fakeTerminal } from '../view/testing/fake-terminal.ts';
-import { overTheWire } from '../view/testing/played-run.ts';
+import { overTheWire } from '../view/testing/simulated-run.ts';
 import { createSweepView, type SweepEnding } from './sweep-view.ts';
 
 const golden = goldenFile(import.meta.url);

@@ -12,9 +12,9 @@ import {
 } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { ranked, type SweepRules, type Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { SweepShape } from '@thaw/common/sweep/price.ts';
+import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
+import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { plainText } from '../view/display-width.ts';

@@ -3,8 +3,8 @@ import { type TestContext, test } from 'node:test';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { usableCpuCores } from '../processes/processors.ts';
-import { trialConcurrency } from './trial-room.ts';
+import { usableCpuCores } from '../processes/cpu-cores.ts';
+import { trialConcurrency } from './trial-concurrency.ts';
 import { trialTimes } from './trial-times.ts';
 
 /** Returns a function that reckons the tiny job with other fields. */

@@ -7,8 +7,8 @@ import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import type { StageTimes, TrialTimes } from '@thaw/common/sweep/sweep-times.ts';
 import { maxJobSeconds } from '@thaw/coordinator/core/stages/remaining-time.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { estimateForwardSeconds } from '@thaw/plan/time-estimates.ts';
 import { cachedSamples, viewsUsed } from '@thaw/plan/trainer-needs.ts';
-import { estimateForwardSeconds } from '@thaw/plan/usual-times.ts';
 
 /** Seconds in which a trial's processes start, load the model and end. */
 const processSeconds = 8;

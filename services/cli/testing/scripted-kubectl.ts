@@ -1,7 +1,7 @@
 // A fake kubectl executable on PATH that returns scripted responses and records its calls, and hides the real kubectl.
 // Each call starts Node, so use it only to test process handling: lookup on PATH, arguments without a shell, cleanup,
-// and piping to `thaw workspace serve`. Other tests use played-kubectl.ts or, for whole commands,
-// cluster/testing/played-cluster.ts.
+// and piping to `thaw workspace serve`. Other tests use fake-kubectl.ts or, for whole commands,
+// cluster/testing/fake-cluster.ts.
 
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';

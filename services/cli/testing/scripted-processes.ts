@@ -1,5 +1,5 @@
 // Fake child processes that a test scripts. They have no PID, so no signal can reach a real process.
-// processes/testing/run-processes.ts and cluster/testing/played-cluster.ts build on them.
+// processes/testing/run-processes.ts and cluster/testing/fake-cluster.ts build on them.
 // Do not combine them with `context.mock.timers`: the mocked timers would stay in every module that imported them by
 // name, and a later test would hang. Use `withoutPauses` to shorten waits.
 

@@ -5,7 +5,7 @@ import { goldenFile } from '../../../test/support/golden.ts';
 import { endingLines, type RunEnding, writeEnding } from './ending.ts';
 import { paint } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { simulateRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/simulated-run.ts';
 
 const golden = goldenFile(import.meta.url);
 

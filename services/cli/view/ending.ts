@@ -3,11 +3,11 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { definedTest } from '@thaw/common/results/defined-test.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { metricChangesText, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
 import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { checkText } from '../export-check/check-text.ts';

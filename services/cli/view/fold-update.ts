@@ -1,7 +1,7 @@
 // A pure reducer that applies the coordinator's updates to the view state and returns the new history lines.
 
 import { newEvents } from '@thaw/common/results/job-event.ts';
-import { observeEvent } from '@thaw/common/results/seen-run.ts';
+import { observeEvent } from '@thaw/common/results/observed-run.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';

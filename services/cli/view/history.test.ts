@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { metricRules } from '@thaw/common/results/metric-text.ts';
-import type { ObservedRun } from '@thaw/common/results/seen-run.ts';
+import type { ObservedRun } from '@thaw/common/results/observed-run.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { type Evaluated, type HistoryEntry, headingOf, historyLines, historyOf } from './history.ts';
 import { paint } from './styled-line.ts';
-import { simulateRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/simulated-run.ts';
 import { initialViewState } from './view-state.ts';
 
 const golden = goldenFile(import.meta.url);

@@ -4,7 +4,7 @@
 import { eventText, isMinor, retentionText } from '@thaw/common/results/event-text.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { mainMetric } from '@thaw/common/results/metric-text.ts';
-import { epochInStage, stageOf } from '@thaw/common/results/seen-run.ts';
+import { epochInStage, stageOf } from '@thaw/common/results/observed-run.ts';
 import { durationText, secondsText } from '@thaw/common/text/number-text.ts';
 import { plainText, wrapText } from './display-width.ts';
 import { mainCell, metricCells } from './number-text.ts';

@@ -4,7 +4,7 @@ import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { RunEnding } from './ending.ts';
 import { createJsonView } from './json-view.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { simulateRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/simulated-run.ts';
 
 const run = simulateRun();
 const { weightsDigest, jobDigest, test } = run.report;

@@ -9,7 +9,7 @@ import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock } from './live-block.ts';
 import { lineWidth, paint } from './styled-line.ts';
-import { overTheWire, type SimulatedUpdate, simulateRun } from './testing/played-run.ts';
+import { overTheWire, type SimulatedUpdate, simulateRun } from './testing/simulated-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';
 
 const golden = goldenFile(import.meta.url);

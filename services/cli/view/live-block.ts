@@ -2,9 +2,9 @@
 // truncated if needed. The number of lines is constant during training, so that the block does not jump.
 
 import { adviceText } from '@thaw/common/results/advice-text.ts';
+import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
 import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
-import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/phase-words.ts';
-import { epochInStage } from '@thaw/common/results/seen-run.ts';
+import { epochInStage } from '@thaw/common/results/observed-run.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';

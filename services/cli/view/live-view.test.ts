@@ -5,7 +5,7 @@ import type { RunEnding } from './ending.ts';
 import { createLiveView } from './live-view.ts';
 import { createRunView } from './open-run-view.ts';
 import { type FakeTerminal, fakeTerminal } from './testing/fake-terminal.ts';
-import { simulateRun } from './testing/played-run.ts';
+import { simulateRun } from './testing/simulated-run.ts';
 
 const golden = goldenFile(import.meta.url);
 

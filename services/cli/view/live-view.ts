@@ -8,7 +8,7 @@ import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { createLiveArea } from './live-area.ts';
 import { liveBlock } from './live-block.ts';
-import { pageLines } from './page-place.ts';
+import { pageLines } from './live-page-link.ts';
 import type { RunView } from './run-view.ts';
 import { type Line, line, paint, span } from './styled-line.ts';
 import { guardTerminal } from './terminal-guard.ts';

@@ -4,7 +4,7 @@ import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { createPlainView } from './plain-view.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { overTheWire, simulateRun } from './testing/played-run.ts';
+import { overTheWire, simulateRun } from './testing/simulated-run.ts';
 
 const golden = goldenFile(import.meta.url);
 

@@ -5,7 +5,7 @@ import type { Clock } from '@thaw/common/system/clock.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
-import { pageLines } from './page-place.ts';
+import { pageLines } from './live-page-link.ts';
 import { progressText } from './progress-text.ts';
 import type { RunView } from './run-view.ts';
 import { type Line, line, paint } from './styled-line.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pageLines } from './page-place.ts';
+import { pageLines } from './live-page-link.ts';
 import { progressText } from './progress-text.ts';
 
 const progress = {

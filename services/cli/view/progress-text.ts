@@ -1,7 +1,7 @@
 // Formats a job's status as one line: progress, phase, metrics and remaining time.
 
+import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
 import { lossSummary } from '@thaw/common/results/metric-text.ts';
-import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/phase-words.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { plainText } from './display-width.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { epochInStage } from '@thaw/common/results/seen-run.ts';
+import { epochInStage } from '@thaw/common/results/observed-run.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { paint } from './styled-line.ts';

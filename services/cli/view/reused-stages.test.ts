@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { epochInStage } from '@thaw/common/results/seen-run.ts';
+import { epochInStage } from '@thaw/common/results/observed-run.ts';
 import { jobProgress, jobStatus } from '@thaw/coordinator/core/stages/progress.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
@@ -10,7 +10,7 @@ import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock } from './live-block.ts';
 import { paint } from './styled-line.ts';
-import { overTheWire } from './testing/played-run.ts';
+import { overTheWire } from './testing/simulated-run.ts';
 import { initialViewState } from './view-state.ts';
 
 const plan = aPlan({ stages: [aStage(), aStage({ name: 'block' })] });

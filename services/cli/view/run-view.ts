@@ -3,7 +3,7 @@
 
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { RunEnding } from './ending.ts';
-import type { LivePageLink } from './page-place.ts';
+import type { LivePageLink } from './live-page-link.ts';
 
 export type { RunEnding } from './ending.ts';
 export { viewMode } from './view-mode.ts';

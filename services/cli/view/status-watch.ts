@@ -1,6 +1,6 @@
 // Displays a changing status: redrawn in place on a terminal, otherwise as one line per change.
 
-import type { RunStatus } from '../job-control/steered-run.ts';
+import type { RunStatus } from '../job-control/run-handle.ts';
 import { wrapText } from './display-width.ts';
 import { createLiveArea } from './live-area.ts';
 import type { StatusFacts } from './status-lines.ts';

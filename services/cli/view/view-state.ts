@@ -1,7 +1,7 @@
 // The view's state: the latest status, plus data accumulated from earlier updates (each stage's best epoch, recent
 // losses and bad samples).
 
-import { emptyObservedRun, type ObservedRun } from '@thaw/common/results/seen-run.ts';
+import { emptyObservedRun, type ObservedRun } from '@thaw/common/results/observed-run.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 
 export interface ViewState extends ObservedRun {

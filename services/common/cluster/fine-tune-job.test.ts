@@ -10,7 +10,7 @@ import {
   priorityClassOf,
   queueOf,
 } from './fine-tune-job.ts';
-import { claimOf, resultUri } from './result-place.ts';
+import { claimOf, resultUri } from './result-location.ts';
 
 function aJob(metadata: Partial<FineTuneJob['metadata']>, pvc?: string): FineTuneJob {
   return {

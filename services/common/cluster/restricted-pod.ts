@@ -5,7 +5,7 @@ import { labels } from './names.ts';
 /** UID of the user in the container images. */
 const user = 65_532;
 
-/** Who assigns the UIDs that pods run as: Thaw, or the cluster (as OpenShift does per namespace). */
+/** The source of the UIDs that pods run as: Thaw, or the cluster (OpenShift assigns them per namespace). */
 export type PodUsers = 'thaw' | 'cluster';
 
 /** Settings of the pod. No token of the API server is mounted. */

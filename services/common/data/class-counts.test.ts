@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { packAnnotations } from './annotations.ts';
 import { classCounts, classSizes, classSizesText, classSummary } from './class-counts.ts';
-import { packAnnotations } from './regions.ts';
 
 const textOf = (names: readonly string[], train: readonly number[]): string => {
   const labels = train.flatMap((count, label) => Array<number>(count).fill(label));

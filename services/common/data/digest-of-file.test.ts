@@ -4,8 +4,8 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { digestOf } from './digest.ts';
+import { DigestCache } from './digest-cache.ts';
 import { cachedDigestOf, digestOfFile, rememberDigestOf } from './digest-of-file.ts';
-import { DigestCache } from './kept-findings.ts';
 
 test('a multi-chunk file is hashed completely, and the digest of a small file is not cached', async (context) => {
   const cacheDirectory = await temporaryFolder(context);

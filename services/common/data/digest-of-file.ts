@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { settledStamp } from '../system/file-look.ts';
+import { settledStamp } from '../system/file-stamp.ts';
 import type { Digest } from './digest.ts';
-import type { DigestCache } from './kept-findings.ts';
+import type { DigestCache } from './digest-cache.ts';
 
 const pieceBytes = 512 * 1024;
 

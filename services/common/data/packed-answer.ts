@@ -2,7 +2,7 @@
 // in addition to its text.
 
 import type { AnswerSpan, ContextWindow, WordTokens } from '../objectives/label.ts';
-import { PackedReader, pushVarint } from './packed-numbers.ts';
+import { PackedReader, pushVarint } from './varint.ts';
 
 type Packed = Pick<AnswerSpan, 'first' | 'last' | 'right' | 'window'>;
 

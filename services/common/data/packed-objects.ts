@@ -1,8 +1,8 @@
 // Serializes bounding boxes with their optional keypoints or instance masks. Coordinates are float32.
 
 import type { Keypoint, LabeledBox } from '../objectives/label.ts';
-import { type InstanceMask, maskFromRleCounts, rleCountsOf } from './outline.ts';
-import { PackedReader, pushVarint } from './packed-numbers.ts';
+import { type InstanceMask, maskFromRleCounts, rleCountsOf } from './instance-mask.ts';
+import { PackedReader, pushVarint } from './varint.ts';
 
 /** The kind of annotation that all objects of a sample have: boxes only, keypoints or instance masks. */
 export type ObjectForm = 'boxes' | 'points' | 'outlines';

@@ -4,7 +4,7 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
 import { listenAddress, listenOn } from './http-listen.ts';
-import { listenWithRetries } from './listen-patiently.ts';
+import { listenWithRetries } from './listen-with-retries.ts';
 import { foreignHost } from './local-host.ts';
 import { mlflowEnvironment, withoutMlflow } from './mlflow-environment.ts';
 

@@ -4,8 +4,8 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ThawError } from '../errors/thaw-error.ts';
 import { hostOf, portOf } from './address.ts';
-import { withIpv4Fallback } from './every-address.ts';
-import { listenWithRetries } from './listen-patiently.ts';
+import { withIpv4Fallback } from './ipv4-fallback.ts';
+import { listenWithRetries } from './listen-with-retries.ts';
 
 /** The default: a free port that only programs on the same machine reach. */
 const anyPort = '127.0.0.1:0';

@@ -2,13 +2,13 @@
 
 import type { SampleSpec } from '../modalities/modality.ts';
 import { rankedCount } from '../model/stages/ranked.ts';
-import { cronProblems } from '../repeat/timetable.ts';
+import { cronProblems } from '../repeat/cron-schedule.ts';
 import { isLowerBetter } from '../results/metric-text.ts';
 import { includesWarmup } from '../schedule/learning-rate.ts';
 import { modalityOf } from '../tasks.ts';
 import { isEncoding } from '../text/decode-text.ts';
 import { nearest } from '../text/nearest.ts';
-import { builtinNames } from './builtin-networks.ts';
+import { builtinNames } from './builtin-models.ts';
 import { foldOf } from './fold.ts';
 import { blockPresets } from './presets.ts';
 import type { Problem } from './problem.ts';

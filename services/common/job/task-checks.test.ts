@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
-import { imageModality } from '../modalities/images/pictures.ts';
+import { imageModality } from '../modalities/images/images.ts';
 import { parseJobFile } from './parse.ts';
 import { inapplicableFields, taskProblems } from './task-checks.ts';
 

@@ -2,8 +2,8 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { activate, activationAndBias, biasOf } from './activation.ts';
-import { convolveGroups } from './channel-groups.ts';
 import { collapseTimeAxis, convolveFrames, type TimeWindow } from './frames.ts';
+import { convolveGroups } from './grouped-convolution.ts';
 import {
   activationOf,
   axesOf,

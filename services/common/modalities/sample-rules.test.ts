@@ -3,16 +3,16 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { sampleClipCrop } from './clips/augment-clip.ts';
 import { resizeFilters } from './clips/frame-size.ts';
-import { firstErrorOf, loggedTimestamps, videoSeconds, videoStreamsOf } from './ffmpeg/ffmpeg-words.ts';
+import { firstErrorOf, loggedTimestamps, videoSeconds, videoStreamsOf } from './ffmpeg/ffmpeg-cli.ts';
 import { identityWarp, rotation, warped } from './images/augmentation/warp.ts';
 import { tiffTag } from './images/decoding/tiff-tag.ts';
-import { colorOf } from './images/draw-regions.ts';
+import { colorOf } from './images/draw-annotations.ts';
 import { imageFingerprints } from './images/fingerprint.ts';
 import { gridInput } from './images/grid-input.ts';
 import { imageProblems } from './images/input-problems.ts';
 import { imageThumbnail } from './images/thumbnail.ts';
 import { withoutResampling } from './resampling.ts';
-import { spotCheckWarnings } from './set-warnings.ts';
+import { spotCheckWarnings } from './spot-check.ts';
 import { textModality } from './texts/texts.ts';
 
 test("parses video streams, the duration and the first error from ffmpeg's log", () => {

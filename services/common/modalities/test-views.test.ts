@@ -4,7 +4,7 @@ import sharp from 'sharp';
 import { frameNumber, smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { clipModality } from './clips/clips.ts';
-import { imageModality } from './images/pictures.ts';
+import { imageModality } from './images/images.ts';
 import { pixelPresets } from './images/settings.ts';
 import { framingsOf, meanAnswer, testViewsSchema, testViewsText, viewCount } from './test-views.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Architecture, architectures } from '@thaw/models/builtin/architectures.ts';
 import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
-import { timmGraph } from '../../../test/support/made-timm.ts';
+import { timmGraph } from '../../../test/support/synthetic-timm.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph, Weights } from './graph.ts';
 import { inflate } from './inflate.ts';

@@ -6,17 +6,17 @@ import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { keyedStream } from '../random/stream.ts';
 import { assertNear } from '../testing/assert-near.ts';
-import { actionDetection } from './action-detection/moments.ts';
-import { chat } from './chat/reply.ts';
-import { classification } from './classification/one-class.ts';
-import { instanceSegmentation } from './instance-segmentation/outlines.ts';
-import { keypoints } from './keypoints/points.ts';
-import { languageModeling } from './language-modeling/next-token.ts';
-import { multiLabel } from './multi-label/many-labels.ts';
+import { actionDetection } from './action-detection/action-detection.ts';
+import { chat } from './chat/chat.ts';
+import { classification } from './classification/classification.ts';
+import { instanceSegmentation } from './instance-segmentation/instance-segmentation.ts';
+import { keypoints } from './keypoints/keypoints.ts';
+import { languageModeling } from './language-modeling/language-modeling.ts';
+import { multiLabel } from './multi-label/multi-label.ts';
 import type { Batch, Learning, Objective } from './objective.ts';
-import { questionAnswering } from './question-answering/one-answer.ts';
-import { regression } from './regression/one-number.ts';
-import { tokenClassification } from './token-classification/class-per-token.ts';
+import { questionAnswering } from './question-answering/question-answering.ts';
+import { regression } from './regression/regression.ts';
+import { tokenClassification } from './token-classification/token-classification.ts';
 
 before(() => tf.setBackend('cpu'));
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classification } from './classification/one-class.ts';
-import { objectDetection } from './object-detection/boxes.ts';
+import { classification } from './classification/classification.ts';
+import { objectDetection } from './object-detection/object-detection.ts';
 import type { Objective, PredictionContext } from './objective.ts';
-import { regression } from './regression/one-number.ts';
-import { semanticSegmentation } from './semantic-segmentation/class-per-place.ts';
-import { tokenClassification } from './token-classification/class-per-token.ts';
+import { regression } from './regression/regression.ts';
+import { semanticSegmentation } from './semantic-segmentation/semantic-segmentation.ts';
+import { tokenClassification } from './token-classification/token-classification.ts';
 
 const unmoved = { width: 32, height: 16, map: { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 } };
 const seen: PredictionContext = {

@@ -1,8 +1,8 @@
 // Pre-annotations for active learning: a predicted label for annotators to correct, and the model's uncertainty, so
 // that they can start with the most informative samples.
 
-import type { SampleSize } from '../modalities/placement.ts';
-import type { PredictedEntity } from './token-classification/found-entities.ts';
+import type { SampleSize } from '../modalities/affine.ts';
+import type { PredictedEntity } from './token-classification/decode-entities.ts';
 
 export interface Suggestion {
   /** From 0 (certain) to 1 (a guess). Values are not comparable between tasks. */

@@ -1,7 +1,7 @@
 // Decides whether a run's model replaces the served model, and explains the decision. Pure.
 
 import type { RepeatPlan } from '../job/job-plan.ts';
-import type { Metrics } from '../results/figures.ts';
+import type { Metrics } from '../results/measurements.ts';
 import { isLowerBetter, mainMetric, metricText, metricTitle } from '../results/metric-text.ts';
 import type { Serving } from '../results/report.ts';
 import { compareStandings } from '../sweep/compare-trials.ts';

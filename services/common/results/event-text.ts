@@ -3,10 +3,10 @@
 import { classSizesText } from '../data/class-counts.ts';
 import { assertNever } from '../errors/thaw-error.ts';
 import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
-import type { ClassifierMetrics, Metrics, Retention, RolledBack } from './figures.ts';
 import type { JobEvent } from './job-event.ts';
+import type { ClassifierMetrics, Metrics, Retention, RolledBack } from './measurements.ts';
 import { lossSummary, metricsSummary } from './metric-text.ts';
-import { epochInStage, type ObservedRun, stageOf } from './seen-run.ts';
+import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
 
 export interface EventText {
   readonly text: string;

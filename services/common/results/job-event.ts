@@ -11,7 +11,7 @@ import type {
   Retention,
   RolledBack,
   StepParts,
-} from './figures.ts';
+} from './measurements.ts';
 import type { JobFailure } from './phase.ts';
 
 export type JobEvent = LogEntry & {

@@ -4,7 +4,7 @@ import type { Metric } from '../objectives/objective.ts';
 import { taskNames } from '../task-names.ts';
 import { tasks } from '../tasks.ts';
 import { metricValueText, shareText } from '../text/number-text.ts';
-import type { Metrics } from './figures.ts';
+import type { Metrics } from './measurements.ts';
 
 /** The metric definitions of all tasks. Every task has a loss. */
 export const metricRules: ReadonlyMap<string, Metric> = new Map([

@@ -17,7 +17,7 @@ import type {
   Ranking,
   Retention,
   RolledBack,
-} from './figures.ts';
+} from './measurements.ts';
 
 export interface Report {
   readonly version: 1;

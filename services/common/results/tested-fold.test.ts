@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { sumEvaluated } from '../evaluation/evaluation-sums.ts';
 import { newTally } from '../evaluation/totals.ts';
 import { unscaled } from '../objectives/objective.ts';
-import { regression } from '../objectives/regression/one-number.ts';
+import { regression } from '../objectives/regression/regression.ts';
 import { evaluated } from '../objectives/testing/evaluated.ts';
 import { objectiveOf } from '../tasks.ts';
 import { poolFolds, type TestedFold, testedFoldVersion } from './tested-fold.ts';

@@ -4,7 +4,7 @@ import { advance, afterRun, type SweepPlan, sweepPlan, unlimitedEpochs, wantedRu
 import type { Trial } from './compare-trials.ts';
 import { rungsOf } from './compare-trials.ts';
 import { parseSweep } from './parse-sweep.ts';
-import { testedSummary } from './tested-figures.ts';
+import { testedSummary } from './tested-metrics.ts';
 
 const job = { task: 'imageClassification', model: { source: 'file:model' }, data: { source: 'file:photos' } };
 

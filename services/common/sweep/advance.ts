@@ -5,8 +5,8 @@ import { toThawError } from '../errors/thaw-error.ts';
 import type { PausePoint } from '../job/job-plan.ts';
 import { plural } from '../text/number-text.ts';
 import { promoted, ranked, rulesOf, type SweepRules, type Trial } from './compare-trials.ts';
+import type { SweepShape } from './cost.ts';
 import { type ParsedSweep, trialName } from './parse-sweep.ts';
-import type { SweepShape } from './price.ts';
 import { suggest } from './suggest.ts';
 import type { TrialProgress } from './trial-progress.ts';
 

@@ -6,7 +6,7 @@ import type { SweepPlan, SweepState } from './advance.ts';
 import { ranked, type Trial } from './compare-trials.ts';
 import { trialName } from './parse-sweep.ts';
 import { settingsText } from './settings-text.ts';
-import { testedSummary } from './tested-figures.ts';
+import { testedSummary } from './tested-metrics.ts';
 
 /** The trials that are compared, failed or impossible, and the best one so far; at the end the one that was chosen. */
 export function sweepProgress(

@@ -1,6 +1,6 @@
 // Estimates a sweep's total duration. Shared work counts once, and epochs pruned by halving do not count. Pure.
 
-import type { SweepCost, SweepShape } from './price.ts';
+import type { SweepCost, SweepShape } from './cost.ts';
 import type { SweepSpec } from './schema.ts';
 
 /** Estimated seconds with `atOnce` concurrent trials; null if the trainers' speed is unknown. */

@@ -1,7 +1,7 @@
 // Finds the leading stages that a sweep's trials share, and orders the trials so that each is trained only once.
 
+import type { SweepShape, TrialNeeds } from './cost.ts';
 import type { ParsedSweep, TrialJob } from './parse-sweep.ts';
-import type { SweepShape, TrialNeeds } from './price.ts';
 import type { Parameter, Settings } from './schema.ts';
 import { valueAt } from './search-space.ts';
 import { trialCount } from './suggest.ts';

@@ -7,7 +7,7 @@ import { viewBytes } from '../data/view-bytes.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { Tensor, Weights } from '../model/graph.ts';
 import { elementsOf } from '../model/weights/parameters.ts';
-import { settledStamp } from '../system/file-look.ts';
+import { settledStamp } from '../system/file-stamp.ts';
 import { readAt } from '../system/read-at.ts';
 import { writeAtomicWith } from '../system/write-file.ts';
 import { fromBfloat16, fromFloat16 } from './half-precision.ts';

@@ -3,7 +3,7 @@
 // persists the state before it runs the effects.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import { onCheckpointStored, onCheckpointTaken, openCheckpointPlan } from './checkpoints/snapshots.ts';
+import { onCheckpointStored, onCheckpointTaken, openCheckpointPlan } from './checkpoints/checkpoints.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { cancel, failWith } from './membership/failing.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
-import { logged, lose, setSteps, training } from '../testing/moves.ts';
+import { logged, lose, setSteps, training } from '../testing/driver-actions.ts';
 
 it('a job logs what it starts with', () => {
   const plan = aPlan({

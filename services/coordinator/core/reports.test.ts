@@ -5,7 +5,7 @@ import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, aTrained, incarnationOf, JobDriver, someEvaluated, sumsAfter } from '../testing/builders.ts';
-import { logged, lose } from '../testing/moves.ts';
+import { logged, lose } from '../testing/driver-actions.ts';
 import { directiveMessage } from './membership/directive.ts';
 import type { Work } from './state/state.ts';
 

@@ -4,11 +4,11 @@
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
-import { noSums } from '@thaw/common/evaluation/step-figures.ts';
+import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { crossEntropies, retentionOf } from '@thaw/common/objectives/classification/metrics.ts';
 import { bestTemperature } from '@thaw/common/objectives/classification/temperature.ts';
-import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/common/results/figures.ts';
+import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/common/results/measurements.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
@@ -19,10 +19,10 @@ import { onStateTransferred } from './membership/state-transfer.ts';
 import { onHalted, onHaltStored } from './pauses/halting.ts';
 import { hasStepEnded, onStepEnded } from './pauses/planned-halt.ts';
 import { onPrepared } from './pauses/preparation.ts';
-import { evaluatedModel } from './stages/evaluated-network.ts';
+import { retainedEpochs } from './stages/epoch-history.ts';
+import { evaluatedModel } from './stages/evaluated-model.ts';
 import { addFeatureWork, noFeatureGain } from './stages/feature-gain.ts';
 import { exceeds, judgeEpoch } from './stages/judge.ts';
-import { retainedEpochs } from './stages/kept-epochs.ts';
 import {
   afterLastStage,
   continueAfterEpoch,
@@ -39,11 +39,11 @@ import {
   storeState,
   test,
 } from './stages/progression.ts';
+import { chosenWeights } from './state/accepted-stages.ts';
 import { record } from './state/event-log.ts';
 import type { Decision } from './state/events.ts';
 import { allResults, withResult } from './state/pending.ts';
 import { normsProblem, rankBlocks } from './state/ranking.ts';
-import { chosenWeights } from './state/standing.ts';
 import type { Result } from './state/state.ts';
 import {
   type Completions,

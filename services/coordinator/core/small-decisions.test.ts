@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import type { EpochRecord } from '@thaw/common/results/figures.ts';
+import type { EpochRecord } from '@thaw/common/results/measurements.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { describeDivergence } from './checkpoints/divergence.ts';
@@ -9,14 +9,14 @@ import { changeText, departingNames, stopText } from './membership/change-text.t
 import { compareNumbered } from './membership/choose-members.ts';
 import { failureOf } from './membership/trainer-failure.ts';
 import { welcomeMessage } from './membership/welcome.ts';
-import { evaluatedModel } from './stages/evaluated-network.ts';
-import { epochRecordsPerStageMax, retainedEpochs } from './stages/kept-epochs.ts';
+import { withoutDowntime } from './stages/downtime.ts';
+import { epochRecordsPerStageMax, retainedEpochs } from './stages/epoch-history.ts';
+import { evaluatedModel } from './stages/evaluated-model.ts';
 import { likelySteps } from './stages/likely-end.ts';
-import { withoutDowntime } from './stages/standstill.ts';
+import { chosenWeights, entryOf, lastEpochOf } from './state/accepted-stages.ts';
+import { statesAfter, statesOf } from './state/cached-stage.ts';
 import { continueLog, eventLine, record } from './state/event-log.ts';
-import { statesAfter, statesOf } from './state/kept-stage.ts';
 import { inputAfter } from './state/stage-key.ts';
-import { chosenWeights, entryOf, lastEpochOf } from './state/standing.ts';
 import type { JobState, StageRecord, StageResult, StoredState } from './state/state.ts';
 
 test('divergence names the minority, or all members if there is none', () => {

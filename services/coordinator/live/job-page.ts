@@ -12,7 +12,7 @@ import { type LivePage, livePage } from './live-page.ts';
 import { createRunLog, type RunLog } from './run-log.ts';
 import { drawEpochs } from './section/curves.ts';
 import { createStepLosses } from './step-losses.ts';
-import { createStragglerDetector } from './waits.ts';
+import { createStragglerDetector } from './stragglers.ts';
 
 /** The parts of a coordinator that its page shows. */
 export interface ShownJob {

@@ -7,7 +7,7 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { RunLog } from './run-log.ts';
-import type { Straggler } from './waits.ts';
+import type { Straggler } from './stragglers.ts';
 
 export interface LiveData {
   readonly state: JobState;

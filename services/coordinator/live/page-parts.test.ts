@@ -15,7 +15,7 @@ import { nowMarkup, pageTitle } from './section/now.ts';
 import { stagesSection } from './section/stages.ts';
 import { rangesText, trainersSection } from './section/trainers.ts';
 import { createStepLosses, pointsMax } from './step-losses.ts';
-import { createStragglerDetector } from './waits.ts';
+import { createStragglerDetector } from './stragglers.ts';
 
 const textOf = (part: unknown): string =>
   ([part].flat(9) as (Markup | null)[])

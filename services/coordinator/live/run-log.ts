@@ -3,7 +3,7 @@
 
 import { type EventText, eventText } from '@thaw/common/results/event-text.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { emptyObservedRun, type ObservedRun, observeEvent } from '@thaw/common/results/seen-run.ts';
+import { emptyObservedRun, type ObservedRun, observeEvent } from '@thaw/common/results/observed-run.ts';
 import { type LoggedEpochs, noteEpoch } from '@thaw/pages/run-history.ts';
 
 export interface DescribedEvent {

@@ -1,6 +1,6 @@
 // Training and evaluation metrics: one labeled family for all tasks, plus the legacy names for image classifiers.
 
-import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/read-figures.ts';
+import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
 

@@ -5,7 +5,7 @@ import {
   callbackGauges,
   labeledCallbackCounter,
   labeledCallbackGauge,
-} from '@thaw/common/metrics/read-figures.ts';
+} from '@thaw/common/metrics/callback-metrics.ts';
 import type { Registry } from 'prom-client';
 import { wantedNow } from '../core/membership/choose-members.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';

@@ -18,10 +18,10 @@ import type {
   TestReport,
 } from '@thaw/common/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
-import { evaluatedModel } from '../core/stages/evaluated-network.ts';
+import { evaluatedModel } from '../core/stages/evaluated-model.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
+import { servingOf } from '../core/state/accepted-stages.ts';
 import { rankingOf } from '../core/state/ranking.ts';
-import { servingOf } from '../core/state/standing.ts';
 import type { JobState, StageRecord } from '../core/state/state.ts';
 
 export interface ReportFacts {

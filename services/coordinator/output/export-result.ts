@@ -7,7 +7,7 @@ import { resampling } from '@thaw/common/modalities/resampling.ts';
 import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
-import { withoutPackedAttention } from '@thaw/common/model/texts-apart.ts';
+import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
 import {
   type StoredCalibration,
   storedCalibrationVersion,
@@ -20,19 +20,19 @@ import type { Clock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
-import type { Search } from '@thaw/datasets/near-duplicates/search-beside.ts';
-import type { ExportableModel } from '@thaw/models/finished-network.ts';
+import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts';
+import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
 import { writeModel } from '@thaw/models/write-model.ts';
 import { adviceFor } from '@thaw/pages/report/advice.ts';
+import { shownFormats } from '@thaw/pages/report/image-code.ts';
 import { modelCard } from '@thaw/pages/report/model-card.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
-import { shownFormats } from '@thaw/pages/report/picture-code.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
-import { chosenWeights } from '../core/state/standing.ts';
+import { chosenWeights } from '../core/state/accepted-stages.ts';
 import type { JobState } from '../core/state/state.ts';
 import { saveTrainedTensors } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { reportEnd, reportError } from './ending.ts';
 
 test('the end of a job is reported without the rest of its state, and decides the exit status', async () => {

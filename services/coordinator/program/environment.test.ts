@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { readEnvironment } from './environment.ts';
@@ -22,7 +22,7 @@ test('by default a coordinator listens on loopback alone, and keeps 10 GiB of st
   assert.deepEqual(read({}), {
     ...{ jobFile: '/jobs/a.yaml', out: '/out', sources: null, certificates: null, cacheDirectory: '/xdg/thaw' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://a' }, overrides: {} },
-    ...{ logFile: undefined, logLevel: undefined, stageBytes: 10 * 2 ** 30, trainerPlaces: undefined },
+    ...{ logFile: undefined, logLevel: undefined, stageBytes: 10 * 2 ** 30, trainerSlots: undefined },
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', viewListen: null, pageListen: '127.0.0.1:0' },
     ...{ isPlaintextAllowed: false, isReplaced: false, uid: null, token: null },
     ...{ s3: s3Environment(least), hub: hubEnvironment({ XDG_CACHE_HOME: '/xdg' }), mlflow: null },
@@ -34,7 +34,7 @@ test('every variable is read, and paths start at the current folder', () => {
     ...{ jobFile: path.resolve('a.yaml'), out: path.resolve('out'), sources: path.resolve('sources') },
     ...{ certificates: path.resolve('certs'), cacheDirectory: '/cache' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://b' }, overrides: { trainers: 3 } },
-    ...{ logFile: 'log.jsonl', logLevel: 'warn', stageBytes: 0, trainerPlaces: 10 },
+    ...{ logFile: 'log.jsonl', logLevel: 'warn', stageBytes: 0, trainerSlots: 10 },
     ...{ listen: withIpv4Fallback('[::]:1'), metricsListen: 'b:2', viewListen: 'c:3', pageListen: 'd:4' },
     ...{ isPlaintextAllowed: true, isReplaced: true, uid: 'uid', token: 'token' },
     ...{ s3: s3Environment(all), hub: hubEnvironment(all), mlflow: mlflowEnvironment(all) },
@@ -63,8 +63,8 @@ test('a run that is resumed or taken over needs no job file, but takes one', () 
 });
 
 test('a job outside a cluster can be given a uid and one trainer slot', () => {
-  const { uid, trainerPlaces } = read({ THAW_JOB_UID: 'uid', THAW_TRAINER_PLACES: '1' });
-  assert.deepEqual({ uid, trainerPlaces }, { uid: 'uid', trainerPlaces: 1 });
+  const { uid, trainerSlots } = read({ THAW_JOB_UID: 'uid', THAW_TRAINER_PLACES: '1' });
+  assert.deepEqual({ uid, trainerSlots }, { uid: 'uid', trainerSlots: 1 });
 });
 
 test('what is missing or cannot be used is refused by its name', () => {

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
 import { type HubEnvironment, hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { type MlflowEnvironment, mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
@@ -11,7 +11,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
-import { stageBytesDefault } from '../adapters/stage-cache/kept-stages.ts';
+import { stageBytesDefault } from '../adapters/stage-cache/stage-cache.ts';
 import { pageListen } from '../live/page-listen.ts';
 import type { NatsUrls } from '../run-job.ts';
 
@@ -61,7 +61,7 @@ export interface Environment {
   /** Base folder of relative `file:` sources, or null for the job file's folder. */
   readonly sources: string | null;
   /** Number of available trainer slots, or undefined if unknown. */
-  readonly trainerPlaces: number | undefined;
+  readonly trainerSlots: number | undefined;
 }
 
 /** Throws SettingInvalid and AccessDenied. `env`: the process environment, read by main.ts only. */
@@ -94,7 +94,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     uid: isReplaced ? required('THAW_JOB_UID', "the job's uid, because THAW_REPLACED is 1") : env.THAW_JOB_UID || null,
     token: env.THAW_TOKEN?.trim() || null,
     sources: env.THAW_SOURCES ? path.resolve(env.THAW_SOURCES) : null,
-    trainerPlaces: parseTrainerSlots(env.THAW_TRAINER_PLACES),
+    trainerSlots: parseTrainerSlots(env.THAW_TRAINER_PLACES),
   };
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeJobMarker } from '../output/output-folder.ts';

@@ -12,7 +12,7 @@ import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { ulid } from 'ulid';
 import { adoptFolder } from '../output/adopt-folder.ts';
-import type { JobText } from '../output/given-job.ts';
+import type { JobText } from '../output/saved-job.ts';
 import type { TlsSettings } from '../run-job.ts';
 import type { ServeOptions } from '../serve-job.ts';
 import type { Environment } from './environment.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { exitOnSignal, handleShutdown } from './signals.ts';
 
 test('the first signal stops the job gracefully, and a second one exits the process', async () => {

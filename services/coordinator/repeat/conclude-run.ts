@@ -8,8 +8,8 @@ import { jobOfRun, runsToRemove } from '@thaw/common/repeat/run-names.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { readSavedJob } from '../output/given-job.ts';
 import { isRunAlive, readJobMarker } from '../output/output-folder.ts';
+import { readSavedJob } from '../output/saved-job.ts';
 import { servedRun, serveRun } from './served-link.ts';
 
 export interface EndedRun {

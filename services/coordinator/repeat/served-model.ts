@@ -8,7 +8,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ServedRun } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
-import { modelOutput, outputLayer } from '@thaw/common/model/network-output.ts';
+import { modelOutput, outputLayer } from '@thaw/common/model/model-output.ts';
 import { storedThresholdsSchema } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
 import type { OutputScale } from '@thaw/common/objectives/objective.ts';
 import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
@@ -19,7 +19,7 @@ import { floatsOf, readFloatTensors, readSafetensors, writeSafetensors } from '@
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { z } from 'zod';
 import { finalWeights, trainedTensors } from '../output/final-weights.ts';
-import { firstDifference, readSavedJob } from '../output/given-job.ts';
+import { firstDifference, readSavedJob } from '../output/saved-job.ts';
 import { requireLinkPath, servedRun } from './served-link.ts';
 
 /** Saves the trained tensors of the selected `state`, which later runs need to test this model. */

@@ -5,8 +5,9 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { aCheckpointReport, aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
-import { training } from '../testing/moves.ts';
-import type { Coordinator, CoordinatorPorts } from './coordinator.ts';
+import { training } from '../testing/driver-actions.ts';
+import type { Coordinator } from './coordinator.ts';
+import type { CoordinatorPorts } from './ports.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'torn' });

@@ -10,9 +10,10 @@ import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aCheckpointReport, aHello, aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
-import type { CoordinatorPorts, FirstEvent } from './coordinator.ts';
+import type { FirstEvent } from './coordinator.ts';
 import { inboxEventsMax } from './inbox.ts';
 import { hungMilliseconds } from './liveness.ts';
+import type { CoordinatorPorts } from './ports.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
 /** An export that finishes on demand. */

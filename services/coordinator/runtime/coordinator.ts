@@ -4,8 +4,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { assertNever, invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { newEvents } from '@thaw/common/results/job-event.ts';
-import type { Clock } from '@thaw/common/system/clock.ts';
-import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
@@ -29,41 +27,10 @@ import { createHeartbeats } from './heartbeats.ts';
 import { createInbox } from './inbox.ts';
 import { coreEvent } from './incoming.ts';
 import { createLiveness } from './liveness.ts';
-import type {
-  CheckpointStore,
-  EventStream,
-  LoadedCheckpoint,
-  ResultExporter,
-  Sessions,
-  StageCache,
-  StateStore,
-} from './ports.ts';
+import type { CoordinatorPorts } from './ports.ts';
 import { createPublisher, type Publisher, type PublisherHandlers } from './publisher.ts';
 import { scaleAdvisor } from './scale-advisor.ts';
 import { createSeenSamples } from './seen-samples.ts';
-
-export interface CoordinatorPorts {
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly store: StateStore;
-  readonly stream: EventStream;
-  readonly sessions: Sessions;
-  readonly exporter: ResultExporter;
-  /** Removes the exported files. */
-  withdraw(): Promise<void>;
-  /** The stage cache. */
-  readonly stages: StageCache;
-  readonly snapshots: CheckpointStore;
-  /** Returns a function that deletes an unreferenced state, unless the state has been stored again in the meantime. */
-  discard(digest: string): () => Promise<void>;
-  /** Loads the checkpoint to resume from when no trainer holds the state, and deletes all unneeded blobs. */
-  loadCheckpoint(state: JobState): Promise<LoadedCheckpoint>;
-  readonly natsUrl: string;
-  /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
-  readonly trainerPlaces?: number | undefined;
-  /** True if this process is restarted when it exits. It then exits on losing the broker instead of failing the job. */
-  readonly isReplaced?: boolean;
-}
 
 /** The event with which the loop starts. */
 export type FirstEvent = Extract<CoreEvent, { readonly kind: 'started' | 'resumed' | 'tookOver' }>;
@@ -129,7 +96,7 @@ export class Coordinator {
     this.#checkpointAt = this.#storedAt;
     this.#checkpointStoredAt = this.#storedAt;
     this.#directives = createDirectives(ports.sessions);
-    this.#advisor = scaleAdvisor(ports.trainerPlaces);
+    this.#advisor = scaleAdvisor(ports.trainerSlots);
     const handlers: PublisherHandlers = {
       published: ({ sequence, entry }) => {
         ports.log.info(entry, entry.kind);

@@ -2,7 +2,7 @@
 // once a second, and whenever the core asks. Acknowledgments are not stored; after a restart everything is simply sent
 // again.
 
-import { planMessage } from '../core/checkpoints/snapshots.ts';
+import { planMessage } from '../core/checkpoints/checkpoints.ts';
 import { directedMembers, directiveFor, revisionsToSend } from '../core/membership/directive.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { Sessions } from './ports.ts';

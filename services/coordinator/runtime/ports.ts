@@ -2,6 +2,8 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import type { Clock } from '@thaw/common/system/clock.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type {
@@ -84,4 +86,27 @@ export interface FoundStages {
   readonly shorter?: StageResult;
   /** Unreadable samples that were encountered up to the end of the last stage. */
   readonly badSamples: BadSamples__Output['samples'];
+}
+
+export interface CoordinatorPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly store: StateStore;
+  readonly stream: EventStream;
+  readonly sessions: Sessions;
+  readonly exporter: ResultExporter;
+  /** Removes the exported files. */
+  withdraw(): Promise<void>;
+  /** The stage cache. */
+  readonly stages: StageCache;
+  readonly snapshots: CheckpointStore;
+  /** Returns a function that deletes an unreferenced state, unless the state has been stored again in the meantime. */
+  discard(digest: string): () => Promise<void>;
+  /** Loads the checkpoint to resume from when no trainer holds the state, and deletes all unneeded blobs. */
+  loadCheckpoint(state: JobState): Promise<LoadedCheckpoint>;
+  readonly natsUrl: string;
+  /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
+  readonly trainerSlots?: number | undefined;
+  /** True if this process is restarted when it exits. It then exits on losing the broker instead of failing the job. */
+  readonly isReplaced?: boolean;
 }

@@ -14,7 +14,7 @@ import { jobParameters, withoutCredentials } from './job-parameters.ts';
 import { mlflowFolder } from './mlflow/mlflow-folder.ts';
 import { mlflowServer } from './mlflow/mlflow-server.ts';
 import type { MlflowStore } from './mlflow/mlflow-store.ts';
-import { openMlflowTracker } from './mlflow/show-in-mlflow.ts';
+import { openMlflowTracker } from './mlflow/mlflow-tracker.ts';
 import { openTensorboard } from './tensorboard/tensorboard-folder.ts';
 import { type TrackedJob, type TrackedRun, trackRun } from './track-run.ts';
 

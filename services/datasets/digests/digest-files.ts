@@ -6,9 +6,9 @@ import { utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type Column, DigestColumn, eachOf } from '@thaw/common/data/columns.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { digestBytes, stampFields, stampLength } from './file-looks.ts';
-import { readDigestCache, writeDigestCache } from './kept-digests.ts';
-import { type ByteRangeAt, type FileBatch, openReaders } from './read-beside.ts';
+import { readDigestCache, writeDigestCache } from './digest-cache.ts';
+import { type ByteRangeAt, type FileBatch, openReaders } from './file-readers.ts';
+import { digestBytes, stampFields, stampLength } from './file-stamps.ts';
 
 /** Cache subfolder with one digest file per dataset. */
 export const digestFolder = 'digests';

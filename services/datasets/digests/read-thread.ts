@@ -2,7 +2,7 @@
 
 import { parentPort } from 'node:worker_threads';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ReadFiles, type ReadRequest, readFiles } from './file-looks.ts';
+import { type ReadFiles, type ReadRequest, readFiles } from './file-stamps.ts';
 
 export type ReadReply = ReadFiles | { readonly code: string; readonly message: string };
 

@@ -7,8 +7,8 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { seededUniform } from './camera-move.ts';
 import { exampleCameraMoves } from './camera-moves.ts';
 

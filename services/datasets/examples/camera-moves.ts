@@ -8,9 +8,9 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import {
   imageioPackage,
   type PinnedPackage,

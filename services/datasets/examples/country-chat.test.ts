@@ -5,7 +5,7 @@ import { parseConversation } from '@thaw/common/modalities/texts/conversation.ts
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type Country, questionsAbout } from './countries.ts';
 import { conversationAbout, exampleCountryChat } from './country-chat.ts';
-import { forbidDownloads } from './testing/fetching-nothing.ts';
+import { forbidDownloads } from './testing/forbid-downloads.ts';
 
 it('answers each question from its context, in one format', () => {
   const countries = Array.from({ length: 40 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line

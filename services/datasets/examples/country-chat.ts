@@ -3,8 +3,8 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { type CountryQuestion, exampleCountries, factAsked } from './countries.ts';
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */

@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 /** Class names by WordNet lexicographer file number (lexnames(5WN)). */

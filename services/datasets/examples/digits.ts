@@ -3,9 +3,9 @@
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { digitsPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 const digitsPerClass = 500;

@@ -2,13 +2,13 @@
 // photographs, so the keypoints are computed and exact. No doll occurs in two splits.
 
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
-import { resolveSkeleton } from '../formats/annotations/keypoints/settle-skeleton.ts';
+import { resolveSkeleton } from '../formats/annotations/keypoints/resolve-skeleton.ts';
 import { drawDoll } from './doll.ts';
-import { sceneAnnotations } from './scene-list.ts';
-import { openPhotographs, sceneFolders, sceneSeed, writeSplit } from './scene-sets.ts';
+import { sceneAnnotations } from './scene-annotations.ts';
+import { openPhotographs, sceneFolders, sceneSeed, writeSplit } from './scene-splits.ts';
 
 const what = 'example:dolls';
 const imageCounts = { train: 240, valid: 30, test: 60 } as const;

@@ -4,9 +4,9 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { emojiPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 /** Folder names by Unicode category. People are excluded, because hundreds of them differ only in skin tone. */

@@ -2,7 +2,7 @@
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { DownloadListener, WithDownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener, WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { shippedData } from '@thaw/fetching/packages/shipped.ts';
 import { exampleCameraFilms } from './camera-films.ts';
 import { exampleCameraMoves } from './camera-moves.ts';

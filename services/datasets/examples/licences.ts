@@ -4,9 +4,9 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { licensesPackage } from '@thaw/fetching/packages/package-pins.ts';
 
 /** One in this many families is used, because training on all 377 would take an hour on a laptop. */

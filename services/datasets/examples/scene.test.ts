@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { drawScene, type RgbaImage, type Scene, visiblePixels } from './scene.ts';
-import { sceneAnnotations } from './scene-list.ts';
+import { sceneAnnotations } from './scene-annotations.ts';
 
 const size = { width: 96, height: 72 };
 

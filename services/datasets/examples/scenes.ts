@@ -4,14 +4,14 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { emojiPackage } from '@thaw/fetching/packages/package-pins.ts';
 import type { Emoji } from './emoji.ts';
 import type { RgbaImage } from './scene.ts';
-import { sceneAnnotations } from './scene-list.ts';
-import { loadImage, openPhotographs, type SceneFolder, sceneSeed, writeSplit } from './scene-sets.ts';
+import { sceneAnnotations } from './scene-annotations.ts';
+import { loadImage, openPhotographs, type SceneFolder, sceneSeed, writeSplit } from './scene-splits.ts';
 
 interface EmojiSplit {
   readonly folder: SceneFolder;

@@ -4,8 +4,8 @@ import { type TestContext, test } from 'node:test';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../list-samples.ts';
+import { DataPath } from './data-path.ts';
 import { findData, formats, supportsTables, supportsTars, writersOf } from './formats.ts';
-import { DataPath } from './listed-place.ts';
 
 type Task = Parameters<typeof modalityOf>[0];
 

@@ -1,15 +1,15 @@
 // The interface of a dataset format, which detects its files at a path and reads them. formats.ts registers all
 // formats.
 
+import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import type { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { ExtractedSamples } from '../extracted-samples.ts';
 import type { SampleListing } from '../sample-list.ts';
-import type { ExtractedSamples } from '../written-samples.ts';
+import type { DataPath } from './data-path.ts';
 import type { LabelWriter } from './label-writer.ts';
-import type { DataPath } from './listed-place.ts';
 
 export interface SampleFormat {
   /** The display name, which follows "expected" in messages: "YOLO", "one folder per class". */

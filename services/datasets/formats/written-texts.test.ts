@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
+import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { listWithExtraction } from '../extracted-samples.ts';
 import { listSamplesAt } from '../list-samples.ts';
-import { listWithExtraction } from '../written-samples.ts';
 import { writersOf } from './formats.ts';
 import type { SuggestedSample, WrittenFile } from './label-writer.ts';
 

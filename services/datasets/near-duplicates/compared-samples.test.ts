@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedSamples } from './compared-samples.ts';
-import { cacheSplitCheck, readSplitCheck } from './kept-check.ts';
 import { checkSplits } from './split-check.ts';
+import { cacheSplitCheck, readSplitCheck } from './split-check-cache.ts';
 
 const megabyte = 2 ** 20;
 

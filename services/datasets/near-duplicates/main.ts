@@ -4,8 +4,8 @@
 
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
+import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { configureNetwork } from '@thaw/common/network/outside-fetch.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { ComparedSample } from './compared-samples.ts';

@@ -9,10 +9,10 @@ import { imageFingerprints } from '@thaw/common/modalities/images/fingerprint.ts
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
 import { smallBucket } from '../remote/testing/small-bucket.ts';
+import { searchInBackground } from './background-search.ts';
 import { comparedSamples } from './compared-samples.ts';
-import { readSplitCheck } from './kept-check.ts';
-import { searchInBackground } from './search-beside.ts';
 import { type CheckOptions, checkSplits } from './split-check.ts';
+import { readSplitCheck } from './split-check-cache.ts';
 
 let folder = '';
 let lookingAt: CheckOptions;

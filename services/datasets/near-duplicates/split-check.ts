@@ -7,7 +7,7 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Fingerprints } from '@thaw/common/modalities/modality.ts';
-import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import type { NearDuplicate, SplitCheck } from '@thaw/common/results/report.ts';
 import type { ComparedSample } from './compared-samples.ts';
 

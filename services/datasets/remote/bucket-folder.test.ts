@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { findSamples, indexDataset } from '../index-data-set.ts';
+import { findSamples, indexDataset } from '../index-dataset.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { listRemote } from './remote-source.ts';
 import { smallBucket } from './testing/small-bucket.ts';

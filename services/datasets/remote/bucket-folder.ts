@@ -4,14 +4,14 @@
 import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { etagStamp } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import { type FolderListing, isSystemEntry } from '../formats/data-path.ts';
 import { readClasses } from '../formats/folders/class-folder.ts';
-import { splitInName } from '../formats/folders/set-folders.ts';
-import { type FolderListing, isSystemEntry } from '../formats/listed-place.ts';
+import { splitInName } from '../formats/folders/split-folders.ts';
 import type { SampleListing } from '../sample-list.ts';
 
 /** Maximum number of folders listed concurrently. */

@@ -2,14 +2,14 @@
 
 import { DigestColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { etagStamp } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
-import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { RemoteRoot } from '@thaw/fetching/remote-root.ts';
 import type { StampedFiles } from '../digests/digest-files.ts';

@@ -11,7 +11,7 @@ import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type S3Server, startS3Server } from '../../../test/support/s3/s3-server.ts';
-import { type IndexedDataset, indexDataset } from '../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../index-dataset.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 const odd = 'odd (a)+100%é';

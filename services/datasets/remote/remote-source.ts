@@ -3,14 +3,14 @@
 
 import { createHash } from 'node:crypto';
 import { DigestColumn, textColumn } from '@thaw/common/data/columns.ts';
-import { etagStamp } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { type RemoteFile, readRemote } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
 import { supportsTars } from '../formats/formats.ts';
-import { readSampleTable } from '../formats/tables/csv-list.ts';
+import { readSampleTable } from '../formats/tables/sample-table.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { noGrouping } from '../splits/likely-groups.ts';

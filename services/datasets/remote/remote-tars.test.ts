@@ -10,7 +10,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { startS3Server } from '../../../test/support/s3/s3-server.ts';
-import { type IndexedDataset, indexDataset } from '../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../index-dataset.ts';
 
 /** Ten samples of two classes, each larger than what is read of a tar at once. */
 const tarOf = (shard: number): Buffer => {

@@ -1,21 +1,21 @@
 // Indexes tars in a bucket or on a web server with range requests. The headers give each sample's byte range, so
 // trainers download only samples.
 
-import { etagStamp } from '@thaw/common/data/etag-look.ts';
+import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
-import { mapConcurrently } from '../each-ahead.ts';
 import { type ClassList, classListIn, isClassList } from '../formats/annotations/classes/class-list.ts';
-import { isSampleFile } from '../formats/listed-place.ts';
-import { expandPath } from '../formats/named-files.ts';
-import { type TarSource, tarReader } from '../formats/tars/kept-tars.ts';
+import { expandPath } from '../formats/brace-expansion.ts';
+import { isSampleFile } from '../formats/data-path.ts';
+import { listTars, type ReadTar } from '../formats/tars/tar-dataset.ts';
+import { type TarSource, tarReader } from '../formats/tars/tar-index-cache.ts';
 import { compressedRemedy } from '../formats/tars/tar-members.ts';
 import { isCompressedTar, isTar } from '../formats/tars/tar-names.ts';
-import { listTars, type ReadTar } from '../formats/tars/tar-set.ts';
 import type { DataSpec } from '../list-samples.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
 import { objectsInSplits, siblingObjects } from './bucket-folder.ts';
 import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './remote-listing.ts';
 

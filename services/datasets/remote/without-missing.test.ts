@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataset } from '../index-data-set.ts';
+import { indexDataset } from '../index-dataset.ts';
 import { SampleList } from '../sample-list.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 import { withoutMissing } from './without-missing.ts';

@@ -5,7 +5,7 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
-import { whyNoValue } from '../formats/tables/gap-words.ts';
+import { whyNoValue } from '../formats/tables/missing-values.ts';
 import type { SampleList } from '../sample-list.ts';
 
 const classesListedMax = 5;

@@ -3,8 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
-import type { WithDownloadListener } from '../fetching.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '../try-again.ts';
+import type { WithDownloadListener } from '../download-listener.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from '../retry-request.ts';
 import { folderOf, type HubName } from './hub-name.ts';
 import { type Hub, noRevision } from './hub-server.ts';
 

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { downloadWithPip } from '../../setup/pip.mjs';
 import { run } from '../../setup/run.mjs';
-import type { WithDownloadListener } from '../fetching.ts';
+import type { WithDownloadListener } from '../download-listener.ts';
 import type { PinnedPackage } from './package-pins.ts';
 
 const fetchSecondsMax = 10 * 60;

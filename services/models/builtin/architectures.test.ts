@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
+import { builtinNames } from '@thaw/common/job/builtin-models.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { architectureOf, architectures } from './architectures.ts';
 import { builtinTopology } from './builtin-model.ts';
+import { type BuildOptions, roundedFilters } from './layer-builder.ts';
 import { timmMobilenets, timmMobilenetV2 } from './mobilenet-v2.ts';
-import { type BuildOptions, roundedFilters } from './network.ts';
 
 function built(name: string, options: Partial<BuildOptions> & { readonly published?: boolean } = {}): Graph {
   const architecture = architectureOf(name);

@@ -1,14 +1,14 @@
 // The `builtin:NAME` architectures, with their pixel normalization and the image size of their published weights.
 
-import type { BuiltinName } from '@thaw/common/job/builtin-networks.ts';
+import type { BuiltinName } from '@thaw/common/job/builtin-models.ts';
 import { type PixelNormalization, pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { resnet50 as torchResnet50 } from '../torch/families/resnet.ts';
-import type { TorchArchitecture } from '../torch/torch-network.ts';
+import type { TorchArchitecture } from '../torch/torch-architecture.ts';
 import { arePublished, efficientnetB0 } from './efficientnet-b0.ts';
 import { inceptionV3 } from './inception-v3.ts';
+import type { BuildOptions } from './layer-builder.ts';
 import { mobilenetV2 } from './mobilenet-v2.ts';
-import type { BuildOptions } from './network.ts';
 import { resnet50 } from './resnet50.ts';
 import { vgg16, vgg19 } from './vgg.ts';
 

@@ -2,14 +2,14 @@
 // weights.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
+import { builtinNames } from '@thaw/common/job/builtin-models.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { matchLayers } from '../keras/match-layers.ts';
 import { lastName, type StoredLayer } from '../keras/stored-layer.ts';
 import { classifierCut } from '../sources/classifier-cut.ts';
+import { digestOfModel } from '../sources/model-digest.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
-import { digestOfModel } from '../sources/network-digest.ts';
 import { readTorchWeights } from '../torch/torch-weights.ts';
 import { type Architecture, architectureOf } from './architectures.ts';
 import { readStoredWeights } from './builtin-weights.ts';

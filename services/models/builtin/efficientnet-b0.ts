@@ -4,7 +4,7 @@
 // normalized pixels, pads symmetrically and uses an epsilon of 1e-5.
 
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, correctPad, type LayerBuilder, layerBuilder, symmetricPad } from './network.ts';
+import { type BuildOptions, correctPad, type LayerBuilder, layerBuilder, symmetricPad } from './layer-builder.ts';
 
 /** The input "variance" in the published weights, which is really ImageNet's standard deviation. */
 const publishedVariance = [0.229, 0.224, 0.225] as const;

@@ -4,7 +4,7 @@
 // with the n-th here. Batch normalization has no scale, and convolutions have no bias.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, type LayerBuilder, layerBuilder } from './network.ts';
+import { type BuildOptions, type LayerBuilder, layerBuilder } from './layer-builder.ts';
 
 export function inceptionV3(options: BuildOptions): Graph {
   const net = layerBuilder(options);

@@ -10,7 +10,7 @@ import {
   layerBuilder,
   roundedFilters,
   symmetricPad,
-} from './network.ts';
+} from './layer-builder.ts';
 
 const relu6 = { max_value: 6, negative_slope: 0, threshold: 0 };
 const pointwise = { kernel_size: [1, 1], use_bias: false };

@@ -3,7 +3,7 @@
 // model's digest.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, type LayerBuilder, layerBuilder, symmetricPad } from './network.ts';
+import { type BuildOptions, type LayerBuilder, layerBuilder, symmetricPad } from './layer-builder.ts';
 
 const normalization = { axis: 3, epsilon: 1.001e-5 };
 

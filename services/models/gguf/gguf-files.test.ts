@@ -12,7 +12,7 @@ import {
   type SyntheticDecoder,
   syntheticDecoders,
   writeSyntheticDecoder,
-} from '../../../test/support/fixtures/made-decoders.ts';
+} from '../../../test/support/fixtures/synthetic-decoders.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { possibleFormats, requireFormats } from '../require-formats.ts';
 import { openModelSource } from '../sources/open-model-source.ts';

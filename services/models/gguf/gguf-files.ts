@@ -7,7 +7,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
-import type { ExportableModel } from '../finished-network.ts';
+import type { ExportableModel } from '../exportable-model.ts';
 import { writePieces } from '../large-fields.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import { families } from '../transformers/families.ts';

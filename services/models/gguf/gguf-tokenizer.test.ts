@@ -5,7 +5,7 @@ import {
   type SyntheticDecoder,
   syntheticDecoders,
   writeSyntheticDecoder,
-} from '../../../test/support/fixtures/made-decoders.ts';
+} from '../../../test/support/fixtures/synthetic-decoders.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ggufTokenizer } from './gguf-tokenizer.ts';
 

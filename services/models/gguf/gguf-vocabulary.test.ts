@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { preTokenizers } from '../../../test/support/fixtures/made-decoders.ts';
+import { preTokenizers } from '../../../test/support/fixtures/synthetic-decoders.ts';
 import { type TokenizerJson, tokenNames, vocabularyProblem, vocabularySettings } from './gguf-vocabulary.ts';
 
 const model = { type: 'BPE', vocab: { a: 0, b: 1, ab: 2 }, merges: [['a', 'b']] };

@@ -7,7 +7,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyDecoder } from '../../../test/support/fixtures/tiny-gemma.ts';
-import { syntheticTensors } from '../../../test/support/made-timm.ts';
+import { syntheticTensors } from '../../../test/support/synthetic-timm.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
 import { requireKnownModel } from './hub-model.ts';

@@ -8,7 +8,7 @@ import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
-import { openTorchModel } from '../torch/open-torch-network.ts';
+import { openTorchModel } from '../torch/open-torch-model.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
 import { transformerFacts } from '../transformers/families.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';

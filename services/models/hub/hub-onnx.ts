@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import type { Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
-import { processorName } from '../onnx/reading/onnx-places.ts';
+import { processorName } from '../onnx/reading/onnx-source.ts';
 import { type ImportedOnnxModel, openOnnx } from '../onnx/reading/open-onnx.ts';
 
 const namesShownMax = 5;

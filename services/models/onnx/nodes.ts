@@ -2,10 +2,10 @@
 
 import type { MathOperation, Result, Value } from '../program/program.ts';
 import { axisIn, type Layout } from './channels-first.ts';
+import { convPoolNode } from './conv-pool-nodes.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 import { elementTypes } from './messages.ts';
 import { type ResultInLayout, shapeNode } from './shape-nodes.ts';
-import { convPoolNode } from './sliding-nodes.ts';
 
 /** The ONNX opset of the exported nodes. */
 export const opsetVersion = 17;

@@ -7,16 +7,16 @@ import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import type { ExportableModel } from '../finished-network.ts';
+import type { ExportableModel } from '../exportable-model.ts';
+import { imageProcessor } from '../image-processor.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
-import { imageProcessor } from '../picture-processor.ts';
-import { endsInSigmoid } from '../program/model-answers.ts';
-import { isCausalLm } from '../program/writer-program.ts';
+import { isCausalLm } from '../program/causal-lm-program.ts';
+import { endsInSigmoid } from '../program/model-outputs.ts';
 import { transformersForm, writeConfig } from '../transformers/transformers-files.ts';
+import { writeCausalLm } from './causal-lm-files.ts';
 import { onnxProgram } from './onnx-program.ts';
 import { sourceInput } from './source-names.ts';
 import { onnxFile } from './write-onnx.ts';
-import { writeCausalLm } from './writer-files.ts';
 
 const doing = 'writing the model';
 

@@ -7,7 +7,7 @@ import type { Layer } from '@thaw/common/model/graph.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { type Model, modelProgram } from '../program/model-program.ts';
 import type { OnnxOperation, Program, Result, Value } from '../program/program.ts';
-import { asTensor, asValue } from '../program/record-network.ts';
+import { asTensor, asValue } from '../program/record-model.ts';
 import type { Recording } from '../program/recording.ts';
 import { opsForLayers, type RecordingOps } from '../program/recording-ops.ts';
 import { constantIn, constantValue } from '../program/values.ts';

@@ -9,7 +9,7 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readPeftAdapters } from './peft-adapters.ts';
 import { writeForPeft } from './peft-files.ts';

@@ -2,12 +2,12 @@
 
 import type { PixelNormalization } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import type { ExportableModel } from '../finished-network.ts';
-import { modelOutputs } from './model-answers.ts';
+import type { ExportableModel } from '../exportable-model.ts';
+import { samples, withDynamicLength } from './dynamic-axes.ts';
 import { type PixelForm, pixelInputs, textInputs } from './model-inputs.ts';
-import { samples, withDynamicLength } from './open-sizes.ts';
+import { modelOutputs } from './model-outputs.ts';
 import type { Program } from './program.ts';
-import { type ModelToRecord, recordModel } from './record-network.ts';
+import { type ModelToRecord, recordModel } from './record-model.ts';
 import { type Recording, startRecording } from './recording.ts';
 import { opsForLayers, type RecordingOps, recordingOps } from './recording-ops.ts';
 

@@ -6,7 +6,7 @@ import { runOnnx } from '../../../test/support/exported/run-onnx.ts';
 import { runSavedModel } from '../../../test/support/exported/run-saved-model.ts';
 import { onnxFile } from '../onnx/write-onnx.ts';
 import { savedModelFile } from '../saved-model/write-saved-model.ts';
-import { samples } from './open-sizes.ts';
+import { samples } from './dynamic-axes.ts';
 import type { Value } from './program.ts';
 import { startRecording } from './recording.ts';
 import { recordingOps } from './recording-ops.ts';

@@ -3,8 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Ops } from '@thaw/common/layers/layer-kind.ts';
-import { mathOps } from './number-ops.ts';
-import { matmulConvOps } from './product-ops.ts';
+import { mathOps } from './math-ops.ts';
+import { matmulConvOps } from './matmul-conv-ops.ts';
 import type { Recording } from './recording.ts';
 import { shapeOps } from './shape-ops.ts';
 

@@ -1,7 +1,7 @@
 // Records a program operation by operation, with readable names and dynamic dimensions.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { samples } from './open-sizes.ts';
+import { samples } from './dynamic-axes.ts';
 import type { Operation, Value, ValueType } from './program.ts';
 import { constantValue, integers, resultValue } from './values.ts';
 

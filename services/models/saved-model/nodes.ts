@@ -2,8 +2,8 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ConvPoolOperation, MathOperation, Result, ShapeOperation, Value } from '../program/program.ts';
+import { dilateKernel } from './dilate-kernel.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
-import { dilateKernel } from './spread-kernel.ts';
 
 /** Adds the nodes that compute an operation's result. */
 export function addResult(builder: GraphBuilder, result: Result): void {

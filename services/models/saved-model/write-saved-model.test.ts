@@ -6,7 +6,7 @@ import { type Fields, fieldsOf, messagesOf, textsOf } from '../../../test/suppor
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { type Model, modelProgram } from '../program/model-program.ts';
-import { tinyCausalLm } from '../program/testing/tiny-writer.ts';
+import { tinyCausalLm } from '../program/testing/tiny-causal-lm.ts';
 import { savedModelFile } from './write-saved-model.ts';
 
 const [float32, int64, bool] = [1, 9, 10];

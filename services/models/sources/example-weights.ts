@@ -8,9 +8,9 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { channelsLast } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import type { DownloadListener } from '@thaw/fetching/fetching.ts';
+import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
+import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
-import { ensureExample } from '@thaw/fetching/packages/made-example.ts';
 import { vgg16Package } from '@thaw/fetching/packages/package-pins.ts';
 import { readOnnxWeights } from '../onnx/onnx-weights.ts';
 

@@ -17,7 +17,7 @@ import {
   sourcesFolder,
   unpinnedWarning,
 } from '@thaw/fetching/fetch-file.ts';
-import { isFileName, type SourceUrl, siblingUrl } from '@thaw/fetching/remote-address.ts';
+import { isFileName, type SourceUrl, siblingUrl } from '@thaw/fetching/source-url.ts';
 import { weightFileNames } from '../keras/layers-model-file.ts';
 
 const modelBytesMax = 64 * 1024 * 1024;

@@ -2,7 +2,7 @@
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { type FetchedFile, type FetchOptions, fetchFile } from '@thaw/fetching/fetch-file.ts';
-import { parseSourceUrl } from '@thaw/fetching/remote-address.ts';
+import { parseSourceUrl } from '@thaw/fetching/source-url.ts';
 import { fetchModel } from './fetch-model.ts';
 
 export interface SourceOptions extends FetchOptions {

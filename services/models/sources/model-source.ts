@@ -9,7 +9,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
-import type { WithDownloadListener } from '@thaw/fetching/fetching.ts';
+import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 
 export interface ModelSource {

@@ -2,10 +2,10 @@
 
 import { access, readdir } from 'node:fs/promises';
 import path from 'node:path';
-import { openTorchModel } from '../torch/open-torch-network.ts';
+import { openTorchModel } from '../torch/open-torch-model.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';
 import type { ModelSource, OpenOptions } from './model-source.ts';
-import { openTrainedSource } from './result-network.ts';
+import { openTrainedSource } from './trained-source.ts';
 
 const has = (file: string): Promise<boolean> => access(file).then(() => true, () => false); // biome-ignore format: one question
 

@@ -8,13 +8,13 @@ import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeKerasH5 } from '../keras/write-h5.ts';
-import { digestOfModel } from './network-digest.ts';
+import { digestOfModel } from './model-digest.ts';
 import { folderFiles, openFolder } from './open-folder.ts';
 import { openModelSource } from './open-model-source.ts';
 

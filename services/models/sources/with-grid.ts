@@ -1,7 +1,7 @@
 // Cuts a backbone for dense prediction (detection, segmentation), where the head needs a spatial feature map.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { findFeatureMap } from '@thaw/common/model/grid-end.ts';
+import { findFeatureMap } from '@thaw/common/model/feature-map.ts';
 import type { DenseHeadDefaults } from '@thaw/common/objectives/objective.ts';
 import type { ModelSource } from './model-source.ts';
 

@@ -1,7 +1,7 @@
 // Building blocks of PyTorch CNNs.
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
-import { symmetricPad } from '../builtin/network.ts';
+import { symmetricPad } from '../builtin/layer-builder.ts';
 import type { TorchBuilder } from './torch-builder.ts';
 
 export interface Convolution {

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { recordedModels, timmGraph } from '../../../test/support/made-timm.ts';
+import { recordedModels, timmGraph } from '../../../test/support/synthetic-timm.ts';
 import { timmArchitectures } from './families.ts';
 import { readTorchConfig } from './read-config.ts';
 

@@ -12,7 +12,7 @@ import { resnet } from './families/resnet.ts';
 import { swin } from './families/swin.ts';
 import { vgg } from './families/vgg.ts';
 import { siglip, vit } from './families/vit.ts';
-import type { TorchArchitecture, TorchFamily, TransformersClass } from './torch-network.ts';
+import type { TorchArchitecture, TorchFamily, TransformersClass } from './torch-architecture.ts';
 
 export const torchFamilies: readonly TorchFamily[] = [
   resnet,

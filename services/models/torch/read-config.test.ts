@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timmModel } from '../../../test/support/made-timm.ts';
+import { timmModel } from '../../../test/support/synthetic-timm.ts';
 import { readTorchConfig } from './read-config.ts';
-import type { TorchArchitecture } from './torch-network.ts';
+import type { TorchArchitecture } from './torch-architecture.ts';
 
 const [mean, std] = [
   [0.485, 0.456, 0.406],

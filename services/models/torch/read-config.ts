@@ -4,10 +4,10 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { z } from 'zod';
-import { channels, cropFraction, deviations, type ImageProcessor, pixelCount } from '../hub/picture-processor.ts';
+import { channels, cropFraction, deviations, type ImageProcessor, pixelCount } from '../hub/image-processor.ts';
 import { transformerFamilies } from '../transformers/families.ts';
 import { timmArchitectures, torchFamilies, transformersClasses } from './families.ts';
-import type { TorchArchitecture } from './torch-network.ts';
+import type { TorchArchitecture } from './torch-architecture.ts';
 
 export interface TorchConfig {
   readonly build: TorchArchitecture;

@@ -1,9 +1,9 @@
 // Builds a model layer by layer and records the PyTorch name and layout of each weight.
 
-import { type BuildOptions, type LayerBuilder, type LayerSettings, layerBuilder } from '../builtin/network.ts';
+import { type BuildOptions, type LayerBuilder, type LayerSettings, layerBuilder } from '../builtin/layer-builder.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
-import type { StoredWeight, TorchGraph } from './torch-network.ts';
+import type { StoredWeight, TorchGraph } from './torch-architecture.ts';
 import { plainWeight } from './torch-weights.ts';
 
 export type ModuleSettings = LayerSettings & {

@@ -8,8 +8,8 @@ import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import type { ExportableModel } from '../finished-network.ts';
-import { imageProcessor } from '../picture-processor.ts';
+import type { ExportableModel } from '../exportable-model.ts';
+import { imageProcessor } from '../image-processor.ts';
 import { cropModes } from './read-config.ts';
 import { timmForm, transformersClassForm } from './torch-form.ts';
 

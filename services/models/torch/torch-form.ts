@@ -6,7 +6,7 @@ import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
 import { timmArchitectures, transformersClasses } from './families.ts';
-import type { TorchArchitecture, TorchGraph } from './torch-network.ts';
+import type { TorchArchitecture, TorchGraph } from './torch-architecture.ts';
 import { torchTensors } from './torch-weights.ts';
 
 export interface TorchForm {

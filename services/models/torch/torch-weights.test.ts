@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { classes, recordedModels, syntheticTensors, timmModel } from '../../../test/support/made-timm.ts';
+import { classes, recordedModels, syntheticTensors, timmModel } from '../../../test/support/synthetic-timm.ts';
 import { readTorchConfig } from './read-config.ts';
-import type { StoredWeight, TorchGraph } from './torch-network.ts';
+import type { StoredWeight, TorchGraph } from './torch-architecture.ts';
 import { readTorchWeights, torchModules } from './torch-weights.ts';
 
 const swin = readTorchConfig(

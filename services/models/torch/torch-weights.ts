@@ -7,7 +7,7 @@ import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
-import type { StoredTensor, StoredWeight, TorchGraph } from './torch-network.ts';
+import type { StoredTensor, StoredWeight, TorchGraph } from './torch-architecture.ts';
 
 /** PyTorch parameter names, keyed by the last part of Thaw's weight name. */
 const parameters: Readonly<Record<string, string>> = {

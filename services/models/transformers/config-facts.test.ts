@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { transformerFacts } from './families.ts';
-import { resizePositionEmbeddings } from './resize-places.ts';
+import { resizePositionEmbeddings } from './position-embeddings.ts';
 import { canonicalName, originName } from './tensor-names.ts';
 
 const bert = { model_type: 'bert', vocab_size: 100 };

@@ -11,7 +11,7 @@ import {
   type TextFamily,
   type TransformerFacts,
 } from './family.ts';
-import { imageGraph } from './picture-graph.ts';
+import { imageGraph } from './image-graph.ts';
 import { separatorIn } from './separator.ts';
 import { textGraph } from './text-graph.ts';
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modelSummary } from '@thaw/plan/model-summary.ts';
-import { writeClipModel } from '../../../test/support/fixtures/clip-networks.ts';
+import { writeClipModel } from '../../../test/support/fixtures/clip-models.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
 import { openModelSource } from '../sources/open-model-source.ts';

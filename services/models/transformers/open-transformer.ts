@@ -5,12 +5,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
-import { weightDigestCache } from '@thaw/common/tensors/weight-findings.ts';
-import { interpolationWarnings, readImageProcessor } from '../hub/picture-processor.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { interpolationWarnings, readImageProcessor } from '../hub/image-processor.ts';
 import { lastName } from '../keras/stored-layer.ts';
+import { digestOfModel } from '../sources/model-digest.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
-import { digestOfModel } from '../sources/network-digest.ts';
 import { type ClipSize, clipGraph } from './clip-graph.ts';
 import { transformerFacts } from './families.ts';
 import {
@@ -21,8 +21,8 @@ import {
   type TextFacts,
   type TransformerFacts,
 } from './family.ts';
+import { imageGraph, requirePatches } from './image-graph.ts';
 import type { FetchFile, TransformerOptions } from './model-files.ts';
-import { imageGraph, requirePatches } from './picture-graph.ts';
 import { readTensors } from './read-tensors.ts';
 import { type OriginFile, transformerWeights } from './read-weights.ts';
 import { separatorOf } from './separator.ts';

@@ -14,7 +14,7 @@ import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
 import { isHeld } from './pausing.ts';
 import { hasNoPods, isStopped, notAdmitted, trainersAdmitted, trainersNeeded } from './queue.ts';
-import { quotaShortfallText } from './queue-room.ts';
+import { quotaShortfallText } from './queue-quota.ts';
 import { waitsForEarlier } from './wanted-pods.ts';
 
 export type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>;

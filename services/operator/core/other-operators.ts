@@ -2,7 +2,7 @@
 // watches it from outside. This applies only to an operator's own namespace; otherwise anyone who can create a
 // Deployment could block other teams' jobs.
 
-import { watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
+import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 
 /** Whether the operator in `own` leaves a namespace to one of `operators`. */

@@ -5,7 +5,7 @@ import type { PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, type Problem, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isHeld } from './pausing.ts';
-import { type QuotaStep, quotaStep, trainerQuota } from './queue-room.ts';
+import { type QuotaStep, quotaStep, trainerQuota } from './queue-quota.ts';
 
 /** An action on the Workload: create, update, set or clear PodsReady, requeue, delete or finish. */
 export type WorkloadStep = 'ask' | 'renew' | 'start' | 'stall' | 'giveBack' | 'withdraw' | 'finish';

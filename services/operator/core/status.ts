@@ -7,7 +7,7 @@ import type {
   JobProgressStatus,
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { trainerSelector } from '@thaw/common/cluster/names.ts';
-import { resultUri } from '@thaw/common/cluster/result-place.ts';
+import { resultUri } from '@thaw/common/cluster/result-location.ts';
 import { servingText } from '@thaw/common/repeat/serving.ts';
 import { adviceText } from '@thaw/common/results/advice-text.ts';
 import { activeTime } from './active-time.ts';

@@ -10,7 +10,7 @@ import {
   workspaceFolder,
 } from '@thaw/common/cluster/names.ts';
 import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import { apiVersion, jobKind } from '@thaw/common/job/schema/job.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import { stringify } from 'yaml';

@@ -4,9 +4,9 @@
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { annotations, labels } from '@thaw/common/cluster/names.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { trialJobWithSharedFeatures } from '@thaw/common/sweep/features-for-all.ts';
 import type { ParsedSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
+import { trialJobWithSharedFeatures } from '@thaw/common/sweep/shared-features.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { ownerOf, queueLabelsOf } from './owned.ts';
 

@@ -3,7 +3,7 @@
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, labels, managerName } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-place.ts';
+import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import type { Settings } from './settings.ts';
 

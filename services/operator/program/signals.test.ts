@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { handleShutdown } from './signals.ts';
 

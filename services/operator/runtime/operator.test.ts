@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
-import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
+import { nameLabel } from '@thaw/common/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';

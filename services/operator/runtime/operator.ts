@@ -21,7 +21,7 @@ import type { Deployment, KubernetesObject, Pod } from '../objects/kubernetes.ts
 import type { OperatorKey } from '../objects/operator-key.ts';
 import type { Settings } from '../objects/settings.ts';
 import type { Workload } from '../objects/workload.ts';
-import { applyDecision } from './carry-out.ts';
+import { applyDecision } from './apply-decision.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';

@@ -2,7 +2,7 @@
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
+import { nameLabel } from '@thaw/common/cluster/watched-namespaces.ts';
 import { type MirrorOptions, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { isLeftToOther } from '../core/other-operators.ts';

@@ -9,7 +9,7 @@ import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { QueueFacts } from '../core/facts.ts';
 import type { QueueStep, WorkloadStep } from '../core/queue.ts';
-import type { QuotaStep } from '../core/queue-room.ts';
+import type { QuotaStep } from '../core/queue-quota.ts';
 import { queueFacts } from '../core/workload-facts.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import { flavorsOf, placedTemplate, type ResourceFlavor } from '../objects/placement.ts';

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '../markup.ts';
-import type { ShownVideo } from './video-moments.ts';
+import type { ShownVideo } from './video-segments.ts';
 
 export function playerMarkup({ name, path: file }: ShownVideo): Markup {
   const source = file === null ? null : markup` src="${urlOf(file)}"`;

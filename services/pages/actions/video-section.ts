@@ -1,12 +1,12 @@
 // One video on the action segments page: a player, a timeline with a track per class, and a table of segments. The
 // page's script draws the table's segments on the tracks.
 
-import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/found-moment.ts';
+import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../markup.ts';
 import { type Column, collapsible, note, tableMarkup } from '../parts.ts';
 import { playerMarkup } from './player.ts';
-import type { VideoSegments } from './video-moments.ts';
+import type { VideoSegments } from './video-segments.ts';
 
 /** Returns the anchor id of a video's section from its zero-based index. */
 export const idOf = (index: number): string => `video-${index + 1}`;

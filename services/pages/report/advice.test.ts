@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import type { EpochRecord } from '@thaw/common/results/figures.ts';
+import type { EpochRecord } from '@thaw/common/results/measurements.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { adviceFor } from './advice.ts';

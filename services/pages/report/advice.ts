@@ -2,7 +2,7 @@
 // Pure.
 
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import type { EpochRecord, Metrics } from '@thaw/common/results/figures.ts';
+import type { EpochRecord, Metrics } from '@thaw/common/results/measurements.ts';
 import { isLowerBetter, mainMetric } from '@thaw/common/results/metric-text.ts';
 import type { Advice, Report, StageReport } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';

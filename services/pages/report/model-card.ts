@@ -3,17 +3,17 @@
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/defined-figures.ts';
-import { definedTest } from '@thaw/common/results/defined-test.ts';
-import type { Metrics } from '@thaw/common/results/figures.ts';
+import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
+import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { mainMetric, namedMetricsIn, namedMetricText } from '@thaw/common/results/metric-text.ts';
 import type { MetricTable, Report, ReportedClass } from '@thaw/common/results/report.ts';
+import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { measuredText, percentText, scoreText } from '../number-text.ts';
-import { imageCode } from './picture-code.ts';
+import { imageCode } from './image-code.ts';
 import { retainedStageCount, shownSelection } from './trained-blocks.ts';
 
 interface CardFacts {

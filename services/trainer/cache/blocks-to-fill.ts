@@ -4,7 +4,7 @@
 // for claimed rows only when nothing else is left.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { discoverRows } from './disk/rows-of-others.ts';
+import { discoverRows } from './disk/discover-rows.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import { followingMax } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';

@@ -6,8 +6,8 @@ import type { FeatureChoice, FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
 import type { LoadBlock } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
+import type { StoredNumbers } from './storage-dtype.ts';
 import type { StoreFit } from './store-fit.ts';
-import type { StoredNumbers } from './stored-numbers.ts';
 
 /** A route through the frozen prefix that computes rows of the stage's cache boundary. */
 export interface Route {

@@ -6,17 +6,17 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
-import { blockPrefetcher } from './block-ahead.ts';
 import { packBlocks, runAtPositions } from './block-positions.ts';
+import { blockPrefetcher } from './block-prefetcher.ts';
 import { blocksToFill, type FillRequest } from './blocks-to-fill.ts';
-import { discoverRows } from './disk/rows-of-others.ts';
+import { discoverRows } from './disk/discover-rows.ts';
 import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Route } from './feature-options.ts';
 import { followingMax, type InputBlock, inputLevelName } from './input-level.ts';
 import { type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
 import { addTiming, costsOf, rowSeconds, type Timing } from './level-costs.ts';
+import { floatBytesOf } from './storage-dtype.ts';
 import { fitOf } from './store-fit.ts';
-import { floatBytesOf } from './stored-numbers.ts';
 
 export interface FeatureRows {
   /** Boundary features, [rows, boundaryFloats]; absent rows are zero. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { choiceText, identity, verifyLevel } from './disk/proof.ts';
+import { choiceText, identity, verifyLevel } from './disk/verify-rows.ts';
 import { noFeatureCounts, takeCounts, takeSavings } from './feature-counts.ts';
 import type { DiskRows, FeatureStore } from './feature-store.ts';
 import type { Level } from './level.ts';

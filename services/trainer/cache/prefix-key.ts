@@ -3,9 +3,9 @@
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { numericsVersion } from '@thaw/common/job/result-facts.ts';
+import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
 import type { Graph, Partition, Weights } from '@thaw/common/model/graph.ts';
-import { tensorDigest } from '@thaw/common/tensors/weight-findings.ts';
+import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
 import type { EngineClass } from '../engine/engine.ts';
 
 export interface PrefixKeyInputs {

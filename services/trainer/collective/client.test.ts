@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { serveSingleMember, singleMemberGeneration } from './alone.ts';
 import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/exchange.ts';
 import type { FromHost, ToHost } from './messages.ts';
+import { serveSingleMember, singleMemberGeneration } from './single-member.ts';
 
 const layout = tensorLayout([{ name: 'head/bias', shape: [3] }]);
 const opening = {

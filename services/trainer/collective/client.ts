@@ -5,7 +5,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { collectGarbage, collectGarbageLater } from '@thaw/common/system/collect-garbage.ts';
-import { prefault } from '@thaw/common/tensors/first-use.ts';
+import { prefault } from '@thaw/common/tensors/prefault.ts';
 import { announcementOf, broadcastAnnouncement } from './announce.ts';
 import type { Collective, OpenOptions, StepContribution, StepResult } from './collective.ts';
 import { attachKernelMemory, loadVectorKernels } from './core/vector-kernels.ts';

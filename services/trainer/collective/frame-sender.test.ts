@@ -5,7 +5,7 @@ import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import type { NatsClient } from '../nats/nats-client.ts';
 import type { OutgoingFrame, Sending } from './core/exchange.ts';
 import { frameSender } from './frame-sender.ts';
-import type { Neighbors } from './neighbours.ts';
+import type { Neighbors } from './neighbors.ts';
 
 const place = { runToken: 9n, generation: 3, stage: 2 };
 

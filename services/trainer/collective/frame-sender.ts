@@ -8,8 +8,8 @@ import type { NatsClient } from '../nats/nats-client.ts';
 import type { OutgoingFrame, Sending } from './core/exchange.ts';
 import type { SumBits } from './core/scale.ts';
 import { writeNarrow } from './core/vector-kernels.ts';
-import type { Neighbors } from './neighbours.ts';
-import { type SendRingBuffer, sendRingBuffer } from './sending-memory.ts';
+import type { Neighbors } from './neighbors.ts';
+import { type SendRingBuffer, sendRingBuffer } from './send-ring-buffer.ts';
 
 export interface FrameIdentity {
   readonly runToken: bigint;

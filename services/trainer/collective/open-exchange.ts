@@ -11,7 +11,7 @@ import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
 import type { MachineMemory } from './machine-memory.ts';
 import type { FromHost, Opening, ToHost } from './messages.ts';
-import { type Neighbors, neighborsOf } from './neighbours.ts';
+import { type Neighbors, neighborsOf } from './neighbors.ts';
 import { refusalCounter } from './refusal-counter.ts';
 import { buffers, bufferWords, gradientVector, stepBuffers } from './shared-buffers.ts';
 

@@ -2,7 +2,7 @@
 // credentials.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { listFeatures, locateFeatures } from '@thaw/common/wire/client/feature-client.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';

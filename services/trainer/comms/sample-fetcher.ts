@@ -2,8 +2,8 @@
 // server. The coordinator supplies a URL for each sample, since trainers have no credentials. If a direct download
 // fails, the sample is requested from the coordinator, which reports the reason if it fails too.
 
-import { etagStamp } from '@thaw/common/data/etag-look.ts';
-import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import {
   type FetchedSample,

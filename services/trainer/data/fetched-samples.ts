@@ -14,7 +14,7 @@ import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Clock, systemClock } from '@thaw/common/system/clock.ts';
 import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
-import { ReadThroughput } from './reading-pace.ts';
+import { ReadThroughput } from './read-throughput.ts';
 import type { SampleReader, SampleRoot } from './sample-reader.ts';
 
 /** Fetches samples in the order of `rows`. `isRetry` marks a retry after corrupt data. */

@@ -1,14 +1,14 @@
 // A trainer's data loader thread. It decodes samples while the compute thread is busy and cannot handle events.
 
 import { parentPort, workerData } from 'node:worker_threads';
-import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { detectChanges } from './first-reads.ts';
+import { detectChanges } from './detect-changes.ts';
 import { createRowSource } from './row-source.ts';
-import type { FromLoader, LoaderOptions, LoadRequest } from './rows-beside.ts';
 import { localSamples } from './sample-reader.ts';
+import type { FromLoader, LoaderOptions, LoadRequest } from './threaded-row-source.ts';
 
 const { task, settings, augment, manifest: written, cacheDirectory, ...options } = workerData as LoaderOptions;
 const post = (message: FromLoader, transfer: ArrayBuffer[] = []): void => parentPort?.postMessage(message, transfer);

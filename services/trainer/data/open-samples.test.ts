@@ -7,8 +7,8 @@ import { contentOf } from '@thaw/common/data/sample-file.ts';
 import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
-import { sampleCacheFolder } from './kept-samples.ts';
 import { openSamples } from './open-samples.ts';
+import { sampleCacheFolder } from './sample-cache.ts';
 
 const names = ['0', '1', '2'];
 const textOf = (set: string, name: string): string => `${set} ${name}`;

@@ -16,9 +16,9 @@ import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { diskBudget } from '../cache/open-store.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
+import { detectChanges } from './detect-changes.ts';
 import { type FetchRows, fetchedSamples } from './fetched-samples.ts';
-import { detectChanges } from './first-reads.ts';
-import { bytesToCache, type NamedSample, type SampleCache, sampleCache } from './kept-samples.ts';
+import { bytesToCache, type NamedSample, type SampleCache, sampleCache } from './sample-cache.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
 
 export interface OpenSamplesOptions {

@@ -3,10 +3,10 @@
 // a file that cannot be opened, are retried and then fail this trainer. A file that changed since the dataset was
 // indexed is an error.
 
+import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
-import type { DurationCache } from '@thaw/common/data/kept-lengths.ts';
 import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { readConcurrency } from '@thaw/common/data/reads-at-once.ts';
+import { readConcurrency } from '@thaw/common/data/read-concurrency.ts';
 import { requireOpenable, sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { withRetries } from '@thaw/common/errors/with-retries.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { detectChanges } from './first-reads.ts';
+import { detectChanges } from './detect-changes.ts';
 import { localSamples } from './sample-reader.ts';
 
 const place = { set: 'train', index: 0 } as const;

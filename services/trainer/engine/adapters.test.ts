@@ -12,7 +12,7 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 

@@ -14,7 +14,7 @@ import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
 import { createMomentsProgram } from './moments-program.ts';
 import { createPrefixProgram, haveSameOperations } from './prefix-program.ts';
-import { programCache } from './program-shelf.ts';
+import { programCache } from './program-cache.ts';
 import { runtimeVersions } from './runtime-versions.ts';
 import { createStageProgram } from './stage-program.ts';
 import { type Compile, runEagerly, type Upload } from './tensor-function.ts';

@@ -16,7 +16,7 @@ import { gpt2 } from '@thaw/models/transformers/families/gpt2.ts';
 import type { TextFamily } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { compile, execute } from '../model/execute.ts';
-import { randomWeights } from '../testing/small-network.ts';
+import { randomWeights } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 

@@ -8,7 +8,7 @@ import { runtimeVersions } from './runtime-versions.ts';
 import { composeConvolutionGradients } from './wasm/convolution-gradients.ts';
 import { composeDepthwiseGradients } from './wasm/depthwise-gradients.ts';
 import { replaceLeadingSum } from './wasm/leading-sum.ts';
-import { replaceMatmul } from './wasm/matrix-product.ts';
+import { replaceMatmul } from './wasm/matmul.ts';
 import { composeMaxPoolGradient } from './wasm/max-pool-gradient.ts';
 import { composeSegmentSum } from './wasm/segment-sum.ts';
 

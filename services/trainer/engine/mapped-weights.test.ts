@@ -15,7 +15,7 @@ import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { syntheticWeights } from '../../../test/support/fixtures/made-network.ts';
+import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { weightDigests } from '../cache/prefix-key.ts';

@@ -5,7 +5,7 @@ import { statisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts'
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { randomWeights } from '../testing/small-network.ts';
+import { randomWeights } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 

@@ -4,7 +4,7 @@ import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 
 const blockSize = 4;

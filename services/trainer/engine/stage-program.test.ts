@@ -9,7 +9,7 @@ import type { Mask } from '@thaw/common/objectives/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { randomPixels, randomWeights, smallPreprocessing, smallSide } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallPreprocessing, smallSide } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine, LossSums, MicroBatch } from './engine.ts';
 

@@ -6,8 +6,8 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Completion } from '@thaw/proto/gen/thaw/v1/Completion.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { defaultSampling } from './choose-token.ts';
-import { generateTokens } from './write-tokens.ts';
+import { generateTokens } from './generate-tokens.ts';
+import { defaultSampling } from './sample-token.ts';
 
 /** Number of tokens to generate for a plain-text prompt, which has no natural end. */
 const completionTokens = 48;

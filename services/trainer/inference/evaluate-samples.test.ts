@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import type { Sample } from '@thaw/common/modalities/modality.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';
-import type { SizedModels } from './sized-networks.ts';
+import type { SizedModels } from './sized-models.ts';
 
 test('each sample is read from its byte and time range, and scored against its own annotations', async (context) => {
   const folder = await temporaryFolder(context);

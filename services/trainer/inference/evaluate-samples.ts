@@ -15,8 +15,8 @@ import { type LabeledData, labelsOf } from '../data/labels.ts';
 import { createRowSource } from '../data/row-source.ts';
 import { evaluateParts } from '../train/step/evaluation.ts';
 import type { LabeledSamples, Notice } from './messages.ts';
-import { readSampleInput } from './read-placed.ts';
-import type { SizedModel, SizedModels } from './sized-networks.ts';
+import { readSampleInput } from './read-sample-input.ts';
+import type { SizedModel, SizedModels } from './sized-models.ts';
 
 /** Memory budget for features that await evaluation; features that do not fit are recomputed. */
 const featureBytesMax = 256 * 1024 * 1024;

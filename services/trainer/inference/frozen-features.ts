@@ -3,7 +3,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
-import { DurationCache } from '@thaw/common/data/kept-lengths.ts';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Layer, Partition } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
@@ -13,7 +13,7 @@ import { openFeatureStore } from '../cache/open-store.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import type { StageProgram } from '../engine/engine.ts';
 import { programOptions } from '../train/stage/job-context.ts';
-import { loadJobModel } from '../train/stage/open-network.ts';
+import { loadJobModel } from '../train/stage/load-job-model.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { contextOfJob } from './measure-times.ts';
 import type { FeatureSubject, FrozenFeatures, Notice } from './messages.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { smallGraph } from '../testing/small-network.ts';
+import { smallGraph } from '../testing/small-model.ts';
 import { heldWeights } from './held-weights.ts';
 
 const graph = smallGraph();

@@ -9,11 +9,11 @@ import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
-import { watchOomKills } from '@thaw/common/system/memory-kills.ts';
+import { watchOomKills } from '@thaw/common/system/oom-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { GeneratedAnswer, TopLogprobs } from '../generation/likeliest-tokens.ts';
+import type { GeneratedAnswer, TopLogprobs } from '../generation/top-logprobs.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,

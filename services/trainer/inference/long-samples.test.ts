@@ -6,7 +6,7 @@ import type { StageProgram } from '../engine/engine.ts';
 import { predictLongSample, predictWindows } from './long-samples.ts';
 import type { Notice } from './messages.ts';
 import { predictLong } from './model-runner.ts';
-import type { SizedModel, SizedModels } from './sized-networks.ts';
+import type { SizedModel, SizedModels } from './sized-models.ts';
 
 const windowing = { seconds: 2, count: 8, settings: {} };
 const blockSize = 3;

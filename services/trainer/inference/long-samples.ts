@@ -5,7 +5,7 @@
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { Content, Windowing } from '@thaw/common/modalities/modality.ts';
 import type { StageProgram } from '../engine/engine.ts';
-import type { SizedModel } from './sized-networks.ts';
+import type { SizedModel } from './sized-models.ts';
 
 export interface LongSample {
   readonly content: Content;

@@ -3,7 +3,7 @@
 // TensorFlow library writes to stderr freely, and a crash in the library kills the host process.
 
 import { writeSync } from 'node:fs';
-import { requestHandler } from './answer-parent.ts';
+import { requestHandler } from './request-handler.ts';
 
 const handleMessage = requestHandler({
   send: (message) => void process.send?.(message),

@@ -12,7 +12,7 @@ import { openSafetensors, writeSafetensorsFile } from '@thaw/common/tensors/safe
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { syntheticWeights } from '../../../test/support/fixtures/made-network.ts';
+import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { createEngine } from '../engine/create-engine.ts';

@@ -6,8 +6,8 @@ import type { EngineKind, Loss, ResolvedJob } from '@thaw/common/job/resolved-jo
 import type { CutText } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import type { EmbeddingSpec } from '@thaw/common/model/embedding-output.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import type { EmbeddingSpec } from '@thaw/common/model/vector-place.ts';
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -15,8 +15,8 @@ import type { FloatType, TensorLocation } from '@thaw/common/tensors/large-tenso
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { SamplingParams } from '../generation/choose-token.ts';
-import type { GeneratedAnswer, TopLogprobs } from '../generation/likeliest-tokens.ts';
+import type { SamplingParams } from '../generation/sample-token.ts';
+import type { GeneratedAnswer, TopLogprobs } from '../generation/top-logprobs.ts';
 import type { TimedJob } from './measure-times.ts';
 
 export interface DescribedEngine {

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { addSparse, sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-image.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
@@ -13,10 +13,10 @@ import { atTemperature } from '@thaw/common/objectives/classification/temperatur
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import sharp from 'sharp';
-import { imageSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
+import { imageSettingsOf } from '../../../test/support/fixtures/image-settings.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { createEngine } from '../engine/create-engine.ts';
-import { randomPixels, randomWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-model.ts';
 import type { LabeledSamples, Notice } from './messages.ts';
 import { type ModelRunner, openModel, usefulBatchSizes } from './model-runner.ts';
 

@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import { type Compile, runEagerly } from '../engine/tensor-function.ts';
-import { randomPixels, randomWeights, smallGraph, smallSide } from '../testing/small-network.ts';
+import { randomPixels, randomWeights, smallGraph, smallSide } from '../testing/small-model.ts';
 import { applyOutputActivation, compile, execute, type Operation, type RunOptions } from './execute.ts';
 import { disposeFolded, foldWeights } from './folded-weights.ts';
 

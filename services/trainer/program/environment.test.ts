@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { test } from 'node:test';
-import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { readEnvironment } from './environment.ts';
 
 const least = { THAW_COORDINATOR: 'a:1', XDG_CACHE_HOME: '/xdg' };

@@ -2,7 +2,7 @@
 
 import os from 'node:os';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { withIpv4Fallback } from '@thaw/common/environment/every-address.ts';
+import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';

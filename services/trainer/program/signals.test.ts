@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { fakeProcess } from '@thaw/common/testing/played-process.ts';
-import { fakeTrainerProcess } from '../testing/played-trainer-process.ts';
+import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
+import { fakeTrainerProcess } from '../testing/fake-trainer-process.ts';
 import { exitOnEarlySigterm, leaveOnSignal } from './signals.ts';
 
 const alone = { launched: false, graceSeconds: 30 };

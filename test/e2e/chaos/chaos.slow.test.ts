@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { seededRandom } from '../../sim/chance.ts';
+import { seededRandom } from '../../sim/random.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { writeChaosJob } from './chaos-job.ts';
 import type { Fault } from './fault.ts';

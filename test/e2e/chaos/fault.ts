@@ -1,6 +1,6 @@
 // What a fault is: something that is done to a run under way, that ends by itself, and that the run has to outlive.
 
-import type { SeededRandom } from '../../sim/chance.ts';
+import type { SeededRandom } from '../../sim/random.ts';
 import type { RunUnderTest } from './run-under-test.ts';
 
 export interface Struck {

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { seededRandom } from '../../sim/chance.ts';
+import { seededRandom } from '../../sim/random.ts';
 import { loopback, ownAddress } from './network.ts';
 
 const [seed = 0, least = 0, most = 0, ...ports] = process.argv.slice(2).map(Number);

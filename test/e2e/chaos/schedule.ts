@@ -1,7 +1,7 @@
 // What is done to a run, and when: drawn from a seed. A moment is a step, or something that the run says (it evaluates,
 // stores, forms a generation), and some milliseconds after it.
 
-import { type SeededRandom, seededRandom } from '../../sim/chance.ts';
+import { type SeededRandom, seededRandom } from '../../sim/random.ts';
 import type { Fault } from './fault.ts';
 
 export interface Planned {

@@ -8,7 +8,7 @@ import { checkExports } from '@thaw/cli/export-check/check-exports.ts';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { syntheticDecoders, writeSyntheticOutput } from '../../support/fixtures/made-decoders.ts';
+import { syntheticDecoders, writeSyntheticOutput } from '../../support/fixtures/synthetic-decoders.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import type { TinyResult } from '../../support/fixtures/tiny-result.ts';
 import { pythonWith } from '../../support/python.ts';

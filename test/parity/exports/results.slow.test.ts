@@ -12,7 +12,7 @@ import {
   exportPythons,
   type Program,
   predictionDistance,
-} from '../../support/exported-answers.ts';
+} from '../../support/exported-predictions.ts';
 import { type TinyResultOptions, writeTinyResult } from '../../support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../support/fixtures/tiny-shapes.ts';
 import { textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';

@@ -17,7 +17,7 @@ import { savedModelFile } from '@thaw/models/saved-model/write-saved-model.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
-import { exportPythons } from '../../support/exported-answers.ts';
+import { exportPythons } from '../../support/exported-predictions.ts';
 import { layerOutput } from '../../support/layer-gradients.ts';
 
 const distanceMax = 1e-5;

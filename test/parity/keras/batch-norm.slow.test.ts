@@ -17,7 +17,7 @@ import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import {
   pooledMoments,
   type StatisticsRule,

@@ -12,7 +12,7 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { anySample, modalityOf } from '@thaw/common/tasks.ts';
-import { indexDataset } from '@thaw/datasets/index-data-set.ts';
+import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

@@ -7,7 +7,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { modelOutput } from '@thaw/common/model/network-output.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { scoreAnswer } from '@thaw/common/objectives/question-answering/squad-figures.ts';
+import { scoreAnswer } from '@thaw/common/objectives/question-answering/squad-metrics.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { recorded } from './recorded.ts';
 

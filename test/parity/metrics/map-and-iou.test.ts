@@ -12,8 +12,8 @@ import {
 } from '@thaw/common/objectives/object-detection/average-precision.ts';
 import { matchBoxes } from '@thaw/common/objectives/object-detection/match-boxes.ts';
 import { type EvaluationRequest, unscaled } from '@thaw/common/objectives/objective.ts';
-import { maskAccumulator, maskMetrics } from '@thaw/common/objectives/semantic-segmentation/overlap.ts';
-import { type DrawnBoxes, type DrawnMasks, drawnBoxes, drawnMasks } from './drawn-answers.ts';
+import { maskAccumulator, maskMetrics } from '@thaw/common/objectives/semantic-segmentation/mean-iou.ts';
+import { type DrawnBoxes, type DrawnMasks, drawnBoxes, drawnMasks } from './random-predictions.ts';
 import { recorded } from './recorded.ts';
 
 interface Golden {

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCocoRle } from '@thaw/common/data/coco-runs.ts';
-import { rleCountsOf } from '@thaw/common/data/outline.ts';
+import { encodeCocoRle } from '@thaw/common/data/coco-rle.ts';
+import { rleCountsOf } from '@thaw/common/data/instance-mask.ts';
 import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
-import { maskIouMeasure } from '@thaw/common/objectives/instance-segmentation/outlines.ts';
-import { oksMeasure } from '@thaw/common/objectives/keypoints/similarity.ts';
+import { maskIouMeasure } from '@thaw/common/objectives/instance-segmentation/instance-segmentation.ts';
+import { oksMeasure } from '@thaw/common/objectives/keypoints/oks.ts';
 import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import {
   averagePrecisions,
@@ -14,11 +14,11 @@ import {
   boxMetrics,
   countBoxes,
 } from '@thaw/common/objectives/object-detection/average-precision.ts';
-import { type MatchMeasure, matchObjects } from '@thaw/common/objectives/object-detection/beside-boxes.ts';
-import type { PredictedBox } from '@thaw/common/objectives/object-detection/found-boxes.ts';
-import { rasterizeInstance } from '@thaw/datasets/formats/annotations/instance-masks/object-outline.ts';
+import { type MatchMeasure, matchObjects } from '@thaw/common/objectives/object-detection/extra-channels.ts';
+import type { PredictedBox } from '@thaw/common/objectives/object-detection/predictions.ts';
+import { rasterizeInstance } from '@thaw/datasets/formats/annotations/instance-masks/rasterize-instance.ts';
 import { cocoPerson } from '@thaw/datasets/formats/annotations/keypoints/coco-person.ts';
-import { type DrawnImage, type DrawnObject, drawnObjects, drawnPolygon, size } from './drawn-objects.ts';
+import { type DrawnImage, type DrawnObject, drawnObjects, drawnPolygon, size } from './random-objects.ts';
 import { recorded } from './recorded.ts';
 
 interface Golden {

@@ -7,9 +7,9 @@ import { type EvaluationSums, sumEvaluated } from '@thaw/common/evaluation/evalu
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import { tagSet } from '@thaw/common/objectives/label.ts';
 import { f1Of, labelMetrics } from '@thaw/common/objectives/multi-label/evaluation.ts';
-import { multiLabel } from '@thaw/common/objectives/multi-label/many-labels.ts';
+import { multiLabel } from '@thaw/common/objectives/multi-label/multi-label.ts';
 import { type OutputSpec, unscaled } from '@thaw/common/objectives/objective.ts';
-import { type DrawnTags, drawnTags } from './drawn-answers.ts';
+import { type DrawnTags, drawnTags } from './random-predictions.ts';
 import { recorded } from './recorded.ts';
 
 interface Golden {

@@ -3,7 +3,7 @@
 
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { type DoubtfulUnit, doubtfulUnits, mirrored } from './kinks.ts';
-import type { OracleBatch, OracleNetwork } from './network.ts';
+import type { OracleBatch, OracleNetwork } from './model.ts';
 import { type Gradients, type OracleWeights, oracleGradients } from './training.ts';
 
 /** Distance from a kink within which a unit is ambiguous, relative to the layer's largest input: 16 float32 ULPs. */

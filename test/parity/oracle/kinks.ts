@@ -3,7 +3,7 @@
 // finds those ambiguous units and flips them in the oracle.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { OracleBatch, OracleNetwork, RectifierInput } from './network.ts';
+import type { OracleBatch, OracleNetwork, RectifierInput } from './model.ts';
 import { type OracleWeights, oracleGradients } from './training.ts';
 
 export interface DoubtfulUnit {

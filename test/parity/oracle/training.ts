@@ -3,7 +3,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Weights } from '@thaw/common/model/graph.ts';
-import { type OracleBatch, type OracleNetwork, oracleLogits, type RectifierInput } from './network.ts';
+import { type OracleBatch, type OracleNetwork, oracleLogits, type RectifierInput } from './model.ts';
 
 export type Gradients = ReadonlyMap<string, Float64Array>;
 

@@ -12,7 +12,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
-import { assertSame, type Output, run, type Sampled, type TorchShapes, torchState } from './made-weights.ts';
+import { assertSame, type Output, run, type Sampled, type TorchShapes, torchState } from './synthetic-weights.ts';
 
 interface Golden {
   readonly shapes: TorchShapes;

@@ -1,4 +1,4 @@
-"""Synthetic weights and images, identical to those of made-weights.ts, so that only outputs need to be stored."""
+"""Synthetic weights and images, identical to those of synthetic-weights.ts, so that only outputs need to be stored."""
 
 import zlib
 

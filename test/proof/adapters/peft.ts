@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { writeFamilyJob } from '../../support/fixtures/made-family.ts';
+import { writeFamilyJob } from '../../support/fixtures/synthetic-family.ts';
 import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../support/fixtures/tiny-pairs.ts';
 import { textChanges, textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
@@ -97,7 +97,7 @@ const cases: readonly Case[] = [
 
 const python = await peftPython();
 assert.ok(typeof python !== 'string', String(python));
-const script = path.join(import.meta.dirname, 'beside_peft.py');
+const script = path.join(import.meta.dirname, 'vs_peft.py');
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-peft-'));
 try {
   await writeFamilyJob(folder, 'Swin');

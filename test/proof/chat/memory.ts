@@ -9,12 +9,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '@thaw/common/results/report.ts';
-import { enlargeModel } from '../../support/fixtures/made-network.ts';
+import { enlargeModel } from '../../support/fixtures/synthetic-model.ts';
 import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { chatChanges, textClassChanges, writeTinyChat, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
 import { hierarchy, moveTo } from '../../support/memory-groups.ts';
+import { watchResourceUsage } from '../../support/resource-usage.ts';
 import { startThaw, until } from '../../support/thaw-process.ts';
-import { watchResourceUsage } from '../../support/used-by-run.ts';
 
 const limitBytes = 1.2e9;
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(2)} GB`;

@@ -1,5 +1,5 @@
 """Writes tokenizers with TRL's chat templates, and the labels that SFTTrainer produces with assistant_only_loss.
-beside-trl.ts passes a folder whose wanted.json lists the cases.
+vs-trl.ts passes a folder whose wanted.json lists the cases.
 """
 
 import json

@@ -9,8 +9,8 @@ import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
 import { stringify } from 'yaml';
 import { ownCache } from '../../support/own-cache.ts';
+import { watchResourceUsage } from '../../support/resource-usage.ts';
 import { startThaw } from '../../support/thaw-process.ts';
-import { watchResourceUsage } from '../../support/used-by-run.ts';
 
 const everything = '{precision: float32}';
 /** The second task has nine directions instead of five kinds of motion. */

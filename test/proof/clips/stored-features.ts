@@ -15,7 +15,7 @@ import { headInput, initialHeadWeights, replaceHead } from '@thaw/common/model/h
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
-import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-figures.ts';
+import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
 import { fromFloat16, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

@@ -3,7 +3,7 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { kubectl, readJob, until } from '../../cluster/kubectl.ts';
-import { evictTrainer, killForMemory, loseNode, suspendAndResume } from './losses.ts';
+import { evictTrainer, killForMemory, loseNode, suspendAndResume } from './disruptions.ts';
 
 interface PodSummary {
   readonly name: string;

@@ -19,7 +19,7 @@ import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../../cluster/kubectl.ts';
 import { runPrometheus } from '../watch/prometheus.ts';
 import { failingJob, sweep, waitingJob, writeData } from './dashboards/jobs.ts';
-import { faultsAt, type Moment } from './dashboards/moment.ts';
+import { faultsAt, type Moment } from './dashboards/panel-checks.ts';
 
 const namespace = 'proof-dashboards';
 const out = path.resolve(process.argv[2] ?? 'out/dashboards');

@@ -11,7 +11,7 @@ import { parse, stringify } from 'yaml';
 import { apply, clusterEnvironment, kubectl, until } from '../../cluster/kubectl.ts';
 import { smallJob } from '../../cluster/small-job.ts';
 import { differences, inventory } from './install/inventory.ts';
-import { byHelm, byThaw, overlay, thaw, type Way } from './install/ways.ts';
+import { byHelm, byThaw, overlay, thaw, type Way } from './install/methods.ts';
 
 const chosen = { image: 'localhost/thaw:dev', workspaceSize: '1Gi' };
 const ofCluster = ['--overlay', 'deploy/k8s/cluster'];

@@ -7,7 +7,7 @@ import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../..
 import { smallJob } from '../../cluster/small-job.ts';
 import { brokenRules } from '../../cluster/status-rules.ts';
 import { cases } from './cases.ts';
-import { limitsIn, requireNothingLeft } from './losses.ts';
+import { limitsIn, requireNothingLeft } from './disruptions.ts';
 
 const trainingSeconds = 600;
 const endSeconds = 1800;

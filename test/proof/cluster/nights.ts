@@ -16,9 +16,9 @@ import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
 import { stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { apply, clusterEnvironment, kubectl, readJob, until, watchObjects } from '../../cluster/kubectl.ts';
+import { reportIn } from '../../support/determinism.ts';
 import { writeDiscs } from '../../support/fixtures/discs.ts';
 import { writeTinyModel } from '../../support/fixtures/tiny-model.ts';
-import { reportIn } from '../../support/same-bits.ts';
 
 const isOfClips = process.argv[2] === 'clips';
 const namespace = isOfClips ? 'nights-clips' : 'nights';

@@ -12,7 +12,7 @@ import { baseName, kueueLabels, labels } from '@thaw/common/cluster/names.ts';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../../cluster/kubectl.ts';
 import { smallJob } from '../../cluster/small-job.ts';
 import { brokenRules } from '../../cluster/status-rules.ts';
-import { requireNothingLeft } from './losses.ts';
+import { requireNothingLeft } from './disruptions.ts';
 
 const queue = 'proof';
 const spare = 'proof-spare';

@@ -11,7 +11,7 @@ import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../../cluster/kubectl.ts';
 import { brokenRules } from '../../cluster/status-rules.ts';
-import { thaw } from './install/ways.ts';
+import { thaw } from './install/methods.ts';
 import { specs, sweepSpec, trialSpecs } from './upgrade/jobs.ts';
 import { type Release, releaseOf } from './upgrade/release.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { reportIn } from '../../support/determinism.ts';
 import { ownCache } from '../../support/own-cache.ts';
-import { reportIn } from '../../support/same-bits.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 
 /** Writes the output to the subfolder `one`. It uses a fresh cache, because cached features would hide CPU time. */

@@ -11,7 +11,7 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-picture.ts';
+import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-image.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import sharp from 'sharp';
 import { type Python, pythonWith } from '../../support/python.ts';

@@ -8,7 +8,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { timmArchitectures } from '@thaw/models/torch/families.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { distanceFrom, recordedModels } from '../../support/made-timm.ts';
+import { distanceFrom, recordedModels } from '../../support/synthetic-timm.ts';
 import { peftPython } from '../../support/torch.ts';
 
 const tolerance = 1e-3;
@@ -17,7 +17,7 @@ const parity = path.join(import.meta.dirname, '../../parity/torch');
 if (process.env.UPDATE_GOLDEN === '1') {
   const python = await peftPython();
   assert.ok(typeof python !== 'string', String(python));
-  const recorded = await python.run(path.join(parity, 'timm_networks.py'), [...timmArchitectures.keys()]);
+  const recorded = await python.run(path.join(parity, 'timm_models.py'), [...timmArchitectures.keys()]);
   await writeFile(path.join(parity, 'timm.golden.json'), recorded);
 }
 await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -10,7 +10,7 @@ import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Model } from '@thaw/models/program/model-program.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
-import { startingWeights } from '@thaw/models/sources/own-head.ts';
+import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 

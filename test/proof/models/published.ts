@@ -12,10 +12,10 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { startingWeights } from '@thaw/models/sources/own-head.ts';
+import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { ofTimm, writeSyntheticModel } from '../../support/fixtures/made-family.ts';
+import { ofTimm, writeSyntheticModel } from '../../support/fixtures/synthetic-family.ts';
 import {
   emojiFiles,
   type HubClassifier,

@@ -7,15 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import { exampleCountries } from '@thaw/datasets/examples/countries.ts';
 import { cacheDirectory } from '../../../services/setup/locations.mjs';
-import {
-  compare,
-  inFolder,
-  percent,
-  seedsFrom,
-  trainThaw,
-  trainTransformers,
-  writeSets,
-} from './beside-transformers.ts';
+import { compare, inFolder, percent, seedsFrom, trainThaw, trainTransformers, writeSets } from './vs-transformers.ts';
 
 /** Number of training and validation questions, four per passage. */
 const [trained, validated] = [200, 20];

@@ -18,7 +18,7 @@ import {
   trainThaw,
   trainTransformers,
   writeSets,
-} from './beside-transformers.ts';
+} from './vs-transformers.ts';
 
 const [classes, testPerClass, validationPerClass] = [8, 100, 10];
 

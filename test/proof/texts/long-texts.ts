@@ -8,11 +8,11 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
-import { exportPythons } from '../../support/exported-answers.ts';
+import { exportPythons } from '../../support/exported-predictions.ts';
 import type { Python } from '../../support/python.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 import { textPython } from '../../support/torch.ts';
-import { inFolder } from './beside-transformers.ts';
+import { inFolder } from './vs-transformers.ts';
 
 const distanceMax = 1e-4;
 

@@ -9,15 +9,7 @@ import { parseArgs } from 'node:util';
 import { chooseDefinitions, readDefinitions } from '@thaw/datasets/examples/definitions.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
-import {
-  compare,
-  inFolder,
-  type Sets,
-  seedsFrom,
-  trainThaw,
-  trainTransformers,
-  writeSets,
-} from './beside-transformers.ts';
+import { compare, inFolder, type Sets, seedsFrom, trainThaw, trainTransformers, writeSets } from './vs-transformers.ts';
 
 /** Words in each of eight categories. The first ones form the test and validation sets. */
 const [testPerKind, validationPerKind, trainPerKind] = [50, 6, 100];

@@ -36,7 +36,7 @@ try {
 
 async function draw(name: string): Promise<void> {
   const board = path.join(repositoryRoot, 'grafana', `${name}.json`);
-  const look = path.join(repositoryRoot, 'test', 'proof', 'watch', 'look.ts');
+  const look = path.join(repositoryRoot, 'test', 'proof', 'watch', 'render.ts');
   const args = ['--import', 'tsx', look, board, server, String(from), String(Date.now() / 1000), 'job=digits'];
   const run = promisify(execFile);
   const looked = await run(process.execPath, args, { maxBuffer: 2 ** 26 }).catch((failed: Looked) => failed);

@@ -6,7 +6,7 @@ import { mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { it, type TestContext } from 'node:test';
-import { isUploading } from '@thaw/fetching/begun-uploads.ts';
+import { isUploading } from '@thaw/fetching/upload-markers.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type Channel, openChannel } from './channel.ts';
 import { filesBelow } from './files-below.ts';

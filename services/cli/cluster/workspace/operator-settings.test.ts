@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { fakeKubectl, noOpenShift } from '../../testing/played-kubectl.ts';
+import { fakeKubectl, noOpenShift } from '../../testing/fake-kubectl.ts';
 import { kubectlError } from '../kubectl-error.ts';
 import { readSettings } from './operator-settings.ts';
 

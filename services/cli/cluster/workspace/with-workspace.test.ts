@@ -9,7 +9,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
-import { fakeKubectl, type KubectlResponses, workspaceResponses } from '../../testing/played-kubectl.ts';
+import { fakeKubectl, type KubectlResponses, workspaceResponses } from '../../testing/fake-kubectl.ts';
 import { withoutPauses } from '../../testing/scripted-processes.ts';
 import type { Workspace } from './open-workspace.ts';
 import { withWorkspace } from './with-workspace.ts';

@@ -12,7 +12,7 @@ import { type BuilderName, builderNames, findBuilder } from '../../images/builde
 import { type ImageName, images } from '../../images/image-list.ts';
 import { hasCuda } from '../../images/image-parts.ts';
 import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
-import { ensureComponents } from '../../processes/needed-parts.ts';
+import { ensureComponents } from '../../processes/ensure-components.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
 

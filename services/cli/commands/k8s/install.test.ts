@@ -5,8 +5,8 @@ import { it, type TestContext } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { aFakeCluster } from '../../cluster/testing/played-cluster.ts';
-import type { KubectlResponses } from '../../testing/played-kubectl.ts';
+import { aFakeCluster } from '../../cluster/testing/fake-cluster.ts';
+import type { KubectlResponses } from '../../testing/fake-kubectl.ts';
 import { k8sCommand } from './k8s.ts';
 import type { ClusterObject } from './manifests.ts';
 

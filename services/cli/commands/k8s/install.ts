@@ -2,7 +2,7 @@
 // reports anything that blocks it. Existing namespaces are never modified.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
+import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { Command } from 'commander';
@@ -10,6 +10,12 @@ import { typedPath } from '../../arguments/paths.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
+import {
+  namespacesManagedBy,
+  obsoleteBindings,
+  parseManagedNamespaces,
+  restrictToNamespaces,
+} from './managed-namespaces.ts';
 import {
   type ClusterObject,
   clusterFolder,
@@ -24,7 +30,6 @@ import {
 } from './manifests.ts';
 import { isOperator, listOperators, namespaceOf, type OperatorDeployment } from './operators.ts';
 import { untilRolledOut } from './rollout.ts';
-import { namespacesManagedBy, obsoleteBindings, parseManagedNamespaces, restrictToNamespaces } from './served-list.ts';
 
 const fieldManager = 'thaw';
 /** Placeholder image names in deploy/k8s/operator. They must be replaced, because Thaw has no published images. */

@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
-import { fakeKubectl } from '../../testing/played-kubectl.ts';
+import { fakeKubectl } from '../../testing/fake-kubectl.ts';
 import { watchScratch } from '../../testing/scratch-folders.ts';
 import { getLiveObjects, readManifests, registryFolder, removeObjects } from './manifests.ts';
 

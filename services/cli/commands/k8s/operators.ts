@@ -2,7 +2,7 @@
 // own.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { nameLabel, watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
+import { nameLabel, watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import type { ClusterObject } from './manifests.ts';
 

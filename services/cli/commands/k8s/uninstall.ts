@@ -3,7 +3,7 @@
 // contents. The FineTuneJob CRD is kept while any jobs exist.
 
 import { labels, managerName, operatorKeyName } from '@thaw/common/cluster/names.ts';
-import { watchedNamespacesOf } from '@thaw/common/cluster/operator-reach.ts';
+import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
@@ -11,6 +11,7 @@ import { resource } from '../../cluster/cluster-job.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
+import { namespacesManagedBy, obsoleteBindings, restrictToNamespaces } from './managed-namespaces.ts';
 import {
   type ClusterObject,
   type ClusterRoleBinding,
@@ -20,7 +21,6 @@ import {
   removeObjects,
 } from './manifests.ts';
 import { isOperator, listOperators, namespaceOf, type OperatorDeployment, servesAll } from './operators.ts';
-import { namespacesManagedBy, obsoleteBindings, restrictToNamespaces } from './served-list.ts';
 
 interface UninstallOptions extends ManifestOptions {
   readonly jobs: boolean;

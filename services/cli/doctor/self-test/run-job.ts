@@ -8,7 +8,7 @@ import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { RunUnfinished } from '@thaw/common/results/run-ended.ts';
-import { openTrainedModel } from '../../inference/open-result.ts';
+import { openTrainedModel } from '../../inference/open-trained-model.ts';
 import { describeExit, startChild } from '../../processes/child.ts';
 import type { World } from '../../world.ts';
 import { reasonOf } from '../check.ts';

@@ -11,7 +11,7 @@ import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { listGpus } from '../../../setup/gpus.mjs';
 import { exitStatus } from '../../commands/run-options.ts';
 import { secretValues, withoutSecrets } from '../../debug/without-secrets.ts';
-import { engineComponents, ensureComponents } from '../../processes/needed-parts.ts';
+import { engineComponents, ensureComponents } from '../../processes/ensure-components.ts';
 import { watchSignals } from '../../processes/signals.ts';
 import { versions } from '../../version.ts';
 import { wrapText } from '../../view/display-width.ts';

@@ -7,7 +7,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { layerBuilder } from '@thaw/models/builtin/network.ts';
+import { layerBuilder } from '@thaw/models/builtin/layer-builder.ts';
 import { weightsFileName, writeLayersModel } from '@thaw/models/keras/write-layers-model.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';

@@ -6,11 +6,11 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../../test/support/fixtures/tiny-result.ts';
 import { chatChanges, writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
-import { openTrainedModel } from '../../inference/open-result.ts';
+import { openTrainedModel } from '../../inference/open-trained-model.ts';
 import { generateRoute } from '../generate-route.ts';
+import type { GenerationQueue } from '../generation-queue.ts';
+import { openGenerationQueue } from '../generation-queue.ts';
 import { type ModelServer, startModelServer } from '../model-server.ts';
-import type { GenerationQueue } from '../writing-queue.ts';
-import { openGenerationQueue } from '../writing-queue.ts';
 import { chatEndpoints } from './chat-endpoints.ts';
 
 /** The bytes that are no characters by themselves end an answer here, so that a random model writes only whole ones. */

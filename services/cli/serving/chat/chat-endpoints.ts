@@ -5,10 +5,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { assistantRole } from '@thaw/common/modalities/texts/conversation.ts';
 import type { GeneratedText } from '@thaw/trainer/inference/messages.ts';
-import { createBodies, type HttpResponse, openEvents, sendJson } from '../http-answers.ts';
+import { type GenerationQueue, requireCapacity } from '../generation-queue.ts';
+import { createBodies, type HttpResponse, openEvents, sendJson } from '../http-responses.ts';
 import type { Endpoint } from '../model-server.ts';
-import { readBody } from '../sent-body.ts';
-import { type GenerationQueue, requireCapacity } from '../writing-queue.ts';
+import { readBody } from '../request-body.ts';
 import { chatErrorResponse } from './chat-errors.ts';
 import { type ChatRequest, parseChatRequest, wanted } from './chat-request.ts';
 

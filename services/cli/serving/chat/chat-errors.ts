@@ -1,8 +1,8 @@
 // Error responses in the format of the OpenAI API, which its clients map to exceptions.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { isTooLong } from '@thaw/common/modalities/texts/asked-tokens.ts';
-import { errorResponse, type HttpResponse } from '../http-answers.ts';
+import { isTooLong } from '@thaw/common/modalities/texts/chat-prompt.ts';
+import { errorResponse, type HttpResponse } from '../http-responses.ts';
 
 /** A request field is invalid or unsupported. */
 export class InvalidField extends ThawError {

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { modalities } from '../../tasks.ts';
-import { builtinNames } from '../builtin-networks.ts';
+import { builtinNames } from '../builtin-models.ts';
 import { count, emptyObject, oneOf, positive, source } from './fields.ts';
 import { headLayerSchema } from './head-layer.ts';
 

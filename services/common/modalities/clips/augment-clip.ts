@@ -4,7 +4,7 @@
 import type { RandomStream } from '../../random/stream.ts';
 import { applyAugmentations } from '../images/augmentation/augment.ts';
 import type { Augmentation } from '../images/augmentation/augmentation.ts';
-import { sampleView, uniformBetween } from '../images/augmentation/draw-view.ts';
+import { sampleView, uniformBetween } from '../images/augmentation/sample-view.ts';
 import type { ClipPart } from './clip-frames.ts';
 import type { ClipSettings } from './settings.ts';
 

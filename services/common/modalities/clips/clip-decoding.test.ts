@@ -8,7 +8,7 @@ import { decodeClip } from './decode-clip.ts';
 
 test('only files up to 2 MiB or 256 KiB per second are decoded in batches', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
-  context.mock.method(decoding.clips, 'ask', () => Promise.reject(new Error('together')));
+  context.mock.method(decoding.clips, 'submit', () => Promise.reject(new Error('together')));
   context.mock.method(decoding.shells, 'use', () => Promise.reject(new Error('alone')));
   const wanted = { height: 8, width: 8, resize: 'squash', frames: 2, framesPerSecond: 2 } as const;
   const mebibyte = 2 ** 20;

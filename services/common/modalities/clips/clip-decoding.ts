@@ -2,11 +2,11 @@
 
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpeg/decoding-shells.ts';
-import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-words.ts';
-import { RequestBatcher } from '../ffmpeg/gathered-work.ts';
+import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
+import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
 import type { Content, FileSeconds } from '../modality.ts';
-import { type ClipPixels, decodeClipBatch } from './clips-together.ts';
-import type { ClipRequest } from './pictures-at.ts';
+import { type ClipPixels, decodeClipBatch } from './decode-batch.ts';
+import type { ClipRequest } from './seek.ts';
 
 export class ClipDecoding {
   readonly shells: DecodingShells;

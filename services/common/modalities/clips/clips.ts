@@ -57,8 +57,8 @@ export const clipModality = {
   fewOutcomes: flipOutcomes,
   open: async (samples) => (await import('./open-reader.ts')).openClipReader(samples),
   openCheck: async (input) => (await import('./open-reader.ts')).clipCheck(input),
-  warnings: async (...about) => (await import('./looks.ts')).clipWarnings(...about),
-  thumbnail: async (...sample) => (await import('./looks.ts')).clipThumbnail(...sample),
-  preview: async (row, settings) => (await import('./looks.ts')).clipPreview(row, settings),
-  openFingerprints: async () => (await import('./looks.ts')).clipFingerprints,
+  warnings: async (...about) => (await import('./previews.ts')).clipWarnings(...about),
+  thumbnail: async (...sample) => (await import('./previews.ts')).clipThumbnail(...sample),
+  preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),
+  openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,
 } satisfies Modality<ClipTypes>;

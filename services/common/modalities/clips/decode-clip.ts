@@ -6,14 +6,14 @@ import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
 import { knownFile, sniffedBytes } from '../../text/known-files.ts';
 import { BadSample } from '../bad-sample.ts';
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
-import { explainFailure, firstErrorOf, videoStreamsOf } from '../ffmpeg/ffmpeg-words.ts';
+import { explainFailure, firstErrorOf, videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content, FileSeconds } from '../modality.ts';
 import { lengthOf, withReader } from '../read-content.ts';
 import { type ClipDecoding, clipDecoding, probeVideo } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
-import type { ClipPixels } from './clips-together.ts';
+import type { ClipPixels } from './decode-batch.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
-import { type ClipSpan, decodeFramesAt, lastFrame } from './pictures-at.ts';
+import { type ClipSpan, decodeFramesAt, lastFrame } from './seek.ts';
 
 /** The decoder version. Together with the options in this folder, it determines the decoded frames. */
 export const clipDecoder = `ffmpeg ${ffmpegVersion}`;

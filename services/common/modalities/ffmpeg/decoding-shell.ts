@@ -12,7 +12,7 @@ import { storageFailed } from '../../errors/storage-failed.ts';
 import { ThawError, toThawError } from '../../errors/thaw-error.ts';
 import { BadSample } from '../bad-sample.ts';
 import type { Content, FileRange } from '../modality.ts';
-import { firstErrorOf, firstVideoFd, inputOptions } from './ffmpeg-words.ts';
+import { firstErrorOf, firstVideoFd, inputOptions } from './ffmpeg-cli.ts';
 
 export interface DecodingLimits {
   /** CPU time limit per run. On a busy machine, wall-clock time does not reflect the cost of a file. */

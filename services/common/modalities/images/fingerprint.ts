@@ -4,7 +4,7 @@
 // flag 428 of 500 handwritten digits as duplicates.
 
 import type { Fingerprints } from '../modality.ts';
-import { openImage } from './decoding/open-picture.ts';
+import { openImage } from './decoding/open-image.ts';
 
 export interface Fingerprint {
   /** A hash of 64 bits, in two halves. */

@@ -1,6 +1,6 @@
 // Validates constraints between the image fields of a job file.
 
-import { smallestImage } from '../../job/builtin-networks.ts';
+import { smallestImage } from '../../job/builtin-models.ts';
 import type { Problem } from '../../job/problem.ts';
 import type { SampleSpec } from '../modality.ts';
 import type { ChosenAugmentation, ImageInput } from './input-fields.ts';

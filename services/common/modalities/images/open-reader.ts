@@ -3,7 +3,7 @@
 import type { ResolvedSamples, RowReader, Sample } from '../modality.ts';
 import { augmentedImage } from './augmentation/augment.ts';
 import type { Augmentation } from './augmentation/augmentation.ts';
-import { decodeImage, decoderVersion } from './decoding/decode-picture.ts';
+import { decodeImage, decoderVersion } from './decoding/decode-image.ts';
 import type { ImageSettings } from './settings.ts';
 
 type ResolvedImages = Omit<ResolvedSamples<ImageSettings, Augmentation>, 'warnings'>;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { layerBuilder } from '@thaw/models/builtin/network.ts';
+import { layerBuilder } from '@thaw/models/builtin/layer-builder.ts';
 import type { Graph } from '../../model/graph.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { rescaledTwice, rescalesItself } from './rescales-itself.ts';

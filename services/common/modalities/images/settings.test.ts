@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { layerBuilder } from '@thaw/models/builtin/network.ts';
+import { layerBuilder } from '@thaw/models/builtin/layer-builder.ts';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { ThawError } from '../../errors/thaw-error.ts';

@@ -1,7 +1,7 @@
 // Creates JPEG thumbnails for embedding in HTML pages.
 
 import type { Thumbnail } from '../modality.ts';
-import { openImage } from './decoding/open-picture.ts';
+import { openImage } from './decoding/open-image.ts';
 
 /** The longer side in pixels: enough for a device pixel ratio of 1.5 at the largest displayed size. */
 const sideMax = 192;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Template } from '@huggingface/jinja';
-import { chatPromptTokens } from './asked-tokens.ts';
+import { chatPromptTokens } from './chat-prompt.ts';
 import { openTemplate, portableTemplate } from './chat-template.ts';
-import { encodeConversation } from './speak-tokens.ts';
+import { encodeConversation } from './encode-conversation.ts';
 
 const tools = { name: 'tool_use', template: 'tools' };
 const turns = [

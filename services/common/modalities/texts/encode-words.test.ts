@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
 import type { Graph } from '../../model/graph.ts';
 import type { TokenizerFiles } from '../modality.ts';
-import { openTextChunker } from './cut-texts.ts';
+import { openTextChunker } from './chunk-texts.ts';
 import { encodedWords } from './encode-words.ts';
 import { visibleWords, wordSequences } from './tag-words.ts';
 import type { TextSettings } from './text-settings.ts';

@@ -2,7 +2,7 @@
 // merge punctuation with its neighbors, as in `'t` and `."`. Words that share a token are merged.
 
 import type { TextWord } from '../../objectives/label.ts';
-import { wordsIn } from './words-in.ts';
+import { wordsIn } from './word-segmentation.ts';
 
 export interface EncodedWord extends TextWord {
   readonly ids: readonly number[];

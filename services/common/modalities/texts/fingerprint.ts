@@ -3,7 +3,7 @@
 
 import { textKey } from '../../text/text-key.ts';
 import type { Fingerprints } from '../modality.ts';
-import { wordsIn } from './words-in.ts';
+import { wordsIn } from './word-segmentation.ts';
 
 /** Tokens per shingle. Shorter shingles also occur in unrelated texts. */
 const shingleTokens = 5;

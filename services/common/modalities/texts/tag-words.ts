@@ -2,8 +2,8 @@
 // token, as in the transformers examples.
 
 import { ignoreIndex, type LabeledBox, type Mask, type WordTokens } from '../../objectives/label.ts';
-import type { Word } from '../../objectives/token-classification/found-entities.ts';
-import { tagOf } from '../../objectives/token-classification/tags.ts';
+import { tagOf } from '../../objectives/token-classification/bio-tags.ts';
+import type { Word } from '../../objectives/token-classification/decode-entities.ts';
 import { charactersIn } from '../../text/characters.ts';
 import { type EncodedWord, encodedWords, type PartEncoder } from './encode-words.ts';
 import { normalizeNewlines } from './read-text.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { identityAffine } from '../affine.ts';
 import { clipModality } from '../clips/clips.ts';
 import { pixelPresets } from '../images/settings.ts';
-import { identityAffine } from '../placement.ts';
 import { videoModality } from './videos.ts';
 
 const ofClips = {

@@ -2,12 +2,12 @@
 // (windows); a sample is a chunk of a video with a fixed number of windows.
 
 import { z } from 'zod';
+import { identityAffine } from '../affine.ts';
 import { type ClipTypes, clipModality } from '../clips/clips.ts';
 import { clipInputSchema } from '../clips/input-fields.ts';
 import type { ClipSettings } from '../clips/settings.ts';
 import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
-import { identityAffine } from '../placement.ts';
 
 /** The default number of windows per sample. */
 const defaultWindows = 32;

@@ -3,7 +3,7 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { Batch } from '../objective.ts';
-import { baseDistance, priorBias } from './places.ts';
+import { baseDistance, priorBias } from './targets.ts';
 
 /** Sigmoid focal loss for classes (Lin et al., ICCV 2017), plus 1 - temporal IoU for segments. */
 export function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {

@@ -6,7 +6,7 @@ import { denseOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
 import type { CalibrationBin } from '../../results/report.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import { confidenceBins } from './confidence-cells.ts';
+import { confidenceBins } from './confidence-bins.ts';
 
 export interface Mistake {
   /** The sample's index in the split. */

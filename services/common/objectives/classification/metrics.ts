@@ -3,7 +3,7 @@
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
-import type { ClassifierMetrics, ClassMetrics, Retention } from '../../results/figures.ts';
+import type { ClassifierMetrics, ClassMetrics, Retention } from '../../results/measurements.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import { macroAuc } from './score-bins.ts';
 

@@ -7,7 +7,7 @@ import { denseOf, sparseProblem, totalOf } from '../../evaluation/sparse-counts.
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Expected } from '../objective.ts';
-import { confidenceBins } from './confidence-cells.ts';
+import { confidenceBins } from './confidence-bins.ts';
 import { scoreBins } from './score-bins.ts';
 
 /** The first problem; null when nothing is wrong. */

@@ -6,7 +6,7 @@ import type { Tally } from '../../evaluation/totals.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Accumulator, EvaluationRequest } from '../objective.ts';
 import { argmax } from './argmax.ts';
-import { confidenceBin } from './confidence-cells.ts';
+import { confidenceBin } from './confidence-bins.ts';
 import { scoreTally } from './score-tally.ts';
 import { atTemperature, lossesAt } from './temperature.ts';
 

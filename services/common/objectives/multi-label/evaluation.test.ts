@@ -4,7 +4,7 @@ import { assertNear } from '../../testing/assert-near.ts';
 import { tagSet } from '../label.ts';
 import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
-import { multiLabel } from './many-labels.ts';
+import { multiLabel } from './multi-label.ts';
 import { storedThresholds, storedThresholdsSchema } from './stored-thresholds.ts';
 
 const network = { outputs: 2, scale };

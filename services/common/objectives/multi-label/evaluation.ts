@@ -5,11 +5,11 @@ import { ThawError } from '../../errors/thaw-error.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/figures.ts';
+import type { Metrics } from '../../results/measurements.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Tags } from '../label.ts';
 import type { Accumulator, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
-import { encodeRetainedPrediction } from './kept-answers.ts';
+import { encodeRetainedPrediction } from './retained-predictions.ts';
 import { namesOf, ScoreTally, scoreCells, scoresOf } from './scores.ts';
 import { tuneThresholds } from './thresholds.ts';
 

@@ -5,7 +5,7 @@ import type { MetricTable, TestDetails } from '../../results/report.ts';
 import { none } from '../../text/number-text.ts';
 import type { TestedSamples } from '../objective.ts';
 import { f1Of, type LabelMetrics, labelMetrics } from './evaluation.ts';
-import { decodeRetainedPrediction } from './kept-answers.ts';
+import { decodeRetainedPrediction } from './retained-predictions.ts';
 
 export function multiLabelDetails(sums: EvaluationSums, tested: TestedSamples): TestDetails {
   const { names, ids } = tested;

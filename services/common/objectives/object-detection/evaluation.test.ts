@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maskWithinBox } from '../../data/outline.ts';
-import { identityAffine } from '../../modalities/placement.ts';
+import { maskWithinBox } from '../../data/instance-mask.ts';
+import { identityAffine } from '../../modalities/affine.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import { actionDetection } from '../action-detection/moments.ts';
-import { instanceSegmentation } from '../instance-segmentation/outlines.ts';
-import { decodeRetainedAnnotations } from '../kept-regions.ts';
-import { keypoints } from '../keypoints/points.ts';
+import { actionDetection } from '../action-detection/action-detection.ts';
+import { instanceSegmentation } from '../instance-segmentation/instance-segmentation.ts';
+import { keypoints } from '../keypoints/keypoints.ts';
 import type { Boxes, LabeledBox } from '../label.ts';
 import { unscaled as scale } from '../objective.ts';
+import { decodeRetainedAnnotations } from '../retained-annotations.ts';
+import { outputOfScore, outputsOfDistances } from '../testing/cell-outputs.ts';
 import { evaluated } from '../testing/evaluated.ts';
-import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
-import { objectDetection } from './boxes.ts';
+import { objectDetection } from './object-detection.ts';
 
 const ownPlace = outputsOfDistances(0.5, 0.5, 0.5, 0.5);
 

@@ -5,12 +5,12 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
 import { retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/figures.ts';
-import { encodeRetainedAnnotations } from '../kept-regions.ts';
+import type { Metrics } from '../../results/measurements.ts';
 import type { Boxes } from '../label.ts';
 import type { Accumulator, Evaluation, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
+import { encodeRetainedAnnotations } from '../retained-annotations.ts';
 import { averagePrecisions, countBoxes, detectionCount } from './average-precision.ts';
-import type { DetectionTask } from './detection.ts';
+import type { DetectionTask } from './detection-task.ts';
 import { detectionsMax, type MatchedDetection } from './match-boxes.ts';
 import { detectionDetails } from './test-details.ts';
 

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { notNegative } from '../../job/schema/fields.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { Batch } from '../objective.ts';
-import { baseDistance, priorBias } from './places.ts';
+import { baseDistance, priorBias } from './fcos.ts';
 
 export const focalBoxes = z
   .strictObject({ gamma: notNegative('Focal-loss gamma. Higher values down-weight easy examples.').default(2) })

@@ -3,7 +3,7 @@
 
 import type { PredictionContext } from '../objective.ts';
 import { maxUncertainty, type Suggestion } from '../suggestion.ts';
-import { decodeBoxes, defaultConfidenceThreshold } from './found-boxes.ts';
+import { decodeBoxes, defaultConfidenceThreshold } from './predictions.ts';
 
 export function suggestBoxes(outputs: Float32Array, names: readonly string[], context: PredictionContext): Suggestion {
   const threshold = context.scoreMin ?? defaultConfidenceThreshold;

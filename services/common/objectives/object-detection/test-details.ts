@@ -6,7 +6,7 @@ import type { MetricTable, TestDetails } from '../../results/report.ts';
 import { none, plural } from '../../text/number-text.ts';
 import type { TestedSamples } from '../objective.ts';
 import { averagePrecisions, detectionsAtThreshold, meanPrecision, objectsOf } from './average-precision.ts';
-import type { DetectionTask } from './detection.ts';
+import type { DetectionTask } from './detection-task.ts';
 
 const confidenceThresholds = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9];
 

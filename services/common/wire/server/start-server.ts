@@ -5,7 +5,7 @@
 import { promisify } from 'node:util';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Certificates } from '../../certificates/read-certificates.ts';
-import { listenWithRetries } from '../../environment/listen-patiently.ts';
+import { listenWithRetries } from '../../environment/listen-with-retries.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { messageBytesMax } from '../message-size.ts';
 import { type CallerOptions, checkCallers } from './check-callers.ts';

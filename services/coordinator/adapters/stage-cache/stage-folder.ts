@@ -5,7 +5,7 @@
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
-import { statesOf } from '../../core/state/kept-stage.ts';
+import { statesOf } from '../../core/state/cached-stage.ts';
 import type { EvictableEntry } from './limits.ts';
 import { decodeStageFile, type ReadStage } from './stage-file.ts';
 

@@ -2,11 +2,11 @@
 // cancelled and can be resumed. A second request ends the job immediately.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import { noSums } from '@thaw/common/evaluation/step-figures.ts';
+import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
 import { cancel } from '../membership/failing.ts';
+import { scheduleOf } from '../state/checkpoint.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { allResults } from '../state/pending.ts';
-import { scheduleOf } from '../state/snapshot.ts';
 import type { Checkpoint, JobState, TrainWork } from '../state/state.ts';
 
 /** Starts a graceful shutdown by setting `stopping`, which halts training. */

@@ -5,7 +5,7 @@
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
-import { dropPendingCheckpoints, withSchedule } from './snapshots.ts';
+import { dropPendingCheckpoints, withSchedule } from './checkpoints.ts';
 
 export function onTookOver(state: JobState, now: number): Decision {
   // The previous process stored the job's outcome but did not announce it.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { training } from '../../testing/moves.ts';
+import { training } from '../../testing/driver-actions.ts';
 import type { Member } from '../state/state.ts';
 import { areAllLeaving, chosenMembers, isGeneration, surplusMembers, wantedMembers } from './choose-members.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { lose, training } from '../../testing/moves.ts';
+import { lose, training } from '../../testing/driver-actions.ts';
 import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
 it('members that restore a state are identified by their indices in the generation', () => {

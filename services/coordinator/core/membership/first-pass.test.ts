@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { membersOf } from '../../testing/moves.ts';
+import { membersOf } from '../../testing/driver-actions.ts';
 import { jobStatus } from '../stages/progress.ts';
 import { directiveMessage } from './directive.ts';
 

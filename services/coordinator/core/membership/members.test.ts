@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { assertIgnored, logged, membersOf, training } from '../../testing/moves.ts';
+import { assertIgnored, logged, membersOf, training } from '../../testing/driver-actions.ts';
 import type { CoreEvent } from '../state/events.ts';
 
 const failure = { code: 'EngineUnavailable', message: 'no addon', stage: 0, step: 0, tensor: '' };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import { aCheckpointReport, aPlan, incarnationOf, JobDriver, sumsAfter } from '../../testing/builders.ts';
-import { lose, membersOf, training } from '../../testing/moves.ts';
-import { planMessage } from '../checkpoints/snapshots.ts';
+import { lose, membersOf, training } from '../../testing/driver-actions.ts';
+import { planMessage } from '../checkpoints/checkpoints.ts';
 import { directiveMessage } from './directive.ts';
 import { isTransferredTooSlowly } from './state-transfer.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { aCheckpointReport, incarnationOf, sumsAfter } from '../../testing/builders.ts';
-import { lose, setSteps, training } from '../../testing/moves.ts';
+import { lose, setSteps, training } from '../../testing/driver-actions.ts';
 import { directiveMessage, issueDirective } from '../membership/directive.ts';
 
 it('halted members have to agree on their sums from the first step on, and not before it', () => {

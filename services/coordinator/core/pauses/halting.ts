@@ -6,8 +6,8 @@
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Halted__Output } from '@thaw/proto/gen/thaw/v1/Halted.ts';
+import { dropPendingCheckpoints } from '../checkpoints/checkpoints.ts';
 import { describeDivergence } from '../checkpoints/divergence.ts';
-import { dropPendingCheckpoints } from '../checkpoints/snapshots.ts';
 import { checkpointOfHalt, isStoredUpTo } from '../checkpoints/stopping.ts';
 import { isGeneration } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';

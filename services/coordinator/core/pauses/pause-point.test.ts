@@ -4,7 +4,7 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aCheckpointReport, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { lose } from '../../testing/moves.ts';
+import { lose } from '../../testing/driver-actions.ts';
 import { isLostWithProcess } from '../checkpoints/take-over.ts';
 import { metricsBySplit } from '../stages/progress.ts';
 import type { JobState, Paused } from '../state/state.ts';

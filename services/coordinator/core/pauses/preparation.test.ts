@@ -4,7 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { lose, setSteps, training } from '../../testing/moves.ts';
+import { lose, setSteps, training } from '../../testing/driver-actions.ts';
 import { directiveFor, revisionsToSend } from '../membership/directive.ts';
 
 /** A job in which one trainer trains, and this many are wanted. */

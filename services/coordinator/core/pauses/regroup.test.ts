@@ -14,8 +14,8 @@ import {
   stateAfter,
   sumsAfter,
 } from '../../testing/builders.ts';
-import { logged, lose, membersOf, setSteps, training } from '../../testing/moves.ts';
-import { planMessage } from '../checkpoints/snapshots.ts';
+import { logged, lose, membersOf, setSteps, training } from '../../testing/driver-actions.ts';
+import { planMessage } from '../checkpoints/checkpoints.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { scaleProblem } from '../membership/members.ts';

@@ -1,7 +1,7 @@
 // Reconciles membership after every decision: compares the members that should train with the current generation. If
 // they differ, training halts and resumes with the right members. Other work is reassigned to the remaining members.
 
-import { dropPendingCheckpoints } from '../checkpoints/snapshots.ts';
+import { dropPendingCheckpoints } from '../checkpoints/checkpoints.ts';
 import { changeText, departingNames, stopText } from '../membership/change-text.ts';
 import {
   areAllLeaving,

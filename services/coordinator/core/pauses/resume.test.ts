@@ -16,12 +16,12 @@ import {
   type Script,
   sumsAfter,
 } from '../../testing/builders.ts';
-import { logged, training } from '../../testing/moves.ts';
+import { logged, training } from '../../testing/driver-actions.ts';
 import { noFeatureGain } from '../stages/feature-gain.ts';
 import { jobProgress } from '../stages/progress.ts';
+import { decodeCheckpoint, encodeCheckpoint, scheduleOf } from '../state/checkpoint.ts';
 import type { CoreEvent } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';
-import { decodeCheckpoint, encodeCheckpoint, scheduleOf } from '../state/snapshot.ts';
 import type { Checkpoint, JobState } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aCheckpointReport, aPlan, incarnationOf, JobDriver, stateAfter, sumsAfter } from '../../testing/builders.ts';
-import { assertIgnored, training } from '../../testing/moves.ts';
+import { assertIgnored, training } from '../../testing/driver-actions.ts';
 import type { JobState } from '../state/state.ts';
 import { resumeProblem, suspendProblem } from './suspending.ts';
 

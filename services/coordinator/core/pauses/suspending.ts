@@ -2,7 +2,7 @@
 // with the trainers available then. A job that has lost all trainers waits the same way until new ones join.
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
-import { dropPendingCheckpoints } from '../checkpoints/snapshots.ts';
+import { dropPendingCheckpoints } from '../checkpoints/checkpoints.ts';
 import { isNothingToStore } from '../checkpoints/stopping.ts';
 import { cancel } from '../membership/failing.ts';
 import { record } from '../state/event-log.ts';

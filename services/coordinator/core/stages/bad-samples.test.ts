@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aPlan, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { assertIgnored, logged, training } from '../../testing/moves.ts';
+import { assertIgnored, logged, training } from '../../testing/driver-actions.ts';
 import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
-import { scheduleOf } from '../state/snapshot.ts';
+import { scheduleOf } from '../state/checkpoint.ts';
 import type { Checkpoint } from '../state/state.ts';
 
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
-import type { Metrics } from '@thaw/common/results/figures.ts';
+import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { isLowerBetter, metricNames } from '@thaw/common/results/metric-text.ts';
 import fc from 'fast-check';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';

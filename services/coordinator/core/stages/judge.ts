@@ -4,7 +4,7 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
-import type { Metrics } from '@thaw/common/results/figures.ts';
+import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import type { Metrics } from '@thaw/common/results/figures.ts';
+import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
-import { logged } from '../../testing/moves.ts';
+import { logged } from '../../testing/driver-actions.ts';
 
 import type { StageRecord } from '../state/state.ts';
 import { nextEpochsKey } from './longer-stage.ts';

@@ -5,7 +5,7 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { aHello, aPlan, aStage, JobDriver } from '../../testing/builders.ts';
-import { training } from '../../testing/moves.ts';
+import { training } from '../../testing/driver-actions.ts';
 import type { JobState, TestResult } from '../state/state.ts';
 import { jobProgress, jobStatus, metricsBySplit } from './progress.ts';
 

@@ -9,7 +9,7 @@ import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { usableTrainers } from '../membership/first-pass.ts';
 import { scoreAtPause } from '../pauses/pause-point.ts';
-import { servingOf } from '../state/standing.ts';
+import { servingOf } from '../state/accepted-stages.ts';
 import type { JobState } from '../state/state.ts';
 import { remainingSeconds, totalPassSeconds } from './remaining-time.ts';
 

@@ -8,10 +8,10 @@ import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/common/job/job-plan.ts';
 import { temperatureGrid } from '@thaw/common/objectives/classification/temperature.ts';
-import type { Ranking, RolledBack } from '@thaw/common/results/figures.ts';
+import type { Ranking, RolledBack } from '@thaw/common/results/measurements.ts';
 import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
-import { withSchedule } from '../checkpoints/snapshots.ts';
+import { withSchedule } from '../checkpoints/checkpoints.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
@@ -19,12 +19,12 @@ import { isPassDue } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
+import { chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
+import { cacheStage } from '../state/cached-stage.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
-import { cacheStage } from '../state/kept-stage.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, stageKey } from '../state/stage-key.ts';
-import { chosenWeights, entryOf, lastAcceptedStage } from '../state/standing.ts';
 import {
   currentStage,
   type EvaluatedSplit,
@@ -35,8 +35,8 @@ import {
   type TrainWork,
   type Work,
 } from '../state/state.ts';
+import { withoutDowntime } from './downtime.ts';
 import { epochStart } from './progress.ts';
-import { withoutDowntime } from './standstill.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {

@@ -5,9 +5,9 @@ import { it } from 'node:test';
 import { ScoreTally } from '@thaw/common/objectives/multi-label/scores.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, JobDriver, someParts } from '../../testing/builders.ts';
-import { logged } from '../../testing/moves.ts';
+import { logged } from '../../testing/driver-actions.ts';
 import { directiveMessage } from '../membership/directive.ts';
-import { servingOf } from '../state/standing.ts';
+import { servingOf } from '../state/accepted-stages.ts';
 import { jobStatus } from './progress.ts';
 
 const alone = aPlan({ replicas: 2, stages: [aStage({ steps: 4 })] });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver, type Script } from '../../testing/builders.ts';
-import { assertIgnored } from '../../testing/moves.ts';
+import { assertIgnored } from '../../testing/driver-actions.ts';
 import type { JobState, StageResult } from '../state/state.ts';
 import { nextKey } from './stage-reuse.ts';
 

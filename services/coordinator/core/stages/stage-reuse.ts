@@ -3,14 +3,14 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { lastEpochOf } from '../state/accepted-stages.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { inputOf, stageKey } from '../state/stage-key.ts';
-import { lastEpochOf } from '../state/standing.ts';
 import { isTerminal, type JobState, type StageRecord, type StageResult } from '../state/state.ts';
 import { countBadSamples } from './bad-samples.ts';
-import { retainedEpochs } from './kept-epochs.ts';
+import { retainedEpochs } from './epoch-history.ts';
 import { extendCachedStage } from './longer-stage.ts';
 
 /** Key of the stage after these results; null when no stage is left, or when blocks have to be ranked first. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
-import { decodeCheckpoint, encodeCheckpoint } from './snapshot.ts';
+import { decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts';
 import { decodeState, encodeState } from './stored-form.ts';
 
 const stored = path.join(import.meta.dirname, '..', '..', 'testing', 'stored');

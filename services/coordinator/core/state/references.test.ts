@@ -5,8 +5,8 @@ import { it } from 'node:test';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import fc from 'fast-check';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
+import { chosenWeights } from './accepted-stages.ts';
 import { discards } from './references.ts';
-import { chosenWeights } from './standing.ts';
 import type { JobState, Work } from './state.ts';
 
 const stages = (['continue', 'restoreBest', 'continue', 'restoreBest'] as const).map((onEnter, i) =>

@@ -3,8 +3,8 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
+import { lastAcceptedStage } from './accepted-stages.ts';
 import type { Effect } from './events.ts';
-import { lastAcceptedStage } from './standing.ts';
 import type { JobState, Work } from './state.ts';
 
 /**

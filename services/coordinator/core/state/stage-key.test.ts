@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { numericsVersion } from '@thaw/common/job/result-facts.ts';
+import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
 import { aPlan, aReady, aStage } from '../../testing/builders.ts';
-import { training } from '../../testing/moves.ts';
+import { training } from '../../testing/driver-actions.ts';
 import { epochsKey, stageKey } from './stage-key.ts';
 
 const input = { state: 'last state', best: 'best state', epoch: 1, step: 8 };

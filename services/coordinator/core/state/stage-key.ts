@@ -3,9 +3,9 @@
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { numericsVersion } from '@thaw/common/job/result-facts.ts';
+import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { lastAcceptedStage, lastEpochOf } from './accepted-stages.ts';
 import { rankedSet } from './ranking.ts';
-import { lastAcceptedStage, lastEpochOf } from './standing.ts';
 import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';
 
 /** The states and counters that a stage starts with. */

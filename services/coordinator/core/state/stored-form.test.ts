@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { training } from '../../testing/moves.ts';
+import { training } from '../../testing/driver-actions.ts';
 import { jobStateVersion } from './state.ts';
 import { decodeState, encodeState, sameStored, stateBytesMax } from './stored-form.ts';
 

@@ -1,7 +1,7 @@
 // The top of the page during a run: current activity, progress, metrics, remaining time and bottlenecks.
 
+import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
 import { mainMetric, metricsOfSplit, metricText, namedMetricText } from '@thaw/common/results/metric-text.ts';
-import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/phase-words.ts';
 import { metricValueText, none, rateText, shareText, shortText } from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
 import { groupedText, secondsText } from '@thaw/pages/number-text.ts';

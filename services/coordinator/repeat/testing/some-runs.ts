@@ -4,8 +4,8 @@ import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { writeSavedJob } from '../../output/given-job.ts';
 import { writeJobMarker } from '../../output/output-folder.ts';
+import { writeSavedJob } from '../../output/saved-job.ts';
 import { aPreparedJob } from '../../testing/a-prepared-job.ts';
 import { aStage } from '../../testing/builders.ts';
 

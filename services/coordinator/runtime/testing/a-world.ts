@@ -2,7 +2,8 @@
 
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { JobState } from '../../core/state/state.ts';
-import { Coordinator, type CoordinatorPorts, type FirstEvent } from '../coordinator.ts';
+import { Coordinator, type FirstEvent } from '../coordinator.ts';
+import type { CoordinatorPorts } from '../ports.ts';
 
 interface World {
   readonly coordinator: Coordinator;

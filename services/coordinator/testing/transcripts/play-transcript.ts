@@ -4,8 +4,8 @@
 
 import { JobDriver } from '../builders.ts';
 import { commands, type Line, planOf } from './commands.ts';
-import { describeChanges, stateStored } from './tell-changes.ts';
-import { describeEffects } from './tell-effects.ts';
+import { describeChanges, stateStored } from './describe-changes.ts';
+import { describeEffects } from './describe-effects.ts';
 
 /** Returns the transcript with the actual output of its commands. Errors include the line number. */
 export function playTranscript(file: string, text: string): string {

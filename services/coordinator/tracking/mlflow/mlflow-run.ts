@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { Parameters } from '../job-parameters.ts';
 import { type KeyValue, type MlflowBatch, MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
-import type { MlflowUpdate } from './run-figures.ts';
+import type { MlflowUpdate } from './mlflow-updates.ts';
 
 export interface MlflowRunOptions {
   /** Opens the tracking store without sending a request. */

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
-import { fetchExternal } from '@thaw/common/network/outside-fetch.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
 
 const requestMilliseconds = 10_000;

@@ -4,9 +4,9 @@
 import path from 'node:path';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { readRows } from '../tables/csv-rows.ts';
-import type { CsvRows, Row } from '../tables/list-rows.ts';
-import { segmentFormat } from './moment-format.ts';
-import { segmentsOf } from './moment-list.ts';
+import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { segmentFormat } from './segment-format.ts';
+import { segmentsOf } from './segment-table.ts';
 
 /** The columns that identify a BORIS table, and the standard segment columns that are derived from them. */
 const borisColumns = ['Behavior', 'Behavior type', 'Start (s)', 'Stop (s)'];

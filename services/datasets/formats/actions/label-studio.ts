@@ -4,11 +4,11 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { isSampleFile } from '../listed-place.ts';
+import { isSampleFile } from '../data-path.ts';
 import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
-import { textOf } from '../texts/text-lists.ts';
+import { textOf } from '../texts/text-files.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
-import { segmentFormat } from './moment-format.ts';
+import { segmentFormat } from './segment-format.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -2,7 +2,7 @@
 // end.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { lastSecond, type MeasuredVideo } from './fit-moments.ts';
+import { lastSecond, type MeasuredVideo } from './convert-segments.ts';
 
 /** Fraction of late segments that indicates a wrong unit. Fewer are reported individually. */
 const lateFractionMin = 0.5;

@@ -6,13 +6,13 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
-import { ignored } from '../annotations/classes/class-words.ts';
+import { ignored } from '../annotations/classes/reserved-classes.ts';
 import { parseWithSchema } from '../annotations/parse-labels.ts';
-import { splitNamed } from '../folders/set-words.ts';
+import { splitNamed } from '../folders/split-aliases.ts';
 import { jsonFileNames } from '../tables/json-objects.ts';
-import { textOf } from '../texts/text-lists.ts';
+import { textOf } from '../texts/text-files.ts';
 import type { ListedVideo, ListedVideos } from './listed-video.ts';
-import { segmentFormat } from './moment-format.ts';
+import { segmentFormat } from './segment-format.ts';
 
 const schema = z.object({
   database: z.record(

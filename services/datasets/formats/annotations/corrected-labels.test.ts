@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataset } from '../../index-data-set.ts';
-import { boxLines, loadImages, photograph } from './testing/take-pictures.ts';
+import { indexDataset } from '../../index-dataset.ts';
+import { boxLines, loadImages, photograph } from './testing/load-images.ts';
 
 const size = { width: 10, height: 8 };
 const image = await photograph(size);

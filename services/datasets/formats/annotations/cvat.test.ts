@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
 const image = await photograph({ width: 10, height: 8 });
 

@@ -5,13 +5,13 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { FileFinder } from '../find-file.ts';
-import { splitNamed } from '../folders/set-words.ts';
-import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-picture.ts';
+import { splitNamed } from '../folders/split-aliases.ts';
+import { annotationFormat } from './annotation-format.ts';
+import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-image.ts';
+import { rotatedBoxBounds } from './object-bounds.ts';
 import { pairFiles, splitOfPath } from './pair-files.ts';
-import { rotatedBoxBounds } from './place-objects.ts';
 import { readXml, unescaped } from './read-xml.ts';
-import { annotationFormat } from './region-format.ts';
-import { predefinedSplitWarnings } from './splits/own-sets.ts';
+import { predefinedSplitWarnings } from './splits/predefined-splits.ts';
 import { cvatWriter } from './write-cvat.ts';
 
 const openedMax = 16;

@@ -1,6 +1,6 @@
 // Parses one LabelMe shape.
 
-import type { ListedObject } from './listed-picture.ts';
+import type { ListedObject } from './listed-image.ts';
 import { pngValues } from './masks/png-values.ts';
 
 export interface DrawnShape {

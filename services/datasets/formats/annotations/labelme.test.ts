@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
 const size = { width: 8, height: 4 };
 const image = await photograph(size);

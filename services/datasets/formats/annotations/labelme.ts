@@ -4,15 +4,15 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
-import { mapConcurrently } from '../../each-ahead.ts';
+import { mapConcurrently } from '../../map-concurrently.ts';
 import { FileFinder } from '../find-file.ts';
-import { type JsonScanner, openJson } from './coco/json-pieces.ts';
+import { annotationFormat } from './annotation-format.ts';
+import { type JsonScanner, openJson } from './coco/json-scanner.ts';
+import { imageList } from './image-list.ts';
 import { shapeObject } from './labelme-shape.ts';
-import type { AnnotationSource, ListedObject, ListedObjects } from './listed-picture.ts';
+import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
 import { type Pairs, pairFiles } from './pair-files.ts';
 import { parseWithSchema } from './parse-labels.ts';
-import { imageList } from './picture-list.ts';
-import { annotationFormat } from './region-format.ts';
 import { labelmeWriter } from './write-labelme.ts';
 
 const shapeSchema = z.object({

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { splitNamed } from '../folders/set-words.ts';
+import { splitNamed } from '../folders/split-aliases.ts';
 
 export interface Pairs {
   readonly pictures: readonly string[];

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { LabelMistakes } from './label-mistakes.ts';
-import type { Edges } from './listed-picture.ts';
+import type { Edges } from './listed-image.ts';
 import { labeledSize, requireSameAspect } from './require-size.ts';
-import { boxLines, loadImages, maskLines, photograph } from './testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
 /** Stored rotated: upright, it is 40 wide and 80 high. */
 const turned = await photograph({ width: 80, height: 40 }, 6);

@@ -3,13 +3,13 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/placement.ts';
-import type { AnnotationSource, ListedObject, ListedObjects } from './listed-picture.ts';
+import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import { annotationFormat } from './annotation-format.ts';
+import { imageList } from './image-list.ts';
+import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
+import { rotatedBoxBounds } from './object-bounds.ts';
 import { pairFiles } from './pair-files.ts';
-import { imageList } from './picture-list.ts';
-import { rotatedBoxBounds } from './place-objects.ts';
 import { readXml, unescaped } from './read-xml.ts';
-import { annotationFormat } from './region-format.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { vocWriter } from './write-voc.ts';
 

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { writersOf } from '../formats.ts';
 import type { SuggestedSample, WrittenFile } from '../label-writer.ts';
-import { boxLines, loadImages, photograph } from './testing/take-pictures.ts';
+import { boxLines, loadImages, photograph } from './testing/load-images.ts';
 
 const size = { width: 40, height: 30 };
 const image = await photograph(size);

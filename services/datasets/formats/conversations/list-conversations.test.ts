@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataset } from '../../index-data-set.ts';
+import { indexDataset } from '../../index-dataset.ts';
 import { type DataSpec, listSamplesAt } from '../../list-samples.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 

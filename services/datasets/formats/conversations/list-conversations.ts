@@ -11,11 +11,11 @@ import {
 } from '@thaw/common/modalities/texts/conversation.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
-import { splitNamed } from '../folders/set-words.ts';
-import type { DataPath } from '../listed-place.ts';
+import type { DataPath } from '../data-path.ts';
+import { splitNamed } from '../folders/split-aliases.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
-import { type TextFile, textFileFormat } from '../texts/text-lists.ts';
+import { type TextFile, textFileFormat } from '../texts/text-files.ts';
 import { conversationGroups, type GroupKeys, longParagraphs } from './conversation-groups.ts';
 
 const title = `JSONL with conversations: ${conversationFormats}`;

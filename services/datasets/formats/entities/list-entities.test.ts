@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Annotations, unpackAnnotations } from '@thaw/common/data/regions.ts';
+import { type Annotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { DataPath } from '../listed-place.ts';
+import { DataPath } from '../data-path.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { beginsWithTags, entities } from './list-entities.ts';
 

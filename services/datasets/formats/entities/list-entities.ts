@@ -1,23 +1,23 @@
 // Lists texts with named entities (NER) as samples. An entity is stored as a box of height 1 over character offsets, so
 // objects in images and entities in texts share one packed annotation format.
 
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import { packAnnotations } from '@thaw/common/data/regions.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { SampleList } from '../../sample-list.ts';
+import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';
 import { entityTasks } from '../label-studio/write-tasks.ts';
-import type { DataPath } from '../listed-place.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
-import { type TextFile, type TextFileFormat, textFileFormat } from '../texts/text-lists.ts';
+import { type TextFile, type TextFileFormat, textFileFormat } from '../texts/text-files.ts';
+import { type AlignedText, EntityAligner } from './align-entities.ts';
 import { isEarlierConll, parseEarlierObject, readEarlierConll } from './earlier-entities.ts';
 import type { ListedText } from './listed-text.ts';
-import { type AlignedText, EntityAligner } from './place-names.ts';
 import { expectedObject, hasEntities, parseEntityObject } from './read-entities.ts';
-import { entityTableLayout, hasWordColumns, readEntityTable } from './read-name-table.ts';
+import { entityTableLayout, hasWordColumns, readEntityTable } from './read-entity-table.ts';
 import { isTagged, readTaggedLines } from './read-tagged-lines.ts';
 import { type TaggedWords, textsOfTags } from './read-tags.ts';
 import { conllWriter, doccanoWriter } from './write-entities.ts';

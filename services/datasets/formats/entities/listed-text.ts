@@ -1,4 +1,4 @@
-// Types returned by the NER readers. Entities have their offsets as listed; place-names.ts aligns them with the text.
+// Types returned by the NER readers. Entities have their offsets as listed; align-entities.ts aligns them with the text.
 
 import type { OffsetConvention } from '@thaw/common/text/characters.ts';
 

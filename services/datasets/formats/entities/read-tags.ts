@@ -2,7 +2,7 @@
 // names as in Stanford NER.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { isUnspaced } from '@thaw/common/modalities/texts/words-in.ts';
+import { isUnspaced } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 
 export interface TaggedWords {

@@ -1,7 +1,7 @@
 // Writes texts with predicted entities, as Doccano JSONL or in CoNLL format.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
+import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import { offsetConverter } from '@thaw/common/text/characters.ts';
 import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 

@@ -4,12 +4,12 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { DataPath, type FolderListing } from '../listed-place.ts';
+import { DataPath, type FolderListing } from '../data-path.ts';
 import { classFolder } from './class-folder.ts';
 
 const field = 'spec.data.source';

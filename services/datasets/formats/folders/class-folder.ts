@@ -6,16 +6,16 @@ import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts'
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
-import { type FolderListing, isSampleFile, listingBelow } from '../listed-place.ts';
+import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts';
 import type { SampleFormat } from '../sample-format.ts';
-import { fileKinds, noClassesError, skippedFileWarnings } from './passed-over.ts';
+import { fileKinds, noClassesError, skippedFileWarnings } from './skipped-files.ts';
 import {
   findSplitFolders,
   rejectSplitFolders,
   siblingSplits,
   splitFoldersNotice,
   splitNameWarnings,
-} from './set-folders.ts';
+} from './split-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
 export const classFolder: SampleFormat = {

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { LabelColumn } from '../../sample-list.ts';
-import { mayBeMissingValue } from '../tables/gap-words.ts';
+import { mayBeMissingValue } from '../tables/missing-values.ts';
 
 const namedMax = 3;
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { classNameWarnings } from './class-names.ts';
-import { fileKinds, skippedFileWarnings } from './passed-over.ts';
-import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './set-folders.ts';
-import { splitNamed } from './set-words.ts';
+import { fileKinds, skippedFileWarnings } from './skipped-files.ts';
+import { splitNamed } from './split-aliases.ts';
+import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
 test('suspicious class names are reported, three of each kind', () => {
   const warned = (...classes: readonly string[]) =>

@@ -2,16 +2,16 @@
 // boxes of height 1 over character offsets. Questions about the same context form a group, so no context is in two
 // splits.
 
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { packAnnotations } from '@thaw/common/data/regions.ts';
 import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
-import type { CsvRows } from '../tables/list-rows.ts';
-import { type TextFile, textFileFormat } from '../texts/text-lists.ts';
+import type { CsvRows } from '../tables/table-rows.ts';
+import { type TextFile, textFileFormat } from '../texts/text-files.ts';
 import { type ListedQuestion, type QuestionOptions, questionOf, readQuestions } from './read-answers.ts';
 
 export const answers: SampleFormat = textFileFormat({

@@ -14,8 +14,8 @@ import { bytesText } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows } from './json-rows.ts';
-import { type CsvRows, pathLabelRows, type Row } from './list-rows.ts';
 import { separatedRows } from './separated-rows.ts';
+import { type CsvRows, pathLabelRows, type Row } from './table-rows.ts';
 
 interface CsvSource {
   readonly file: string;

@@ -1,7 +1,7 @@
 // Recovers rows that stray quotation marks have merged. In a file written without quoting, a quotation can open in one
 // row and close in a later one, and a CSV parser reads everything between as a single value.
 
-import type { Row } from './list-rows.ts';
+import type { Row } from './table-rows.ts';
 
 /** Maximum number of distinct values in a class column. */
 const classesMax = 1000;

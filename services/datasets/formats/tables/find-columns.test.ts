@@ -6,7 +6,7 @@ import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import type { TableColumns } from './column-names.ts';
-import { type ColumnOptions, findColumns } from './list-columns.ts';
+import { type ColumnOptions, findColumns } from './table-columns.ts';
 
 const golden = goldenFile(import.meta.url);
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { taskColumns } from './answered-tasks.ts';
 import { objectsOf } from './json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
+import { taskColumns } from './label-studio-tasks.ts';
 
 test('objects are found after blank lines, also those that are empty or have nothing but null', () => {
   for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {

@@ -2,9 +2,9 @@
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isConversation } from '@thaw/common/modalities/texts/conversation.ts';
-import { taskColumns } from './answered-tasks.ts';
 import { objectsOf } from './json-objects.ts';
-import type { CsvRows, Row } from './list-rows.ts';
+import { taskColumns } from './label-studio-tasks.ts';
+import type { CsvRows, Row } from './table-rows.ts';
 
 interface JsonList {
   readonly file: string;

@@ -8,7 +8,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { IncompleteRow, SampleList } from '../../sample-list.ts';
 import type { TableColumns } from './column-names.ts';
-import type { Row } from './list-rows.ts';
+import type { Row } from './table-rows.ts';
 
 const namedMax = 3;
 

@@ -3,10 +3,10 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelColumn } from '../../sample-list.ts';
-import { findOutliers } from './far-numbers.ts';
-import { mayBeMissingValue, whyNoValue } from './gap-words.ts';
+import { mayBeMissingValue, whyNoValue } from './missing-values.ts';
 import { type AmbiguousLabel, notationOf, surveyLabels } from './number-notation.ts';
-import { type Notation, type ParsedNumber, parseNumber } from './written-number.ts';
+import { findOutliers } from './outliers.ts';
+import { type Notation, type ParsedNumber, parseNumber } from './parse-number.ts';
 
 export interface NumberLabels {
   readonly numberOf: (label: string) => number;

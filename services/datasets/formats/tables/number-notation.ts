@@ -1,7 +1,7 @@
 // Infers the decimal notation of a label column. "1.080" alone could be 1080 or 1.08, but other labels disambiguate it:
 // 3,5 or 1.250.000 are valid in only one notation, and prices up to 990 suggest 1080 rather than 1.08.
 
-import { type Notation, parseNumber } from './written-number.ts';
+import { type Notation, parseNumber } from './parse-number.ts';
 
 /** A label that is a different number in each notation. */
 export interface AmbiguousLabel {

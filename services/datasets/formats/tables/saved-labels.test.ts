@@ -5,7 +5,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { anySample } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { type IndexedDataset, indexDataset } from '../../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
 

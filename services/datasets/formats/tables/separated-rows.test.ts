@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
-import type { Row } from './list-rows.ts';
 import { separatedRows } from './separated-rows.ts';
+import type { Row } from './table-rows.ts';
 
 /** The rows as csv-parse reads them; null for what it rejects. */
 function parsed(text: string, delimiter: string): Row[] | null {

@@ -1,7 +1,7 @@
 // A lenient RFC 4180 CSV parser. Quotation marks quote a value only if they both open and close it. Any other quotation
 // mark is literal, as in: 5" pipe
 
-import type { Row } from './list-rows.ts';
+import type { Row } from './table-rows.ts';
 
 interface Piece<Content> {
   readonly content: Content;

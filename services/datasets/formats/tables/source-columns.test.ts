@@ -5,7 +5,7 @@ import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import type { TableColumns } from './column-names.ts';
-import { readSampleTable, type TableReadOptions } from './csv-list.ts';
+import { readSampleTable, type TableReadOptions } from './sample-table.ts';
 import { withSources } from './source-columns.ts';
 
 const actions = ['run', 'jump', 'stand', 'turn'];

@@ -13,7 +13,7 @@ import {
   timeKey,
   usualNames,
 } from './column-names.ts';
-import type { CsvRows } from './list-rows.ts';
+import type { CsvRows } from './table-rows.ts';
 
 /** Minimum number of distinct values in a group column: one per split. */
 const valuesMin = 3;

@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { readSampleTable, type TableReadOptions } from './csv-list.ts';
+import { readSampleTable, type TableReadOptions } from './sample-table.ts';
 import { otherTexts } from './text-pairs.ts';
 
 const rows = [

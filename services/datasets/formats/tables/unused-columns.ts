@@ -1,9 +1,9 @@
 // Warns about columns that look meaningful but are not used, and explains how to enable them.
 
-import { splitNamed } from '../folders/set-words.ts';
+import { splitNamed } from '../folders/split-aliases.ts';
 import { columnKey, nonSecondTimeColumns, timeKey, usualNames } from './column-names.ts';
-import type { CsvRows } from './list-rows.ts';
-import { secondsFrom } from './stretch-times.ts';
+import type { CsvRows } from './table-rows.ts';
+import { secondsFrom } from './time-ranges.ts';
 
 /** Returns the column index if the column contains only split names. */
 export function asSplitColumn({ rows }: CsvRows, index: number | undefined): number | undefined {

@@ -3,7 +3,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { columnKey, timeKey, usualNames } from '../tables/column-names.ts';
-import type { CsvRows, Row } from '../tables/list-rows.ts';
+import type { CsvRows, Row } from '../tables/table-rows.ts';
 
 export interface FlagOptions {
   readonly file: string;

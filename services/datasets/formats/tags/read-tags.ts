@@ -1,7 +1,7 @@
 // Parses a multi-label cell: "run|jump", "run; jump", "run, jump", or a list in JSON or Python notation.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Row } from '../tables/list-rows.ts';
+import type { Row } from '../tables/table-rows.ts';
 
 /** Common label separators. The space is excluded, because it can be part of a name. */
 const separators = ['|', ';', ',', '\n'];

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import type { CsvRows } from '../tables/list-rows.ts';
+import type { CsvRows } from '../tables/table-rows.ts';
 import { type FlagOptions, withLabelColumn } from './flag-columns.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 import { taggedRows } from './tagged-rows.ts';

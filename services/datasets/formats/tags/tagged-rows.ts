@@ -4,11 +4,11 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
-import { unannotated } from '../tables/answered-tasks.ts';
 import type { TableColumns } from '../tables/column-names.ts';
-import { whyNoValue } from '../tables/gap-words.ts';
 import { structureText } from '../tables/json-rows.ts';
-import type { CsvRows, Row } from '../tables/list-rows.ts';
+import { unannotated } from '../tables/label-studio-tasks.ts';
+import { whyNoValue } from '../tables/missing-values.ts';
+import type { CsvRows, Row } from '../tables/table-rows.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 
 interface TaggedRows {

@@ -1,7 +1,7 @@
 // Recognizes tar files by name.
 
 import { existsSync } from 'node:fs';
-import { expandPath } from '../named-files.ts';
+import { expandPath } from '../brace-expansion.ts';
 
 export function isTar(file: string): boolean {
   return /\.tar$/i.test(file);

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
-import { DataPath } from '../listed-place.ts';
+import { DataPath } from '../data-path.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { tarShards } from './tar-shards.ts';
 

@@ -6,15 +6,15 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { withReader } from '@thaw/common/modalities/read-content.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { mapConcurrently } from '../../each-ahead.ts';
+import { mapConcurrently } from '../../map-concurrently.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { findClassList, isClassList } from '../annotations/classes/class-list.ts';
-import { type DataPath, isSampleFile } from '../listed-place.ts';
+import { type DataPath, isSampleFile } from '../data-path.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import { type TarSource, tarReader } from './kept-tars.ts';
+import { listTars, type ReadTar } from './tar-dataset.ts';
+import { type TarSource, tarReader } from './tar-index-cache.ts';
 import { compressedRemedy, tarMembers } from './tar-members.ts';
 import { isCompressedTar, isTar } from './tar-names.ts';
-import { listTars, type ReadTar } from './tar-set.ts';
 
 export const tarShards: SampleFormat = {
   title: 'tar shards',

@@ -5,9 +5,9 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { documentSeparators } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
-import { fileKinds, skippedFileWarnings } from '../folders/passed-over.ts';
-import { rejectSplitFolders } from '../folders/set-folders.ts';
-import { type DataPath, isSampleFile } from '../listed-place.ts';
+import { type DataPath, isSampleFile } from '../data-path.ts';
+import { fileKinds, skippedFileWarnings } from '../folders/skipped-files.ts';
+import { rejectSplitFolders } from '../folders/split-folders.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readMarkedFiles, readTextParts } from './text-parts.ts';
 

@@ -5,7 +5,7 @@ import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { type IndexedDataset, indexDataset } from '../../index-data-set.ts';
+import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';

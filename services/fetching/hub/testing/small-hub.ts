@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { posix } from 'node:path';
-import { dropConnection } from '../../testing/break-off.ts';
+import { dropConnection } from '../../testing/drop-connection.ts';
 
 export interface SmallHub {
   readonly endpoint: string;

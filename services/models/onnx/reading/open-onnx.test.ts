@@ -17,7 +17,7 @@ import { openModelSource } from '../../sources/open-model-source.ts';
 import { onnxProgram } from '../onnx-program.ts';
 import { onnxFile } from '../write-onnx.ts';
 import { decodeModel } from './onnx-model.ts';
-import { isOnnxSource, onnxFilesAt } from './onnx-places.ts';
+import { isOnnxSource, onnxFilesAt } from './onnx-source.ts';
 import { anOnnxFile, type FileOptions, someNumbers } from './testing/an-onnx-file.ts';
 
 const classifier: FileOptions = {

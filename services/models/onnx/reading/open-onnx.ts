@@ -2,14 +2,14 @@
 // external data is downloaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { digestOfModel } from '../../sources/model-digest.ts';
 import { readModelFile } from '../../sources/model-file.ts';
 import type { ModelSource } from '../../sources/model-source.ts';
-import { digestOfModel } from '../../sources/network-digest.ts';
 import { withFeatures } from './features.ts';
+import { type ImageInput, imageInput } from './image-input.ts';
 import { decodeModel, type OnnxModel } from './onnx-model.ts';
 import { requireOperations } from './operations/operations.ts';
-import { type ImageInput, imageInput } from './picture-input.ts';
-import { readOnnxPreprocessing } from './stated-facts.ts';
+import { readOnnxPreprocessing } from './preprocessing.ts';
 import { dataFileNames } from './stored-tensors.ts';
 import { type Translated, type TranslateOptions, translate } from './translate.ts';
 

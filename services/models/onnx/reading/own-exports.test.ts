@@ -7,7 +7,7 @@ import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
-import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { frozenCases, layerCases } from '../../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../../test/support/layer-gradients.ts';

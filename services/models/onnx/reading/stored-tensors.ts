@@ -3,7 +3,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { fromBfloat16, fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
-import { isFileName } from '@thaw/fetching/remote-address.ts';
+import { isFileName } from '@thaw/fetching/source-url.ts';
 import { byKey, type OnnxModel, type StoredTensor } from './onnx-model.ts';
 import type { Constant, Numbers } from './values/value.ts';
 

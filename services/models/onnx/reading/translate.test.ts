@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { imageInput } from './image-input.ts';
 import { decodeModel, type OnnxModel } from './onnx-model.ts';
-import { imageInput } from './picture-input.ts';
 import { anOnnxFile, type NodeRow } from './testing/an-onnx-file.ts';
 import { translate } from './translate.ts';
 

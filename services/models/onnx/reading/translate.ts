@@ -3,15 +3,15 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion, type Layer, type Weights } from '@thaw/common/model/graph.ts';
 import { ancestorsOf } from '@thaw/common/model/head.ts';
+import type { ImageInput } from './image-input.ts';
 import { moduleOf } from './modules.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxModel, OnnxNode } from './onnx-model.ts';
 import type { Call, Operation } from './operations/call.ts';
 import { operationOf } from './operations/operations.ts';
-import type { ImageInput } from './picture-input.ts';
 import { type DataFiles, readTensor } from './stored-tensors.ts';
 import { arranged } from './values/arrange.ts';
-import { type ModelBuilder, modelBuilder } from './values/network.ts';
+import { type ModelBuilder, modelBuilder } from './values/model-builder.ts';
 import { isConstant, malformed, type Value } from './values/value.ts';
 import { memoryOrder, viewOf } from './values/views.ts';
 

@@ -3,10 +3,10 @@
 
 import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
-import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import type { TorchArchitecture, TorchFamily, TransformersClass } from '../torch-architecture.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
+import { type Renaming, renamed, stagesOf } from '../transformers-names.ts';
 
 interface Design {
   /** How many blocks and channels each stage has. */

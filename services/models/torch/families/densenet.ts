@@ -2,8 +2,8 @@
 // Keras' DenseNet.
 
 import { convolution, normalized, normalizedConvolution, stemPooling } from '../convolutions.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 /** `growth`: how many channels a block adds. `depths`: how many blocks each stage has. */
 function densenetOf(growth: number, depths: readonly number[]): TorchArchitecture {

@@ -2,11 +2,11 @@
 // EfficientNet derives. Names that start with `tf_` have the authors' TensorFlow weights.
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
-import { roundedFilters } from '../../builtin/network.ts';
+import { roundedFilters } from '../../builtin/layer-builder.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks } from '../inverted-residuals.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 import { efficientnetB0 } from './keras-names.ts';
 
 interface Design {

@@ -3,11 +3,11 @@
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { efficientnetDepths, timmEfficientnetB0 } from '../../builtin/efficientnet-b0.ts';
+import type { BuildOptions } from '../../builtin/layer-builder.ts';
 import { mobilenetDepths, timmMobilenets, timmMobilenetV2 } from '../../builtin/mobilenet-v2.ts';
-import type { BuildOptions } from '../../builtin/network.ts';
 import { lastName } from '../../keras/stored-layer.ts';
 import { classifierCut } from '../../sources/classifier-cut.ts';
-import type { TorchArchitecture } from '../torch-network.ts';
+import type { TorchArchitecture } from '../torch-architecture.ts';
 import { plainWeight } from '../torch-weights.ts';
 
 /** timm module names by layer name. */

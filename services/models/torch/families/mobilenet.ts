@@ -1,11 +1,11 @@
 // MobileNetV2 (Sandler et al., 2018), V3 (Howard et al., 2019) and V4 without attention (Qin et al., 2024). V3 and V4
 // expand their features after pooling, so a new head is attached to a vector.
 
-import { roundedFilters } from '../../builtin/network.ts';
+import { roundedFilters } from '../../builtin/layer-builder.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks, type Body } from '../inverted-residuals.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 import { mobilenetsV2 } from './keras-names.ts';
 
 type Design = Pick<Body, 'stem' | 'stages'> & { readonly top: number };

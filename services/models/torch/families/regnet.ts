@@ -2,8 +2,8 @@
 // squeeze-and-excitation in RegNetY. The number in a name is the cost per image in units of 100 million MACs.
 
 import { normalizedConvolution, squeezeExcite } from '../convolutions.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 /** Group width, and the depth and width of each stage. */
 type Design = readonly [group: number, depths: readonly number[], widths: readonly number[]];

@@ -4,12 +4,12 @@
 // ResNet50, but that model differs in stride placement, padding and epsilon.
 
 import { z } from 'zod';
-import { roundedFilters, symmetricPad } from '../../builtin/network.ts';
+import { roundedFilters, symmetricPad } from '../../builtin/layer-builder.ts';
 import { count } from '../../transformers/config-fields.ts';
 import { normalized, normalizedConvolution, squeezeExcite, stemPooling } from '../convolutions.ts';
-import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
+import { type Renaming, renamed, stagesOf } from '../transformers-names.ts';
 
 interface Design {
   /** How many blocks each stage has. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timmGraph, timmModel } from '../../../../test/support/made-timm.ts';
-import { forwardMacs } from '../../products.ts';
+import { timmGraph, timmModel } from '../../../../test/support/synthetic-timm.ts';
+import { forwardMacs } from '../../mac-count.ts';
 import { readTorchConfig } from '../read-config.ts';
-import type { StoredWeight } from '../torch-network.ts';
+import type { StoredWeight } from '../torch-architecture.ts';
 import { torchModules } from '../torch-weights.ts';
 
 const tiny = 'swin_tiny_patch4_window7_224';

@@ -4,10 +4,10 @@
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
-import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-architecture.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
+import { type Renaming, renamed, stagesOf } from '../transformers-names.ts';
 
 interface Design {
   /** How many channels the first stage has. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timmModel } from '../../../../test/support/made-timm.ts';
+import { timmModel } from '../../../../test/support/synthetic-timm.ts';
 import { torchModules } from '../torch-weights.ts';
 
 const modulesOf = (name: string, side: number): string[] =>

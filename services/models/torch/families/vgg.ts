@@ -2,8 +2,8 @@
 // connected layers as convolutions, the first 7x7, so for images under 224 pixels the model ends before them.
 
 import { normalized } from '../convolutions.ts';
+import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { torchBuilder } from '../torch-builder.ts';
-import type { TorchArchitecture, TorchFamily } from '../torch-network.ts';
 
 /** How many convolutions each stage has, by the number in the model's name. */
 const depths = { 11: [1, 1, 2, 2, 2], 13: [2, 2, 2, 2, 2], 16: [2, 2, 3, 3, 3], 19: [2, 2, 4, 4, 4] } as const;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { timmModel } from '../../../../test/support/made-timm.ts';
-import { resizePositionEmbeddings } from '../../transformers/resize-places.ts';
+import { timmModel } from '../../../../test/support/synthetic-timm.ts';
+import { resizePositionEmbeddings } from '../../transformers/position-embeddings.ts';
 import { readTorchConfig } from '../read-config.ts';
-import type { StoredWeight } from '../torch-network.ts';
+import type { StoredWeight } from '../torch-architecture.ts';
 
 const width = 384;
 /** A table with constant rows. */

@@ -5,13 +5,13 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { type Add, addBlocks, type BlockSizes, type BlockStyle } from '../../transformers/add-blocks.ts';
 import { count } from '../../transformers/config-fields.ts';
+import { addPatches, requirePatches } from '../../transformers/image-graph.ts';
 import { negativeZeros } from '../../transformers/layouts.ts';
-import { addPatches, requirePatches } from '../../transformers/picture-graph.ts';
-import { resizePositionEmbeddings, withClassToken } from '../../transformers/resize-places.ts';
-import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import { resizePositionEmbeddings, withClassToken } from '../../transformers/position-embeddings.ts';
+import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-architecture.ts';
 import { type ModuleSettings, type TorchBuilder, torchBuilder } from '../torch-builder.ts';
-import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
+import { type Renaming, renamed, stagesOf } from '../transformers-names.ts';
 
 interface Design extends BlockSizes, Pick<BlockStyle, 'activation' | 'isScaled'> {
   /** Height and width of a patch, in pixels. */

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-network.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { transformerFacts } from '../families.ts';
 import type { ImageFacts } from '../family.ts';
-import { imageGraph } from '../picture-graph.ts';
+import { imageGraph } from '../image-graph.ts';
+import { resizePositionEmbeddings } from '../position-embeddings.ts';
 import { transformerWeights } from '../read-weights.ts';
-import { resizePositionEmbeddings } from '../resize-places.ts';
 import { originTensors } from '../write-weights.ts';
 
 const sizes = { hidden_size: 2, mlp_ratio: 2, num_hidden_layers: 2, num_attention_heads: 1, patch_size: 4 };

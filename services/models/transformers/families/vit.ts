@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { count, encoderFacts, patchEncoder } from '../config-fields.ts';
 import type { ImageFacts, ImageFamily } from '../family.ts';
 import { negativeZeros } from '../layouts.ts';
-import { resizePositionEmbeddings, withClassToken } from '../resize-places.ts';
+import { resizePositionEmbeddings, withClassToken } from '../position-embeddings.ts';
 
 const namesOf = ({ family }: ImageFacts): { readonly positions: string; readonly token: string } => {
   const embeddings = `${family.names.backbone}embeddings`;

@@ -11,7 +11,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { loggedEpochs, runHistory } from '../../run-history.ts';
-import { mistakeOverlays } from './marked-mistakes.ts';
+import { mistakeOverlays } from './mistake-overlays.ts';
 import { reportPage } from './report-page.ts';
 import { makeThumbnails, type ShownFile, type Thumbnail } from './thumbnails.ts';
 

@@ -3,7 +3,7 @@
 import { type Markup, markup } from '../../markup.ts';
 import { type Section, sectionMarkup } from '../../parts.ts';
 import { sortScript } from '../../sort-script.ts';
-import { standalonePage } from '../../whole-page.ts';
+import { standalonePage } from '../../standalone-page.ts';
 import type { PageData } from './page-data.ts';
 import { badSamplesSection } from './section/bad-samples.ts';
 import { calibrationSection } from './section/calibration.ts';

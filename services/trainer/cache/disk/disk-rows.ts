@@ -27,7 +27,7 @@ import {
   writePackBlock,
 } from './pack-file.ts';
 import { levelDirectory, markUsed, packsOf, removeLevel, storedLevels } from './pack-folder.ts';
-import { noteOf, noteWriter, rowSecondsOf } from './pack-writer.ts';
+import { noteOf, noteWriter, rowSecondsOf } from './writer-note.ts';
 
 export interface DiskRowsOptions {
   /** The cache directory's feature folder. */

@@ -1,7 +1,7 @@
 // The folder layout of the feature cache:
 //   CACHE/features/v1/LEVEL/level.json        {"version": 1, "name": boundary, "rowBytes": n}
 //   CACHE/features/v1/LEVEL/PID-RANDOM.pack   rows, appended by one process only
-//   CACHE/features/v1/LEVEL/….pack.writer     identifies the writer of the rows (pack-writer.ts)
+//   CACHE/features/v1/LEVEL/….pack.writer     identifies the writer of the rows (writer-note.ts)
 //   CACHE/features/v1/LEVEL/PID-RANDOM.claim  the rows that a process is computing (row-claims.ts)
 // LEVEL is the level's key, 64 hex digits. The modification time of level.json records the level's last use. To prune
 // by hand, remove whole levels: running trainers keep their open files.
@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, uti
 import path from 'node:path';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
 import type { Level } from '../level.ts';
-import { noteOf } from './pack-writer.ts';
+import { noteOf } from './writer-note.ts';
 
 const levelFile = 'level.json';
 

@@ -1,7 +1,7 @@
 // The shared tier of the feature cache. Rows are stored in immutable, content-addressed files, so readers need no
 // coordination with writers and can detect a torn or foreign file by its name. Errors here never fail a job.
 
-import { type RowLocation, type RowLocations, rowLocations } from '../disk/row-places.ts';
+import { type RowLocation, type RowLocations, rowLocations } from '../disk/row-locations.ts';
 import type { FeatureCounts } from '../feature-counts.ts';
 import type { SharedRows } from '../feature-store.ts';
 import type { Level, SampleRef } from '../level.ts';

@@ -6,8 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { access, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
+import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { cachedDigestOf } from '@thaw/common/data/digest-of-file.ts';
-import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface BlobCache {

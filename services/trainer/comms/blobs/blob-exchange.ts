@@ -11,7 +11,7 @@ import { type DropReason, download } from './download.ts';
 import { type GrowingBlob, growingBlob } from './growing-blob.ts';
 import { onePerHost } from './one-per-host.ts';
 import { type PeerAccess, serveBlobs } from './serve-blobs.ts';
-import { type StateUploader, stateUploader } from './state-storing.ts';
+import { type StateUploader, stateUploader } from './state-uploader.ts';
 
 export interface BlobExchangeOptions {
   readonly coordinator: BlobsClient;

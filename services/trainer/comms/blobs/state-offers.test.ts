@@ -8,7 +8,7 @@ import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
 import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import { coordinatorWith } from '../../testing/loopback-servers.ts';
-import { stateUploader } from './state-storing.ts';
+import { stateUploader } from './state-uploader.ts';
 
 const state = Buffer.from('state');
 const digest = digestOf(state);

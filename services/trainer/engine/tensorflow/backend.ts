@@ -6,9 +6,9 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
+import { chunkedMatmul } from './chunked-matmul.ts';
 import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
-import { chunkedMatmul } from './product-in-pieces.ts';
 import {
   type Constant,
   copyToMemory,

@@ -5,8 +5,8 @@ import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import type { EngineOptions } from '../engine.ts';
 import { allRowsAtOnce, type Build, type Compile, type TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
+import { chunkedRows } from './chunked-rows.ts';
 import { buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
-import { chunkedRows } from './rows-in-pieces.ts';
 
 interface Program<Argument> {
   /** Makes the value of each of the graph's inputs from the call's argument. */

@@ -2,8 +2,8 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { MatmulPrecision } from '@thaw/common/job/resolved-job.ts';
-import { isLargeMatmul } from './half-products.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
+import { isLargeMatmul } from './mixed-precision.ts';
 import {
   type Constant,
   copyToMemory,

@@ -14,11 +14,11 @@ import { cpuFeatures } from './cpu-features.ts';
 import { isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
 import { describeGpu } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
-import { withBfloat16Matmul } from './half-products.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
 import { allowsTf32, setEnvironment } from './library-environment.ts';
 import { whyNoGpu } from './missing-gpu.ts';
+import { withBfloat16Matmul } from './mixed-precision.ts';
 
 const backendName = 'tensorflow';
 

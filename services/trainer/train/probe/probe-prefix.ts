@@ -6,7 +6,7 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
 import { isPrefixOf, prefixComputes, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
-import { nondeterminismError, sameBytes } from './same-bits.ts';
+import { nondeterminismError, sameBytes } from './determinism.ts';
 
 /** One block through the frozen layers, up to one boundary or several: [blockSize, boundaryFloats] of each. */
 type Prefix = (input: Uint8Array) => readonly Float32Array[];

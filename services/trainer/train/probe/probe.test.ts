@@ -20,7 +20,7 @@ import {
   smallClasses,
   smallGraph,
   smallPreprocessing,
-} from '../../testing/small-network.ts';
+} from '../../testing/small-model.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { type ProbeOptions, probeSamples, runProbe, withWindows } from './probe.ts';
 

@@ -7,8 +7,8 @@ import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import type { DigestCache } from '@thaw/common/data/kept-findings.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
@@ -26,8 +26,8 @@ import { labelsOf } from '../../data/labels.ts';
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
+import { computeTwice } from './determinism.ts';
 import { prefixFeatures } from './probe-prefix.ts';
-import { computeTwice } from './same-bits.ts';
 
 export interface ProbeOptions {
   readonly model: EngineModel;

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { PieceList } from '@thaw/common/data/columns.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { packAnnotations } from '@thaw/common/data/regions.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { tensorDigest } from '@thaw/common/tensors/weight-findings.ts';
+import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
-import { randomWeights, smallGraph } from '../../testing/small-network.ts';
+import { randomWeights, smallGraph } from '../../testing/small-model.ts';
 import { fetchJob, programOptions } from './job-context.ts';
 
 const graph = smallGraph();

@@ -6,7 +6,7 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { smallGraph } from '../../testing/small-network.ts';
+import { smallGraph } from '../../testing/small-model.ts';
 import { sourceWeightsIn } from './source-weights.ts';
 
 test('a large tensor stays in its file unless some stage may train it, whichever blocks are ranked first', async (context) => {

@@ -10,7 +10,7 @@ import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { settledStamp } from '@thaw/common/system/file-look.ts';
+import { settledStamp } from '@thaw/common/system/file-stamp.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { readAt } from '@thaw/common/system/read-at.ts';
 import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';

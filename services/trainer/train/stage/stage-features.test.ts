@@ -12,7 +12,7 @@ import type { Level, SampleRef } from '../../cache/level.ts';
 import { memoryRows } from '../../cache/memory-rows.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import type { PrefixPass, StageProgram } from '../../engine/engine.ts';
-import { randomWeights, smallGraph } from '../../testing/small-network.ts';
+import { randomWeights, smallGraph } from '../../testing/small-model.ts';
 import { type FeatureOptions, stageFeatures } from './stage-features.ts';
 
 const weights = randomWeights(smallGraph());

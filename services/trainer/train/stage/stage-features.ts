@@ -21,7 +21,7 @@ import { precisionOf, rowBytesOf } from '@thaw/common/model/stored-features.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
-import { choiceText } from '../../cache/disk/proof.ts';
+import { choiceText } from '../../cache/disk/verify-rows.ts';
 import type { FeatureCounts } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions, Route } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
@@ -30,7 +30,7 @@ import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-l
 import type { Level } from '../../cache/level.ts';
 import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
-import { asStored } from '../../cache/stored-numbers.ts';
+import { asStored } from '../../cache/storage-dtype.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
 import type { EngineClass, EngineModel, PrefixProgram, StageProgram } from '../../engine/engine.ts';

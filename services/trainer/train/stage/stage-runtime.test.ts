@@ -21,7 +21,7 @@ import {
   smallClasses,
   smallGraph,
   smallPreprocessing,
-} from '../../testing/small-network.ts';
+} from '../../testing/small-model.ts';
 import { shardStatistics } from '../state/batch-statistics.ts';
 import type { JobContext } from './job-context.ts';
 import { stageFeatures } from './stage-features.ts';

@@ -13,14 +13,14 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { prefault } from '@thaw/common/tensors/first-use.ts';
+import { prefault } from '@thaw/common/tensors/prefault.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
-import { sameBytes } from '../probe/same-bits.ts';
+import { sameBytes } from '../probe/determinism.ts';
 import {
   pooledMoments,
   type StatisticsRule,
@@ -43,7 +43,7 @@ import { type Applied, applyUpdate, type HeldPart, type UpdateRule } from '../st
 import { averagesOf, settleAverages } from '../state/weight-averages.ts';
 import type { TransferredState } from '../step/state-transfer.ts';
 import { type JobContext, programOptions } from './job-context.ts';
-import { openPreviousTask, type PreviousTaskProgram } from './old-task.ts';
+import { openPreviousTask, type PreviousTaskProgram } from './previous-task.ts';
 import type { StageFeatures, StageFeaturesFactory } from './stage-features.ts';
 
 export interface StageRuntime {

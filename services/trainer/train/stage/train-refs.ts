@@ -1,7 +1,7 @@
 // Builds refs to augmented views of training samples. Views with identical random outcomes share a ref, so they are
 // cached once.
 
-import { duplicateViews } from '@thaw/common/job/alike-views.ts';
+import { duplicateViews } from '@thaw/common/job/duplicate-views.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { JobContext } from './job-context.ts';
 

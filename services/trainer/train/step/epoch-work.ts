@@ -5,7 +5,7 @@ import type { Collective, Generation, StepResult } from '../../collective/collec
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
-import type { Checkpoints, StepDone } from './snapshots.ts';
+import type { Checkpoints, StepDone } from './checkpoints.ts';
 import type { StateTransfer } from './state-transfer.ts';
 import type { StepGradients } from './step-gradients.ts';
 

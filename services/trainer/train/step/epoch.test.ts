@@ -7,7 +7,7 @@ import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { StateTransfer } from './state-transfer.ts';
-import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/noted-epoch.ts';
+import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/recorded-epoch.ts';
 
 test('an epoch resumed after any step uses the same samples and reaches the same sums', async () => {
   const whole = anEpoch();

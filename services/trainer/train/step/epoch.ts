@@ -6,7 +6,7 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { noSums, packMetrics, unpackMetrics } from '@thaw/common/evaluation/step-figures.ts';
+import { noSums, packMetrics, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -16,11 +16,11 @@ import type { StageRuntime } from '../stage/stage-runtime.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { Applied, HeldPart } from '../state/update-rule.ts';
+import type { StepDone } from './checkpoints.ts';
 import { type EpochBatches, epochBatches } from './epoch-batches.ts';
 import type { EpochWork, SummedStep } from './epoch-work.ts';
 import { inViews } from './evaluation.ts';
 import { observeStep } from './observe-step.ts';
-import type { StepDone } from './snapshots.ts';
 import { type StepClock, stepClock } from './step-clock.ts';
 
 export interface EpochResult {

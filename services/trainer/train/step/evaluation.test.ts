@@ -20,7 +20,7 @@ import {
   smallClasses,
   smallGraph,
   smallPreprocessing,
-} from '../../testing/small-network.ts';
+} from '../../testing/small-model.ts';
 import { evaluateParts, inViews } from './evaluation.ts';
 
 const blockSize = 8;

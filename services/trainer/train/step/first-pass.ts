@@ -11,7 +11,7 @@ import { defaultFetchLimits } from '../../data/fetched-samples.ts';
 import { probeSamples } from '../probe/probe.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
-import { assignByFile } from './deal-by-file.ts';
+import { assignByFile } from './assign-by-file.ts';
 import { type FillWork, remainingViews } from './epoch.ts';
 import { epochBatches } from './epoch-batches.ts';
 

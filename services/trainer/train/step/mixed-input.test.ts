@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SampleRef } from '../../cache/level.ts';
-import { computeTwice, sameBytes } from '../probe/same-bits.ts';
+import { computeTwice, sameBytes } from '../probe/determinism.ts';
 import { mixedInput } from './mixed-input.ts';
 
 const refs = (...indices: readonly number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));

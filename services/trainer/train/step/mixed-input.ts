@@ -2,7 +2,7 @@
 // every step reads, mixes and runs them through the frozen prefix. The next micro-batch is prefetched.
 
 import type { Grid } from '@thaw/common/model/grid.ts';
-import { blockPrefetcher } from '../../cache/block-ahead.ts';
+import { blockPrefetcher } from '../../cache/block-prefetcher.ts';
 import type { FeatureRows } from '../../cache/feature-source.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';

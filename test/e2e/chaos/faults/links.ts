@@ -2,7 +2,7 @@
 // is lost is lost below TCP, between real processes: connections stand, and nobody is told.
 
 import { randomBytes } from 'node:crypto';
-import type { SeededRandom } from '../../../sim/chance.ts';
+import type { SeededRandom } from '../../../sim/random.ts';
 import type { Fault } from '../fault.ts';
 import { canBreakNetworks, inNetworkOf } from '../network.ts';
 import type { RunUnderTest } from '../run-under-test.ts';

@@ -3,7 +3,7 @@ import { before, test } from 'node:test';
 import sharp from 'sharp';
 import { keyedStream } from '../../../random/stream.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { decodeImage, type ImageGeometry } from '../decoding/decode-picture.ts';
+import { decodeImage, type ImageGeometry } from '../decoding/decode-image.ts';
 import { augmentedImage } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';
 

@@ -5,7 +5,7 @@
 import sharp from 'sharp';
 import { assertNever } from '../../../errors/thaw-error.ts';
 import type { RandomStream } from '../../../random/stream.ts';
-import type { SampleSize } from '../../placement.ts';
+import type { SampleSize } from '../../affine.ts';
 import {
   decodeImage,
   type ImageGeometry,
@@ -13,11 +13,11 @@ import {
   rawPixels,
   resizeTo,
   throwBadSample,
-} from '../decoding/decode-picture.ts';
-import { requireRangeIfBlack } from '../decoding/picture-range.ts';
+} from '../decoding/decode-image.ts';
+import { requireRangeIfBlack } from '../decoding/image-range.ts';
 import type { Augmentation } from './augmentation.ts';
-import { cropOf, type Step, sampleView, type Window } from './draw-view.ts';
 import { applyOperation } from './rand-augment.ts';
+import { cropOf, type Step, sampleView, type Window } from './sample-view.ts';
 import { warped } from './warp.ts';
 
 export interface AugmentOptions {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewStream } from '../../../data/epoch-order.ts';
-import { distinctViews, duplicateViews } from '../../../job/alike-views.ts';
+import { distinctViews, duplicateViews } from '../../../job/duplicate-views.ts';
 import { augmentationOf } from './augmentation.ts';
-import { sampleView } from './draw-view.ts';
+import { sampleView } from './sample-view.ts';
 
 const job = { task: 'imageClassification', train: { seed: 5 } } as const;
 const [across, upright] = [

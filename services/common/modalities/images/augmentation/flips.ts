@@ -4,7 +4,7 @@ import type { Variation } from '../../../job/resolved-job.ts';
 import type { RandomStream } from '../../../random/stream.ts';
 import type { FewOutcomes } from '../../modality.ts';
 import type { Augmentation } from './augmentation.ts';
-import { sampleView } from './draw-view.ts';
+import { sampleView } from './sample-view.ts';
 
 type Flip = Extract<Augmentation, { kind: 'flip' }>;
 

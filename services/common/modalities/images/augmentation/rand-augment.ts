@@ -3,7 +3,7 @@
 // on the bytes of an already resized image [height, width, 3]. Geometric operations are bilinear and fill with black.
 
 import type { RandomStream } from '../../../random/stream.ts';
-import type { ImageGeometry } from '../decoding/decode-picture.ts';
+import type { ImageGeometry } from '../decoding/decode-image.ts';
 import { identityWarp, rotation, type Warp, warped } from './warp.ts';
 
 export const magnitudeMax = 30;

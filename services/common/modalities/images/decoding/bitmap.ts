@@ -3,7 +3,7 @@
 
 import { viewBytes } from '../../../data/view-bytes.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { pixelsMax } from './picture-limits.ts';
+import { pixelsMax } from './image-limits.ts';
 
 export interface Bitmap {
   readonly width: number;

@@ -5,7 +5,7 @@ import sharp, { type Metadata } from 'sharp';
 import { heicPhoto } from '../../../../../test/support/fixtures/heic-photo.ts';
 import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { decodeImage } from './decode-picture.ts';
+import { decodeImage } from './decode-image.ts';
 import { heicAsPng, isHeic } from './heic-photo.ts';
 
 const shape = { height: 6, width: 6, resize: 'squash' } as const;

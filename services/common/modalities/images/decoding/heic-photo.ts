@@ -6,7 +6,7 @@ import { crc32, deflateSync } from 'node:zlib';
 import type { Metadata } from 'sharp';
 import { BadSample } from '../../bad-sample.ts';
 import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
-import { firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-words.ts';
+import { firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
 
 export function isHeic({ format, compression }: Metadata): boolean {
   return format === 'heif' && compression === 'hevc';

@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { AnnotationSource, ListedSkeleton } from '../listed-picture.ts';
+import type { AnnotationSource, ListedSkeleton } from '../listed-image.ts';
 
 export interface ClassList {
   readonly file: string;

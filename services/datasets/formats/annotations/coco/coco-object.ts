@@ -1,12 +1,12 @@
 // Parses one COCO annotation: a bounding box, an instance mask (polygons or RLE), and keypoints.
 
-import { decodeCocoRle } from '@thaw/common/data/coco-runs.ts';
+import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
-import type { ListedObject } from '../listed-picture.ts';
+import type { ListedObject } from '../listed-image.ts';
+import { rotatedBoxBounds } from '../object-bounds.ts';
 import { parseWithSchema } from '../parse-labels.ts';
-import { rotatedBoxBounds } from '../place-objects.ts';
-import { keypointsIn } from './coco-points.ts';
+import { keypointsIn } from './coco-keypoints.ts';
 
 const numbers = z.array(z.number());
 const rleSchema = z.object({ size: z.tuple([z.number(), z.number()]), counts: z.union([z.string(), numbers]) });

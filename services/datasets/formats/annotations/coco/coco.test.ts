@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../../test/support/golden.ts';
 import { assertMessages } from '../../../testing/assert-messages.ts';
-import { boxLines, loadImages, maskLines, photograph } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, maskLines, photograph } from '../testing/load-images.ts';
 
 const golden = goldenFile(import.meta.url);
 

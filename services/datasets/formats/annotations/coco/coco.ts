@@ -5,18 +5,18 @@
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { FileFinder, type SearchPaths } from '../../find-file.ts';
-import type { ListedAnnotations, ListedImage, ListedImages, ListedObject, ListedSkeleton } from '../listed-picture.ts';
+import { groupOf } from '../image-list.ts';
+import type { ListedAnnotations, ListedImage, ListedImages, ListedObject, ListedSkeleton } from '../listed-image.ts';
+import { scaled, withBounds } from '../object-bounds.ts';
 import { parseWithSchema } from '../parse-labels.ts';
-import { groupOf } from '../picture-list.ts';
-import { scaled, withBounds } from '../place-objects.ts';
+import { skeletonFields, skeletonOfCategory } from './coco-keypoints.ts';
 import { objectOf } from './coco-object.ts';
-import { skeletonFields, skeletonOfCategory } from './coco-points.ts';
-import type { JsonScanner } from './json-pieces.ts';
-import { idIn, parseWithId } from './whole-ids.ts';
+import { idIn, parseWithId } from './exact-ids.ts';
+import type { JsonScanner } from './json-scanner.ts';
 
 export interface CocoFile extends SearchPaths {
   readonly file: string;

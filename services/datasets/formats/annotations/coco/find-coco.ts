@@ -2,12 +2,12 @@
 
 import path from 'node:path';
 import { boxTasks } from '../../label-studio/write-tasks.ts';
-import type { AnnotationSource } from '../listed-picture.ts';
+import { annotationFormat } from '../annotation-format.ts';
+import type { AnnotationSource } from '../listed-image.ts';
 import { pairFiles, splitOfPath } from '../pair-files.ts';
-import { annotationFormat } from '../region-format.ts';
-import { haveSplits, predefinedSplitWarnings } from '../splits/own-sets.ts';
+import { haveSplits, predefinedSplitWarnings } from '../splits/predefined-splits.ts';
 import { type CocoFile, readCoco } from './coco.ts';
-import { openJson } from './json-pieces.ts';
+import { openJson } from './json-scanner.ts';
 import { cocoWriter } from './write-coco.ts';
 
 /** Common names of object annotation files. COCO also has caption files and keypoint files. */

@@ -1,10 +1,10 @@
 // Rasterizes objects into a semantic segmentation mask. A pixel belongs to an object if its center is inside the
 // object. Where objects overlap, the smaller one is in front.
 
-import { maskSideMax } from '@thaw/common/data/regions.ts';
-import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import { maskSideMax } from '@thaw/common/data/annotations.ts';
+import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
-import type { Edges, Rle } from '../listed-picture.ts';
+import type { Edges, Rle } from '../listed-image.ts';
 
 export interface DrawnObject {
   /** The object's class index. */

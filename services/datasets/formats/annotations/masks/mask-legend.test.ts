@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/pictures.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { maskValues } from '../testing/mask-values.ts';
 import { findMaskLegend } from './mask-legend.ts';
 import type { PngValues } from './png-values.ts';
-import { vocColor } from './voc-colours.ts';
+import { vocColor } from './voc-colors.ts';
 
 type Files = Readonly<Record<string, string>>;
 

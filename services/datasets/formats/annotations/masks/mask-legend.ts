@@ -5,10 +5,10 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ClassList, findClassList } from '../classes/class-list.ts';
-import { background, normalizeClassName } from '../classes/class-words.ts';
-import type { AnnotationSource, ListedMask } from '../listed-picture.ts';
+import { background, normalizeClassName } from '../classes/reserved-classes.ts';
+import type { AnnotationSource, ListedMask } from '../listed-image.ts';
 import type { PngValues } from './png-values.ts';
-import { vocColor, voidColor } from './voc-colours.ts';
+import { vocColor, voidColor } from './voc-colors.ts';
 
 export interface MaskLegend {
   readonly names: readonly string[];

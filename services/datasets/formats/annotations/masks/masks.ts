@@ -3,16 +3,16 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { annotationFormat } from '../annotation-format.ts';
 import { namesInCvat } from '../cvat.ts';
-import type { AnnotationSource, ListedAnnotations } from '../listed-picture.ts';
+import { imageList } from '../image-list.ts';
+import type { AnnotationSource, ListedAnnotations } from '../listed-image.ts';
 import { pairFiles } from '../pair-files.ts';
-import { imageList } from '../picture-list.ts';
-import { annotationFormat } from '../region-format.ts';
 import { readImageSets } from '../splits/image-sets.ts';
+import { maskReader } from './binary-masks.ts';
 import { maskSize } from './draw-mask.ts';
 import { colorFile, findMaskLegend } from './mask-legend.ts';
 import { type PngValues, pngValues } from './png-values.ts';
-import { maskReader } from './two-tone.ts';
 import { maskWriter } from './write-masks.ts';
 
 /** Folder and file name patterns that identify masks. */

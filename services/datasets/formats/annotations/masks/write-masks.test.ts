@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/regions.ts';
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { ignoreIndex } from '@thaw/common/objectives/label.ts';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { SuggestedSample } from '../../label-writer.ts';
-import { loadImages, maskLines, photograph } from '../testing/take-pictures.ts';
+import { loadImages, maskLines, photograph } from '../testing/load-images.ts';
 import { maskWriter } from './write-masks.ts';
 
 const size = { width: 6, height: 4 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, loadImages, photograph } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, photograph } from '../testing/load-images.ts';
 import { dataFolderOf, requireSplitPaths, splitPathsIn } from './data-yaml.ts';
 
 const image = await photograph({ width: 10, height: 8 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, loadImages, photograph } from '../testing/take-pictures.ts';
+import { boxLines, loadImages, photograph } from '../testing/load-images.ts';
 import { readImageSets } from './image-sets.ts';
 
 const files = {

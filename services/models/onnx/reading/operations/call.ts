@@ -2,7 +2,7 @@
 
 import type { SourceNames } from '../../source-names.ts';
 import type { Attribute, OnnxNode, StoredTensor } from '../onnx-model.ts';
-import type { ModelBuilder } from '../values/network.ts';
+import type { ModelBuilder } from '../values/model-builder.ts';
 import { type Constant, isConstant, malformed, unsupported, type Value } from '../values/value.ts';
 
 /** Translates a node, and returns its outputs. */

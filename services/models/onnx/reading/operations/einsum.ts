@@ -1,12 +1,12 @@
 // Translates a two-operand Einsum into a matmul.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { reshaped, transposed } from '../values/move.ts';
-import type { ModelBuilder } from '../values/network.ts';
+import type { ModelBuilder } from '../values/model-builder.ts';
 import { sumAlong } from '../values/reduce.ts';
+import { reshaped, transposed } from '../values/shape-ops.ts';
 import { sizeOf, unsupported, type Value } from '../values/value.ts';
 import { type Call, inputOf, stringOf } from './call.ts';
-import { batchedMatmul } from './products.ts';
+import { batchedMatmul } from './matmul.ts';
 
 type Letters = readonly string[];
 

@@ -3,13 +3,13 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isStandard, type OnnxModel, type OnnxNode } from '../onnx-model.ts';
 import type { Operation, Operations } from './call.ts';
+import { constantOperations } from './constant-folding.ts';
+import { convPoolOperations } from './conv-pool.ts';
 import { einsum } from './einsum.ts';
-import { constantOperations } from './known.ts';
-import { elementwiseOperations } from './numbers.ts';
-import { matmulOperations } from './products.ts';
+import { elementwiseOperations } from './elementwise.ts';
+import { matmulOperations } from './matmul.ts';
 import { resize } from './resize.ts';
 import { shapeOperations } from './shapes.ts';
-import { convPoolOperations } from './sliding.ts';
 import { statisticOperations } from './statistics.ts';
 
 export const operations: Operations = {

@@ -3,7 +3,7 @@
 
 import { product, sum } from '../values/arithmetic.ts';
 import { floats } from '../values/constants.ts';
-import { gathered } from '../values/move.ts';
+import { gathered } from '../values/shape-ops.ts';
 import { malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import { type Call, floatOf, inputOf, intOf, intsOf, normalizeAxis, optionalConstant, stringOf } from './call.ts';
 

@@ -3,7 +3,7 @@
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { broadcastTo, sum } from '../values/arithmetic.ts';
 import { floats, integers } from '../values/constants.ts';
-import { concatenated, gathered, padded, reshaped, transposed } from '../values/move.ts';
+import { concatenated, gathered, padded, reshaped, transposed } from '../values/shape-ops.ts';
 import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import {
   allInputs,

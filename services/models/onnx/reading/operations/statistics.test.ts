@@ -9,7 +9,7 @@ import {
   testRefusals,
   translated,
 } from '../testing/an-operation.ts';
-import { modelBuilder } from '../values/network.ts';
+import { modelBuilder } from '../values/model-builder.ts';
 
 const x = [[3, -4], [-12, 5]]; // biome-ignore format: a matrix
 const image = [[[[1, 2], [3, 6]], [[-1, -5], [-2, -4]]]]; // biome-ignore format: a tensor

@@ -3,8 +3,8 @@
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { applied, difference, product, quotient, sum } from '../values/arithmetic.ts';
 import { alongAxis } from '../values/arrange.ts';
-import { reshaped } from '../values/move.ts';
 import { maxAlong, meanAlong, normAlong, type Reduce, standardized, sumAlong } from '../values/reduce.ts';
+import { reshaped } from '../values/shape-ops.ts';
 import { type Constant, isConstant, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import {
   axisOf,

@@ -9,7 +9,7 @@ import { operations } from '../operations/operations.ts';
 import { readTensor } from '../stored-tensors.ts';
 import { arranged } from '../values/arrange.ts';
 import { floats, integers } from '../values/constants.ts';
-import { type ModelBuilder, modelBuilder } from '../values/network.ts';
+import { type ModelBuilder, modelBuilder } from '../values/model-builder.ts';
 import { type Constant, isConstant, range, type Value } from '../values/value.ts';
 import { viewOf } from '../values/views.ts';
 import { outputOf } from './an-onnx-file.ts';

@@ -5,8 +5,8 @@ import { assertNear, symbolicInput } from '../testing/an-operation.ts';
 import { combined, rescaled } from './arithmetic.ts';
 import { learns } from './arrange.ts';
 import { erf, floats } from './constants.ts';
-import { transposed } from './move.ts';
-import { modelBuilder } from './network.ts';
+import { modelBuilder } from './model-builder.ts';
+import { transposed } from './shape-ops.ts';
 
 const stored = (...shape: number[]) => ({ ...someNumbers(shape), weight: 'w' });
 

@@ -1,13 +1,13 @@
 // Elementwise arithmetic during import. Constants are folded, and symbolic tensors get the simplest suitable layer.
 
-import type { FunctionName } from '@thaw/common/layers/functions.ts';
+import type { FunctionName } from '@thaw/common/layers/elementwise.ts';
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { addElementwise, arranged, learns, tableOf } from './arrange.ts';
 import { broadcastConstant, computed, erf, scalar, zeros } from './constants.ts';
-import { largestOf, withRank } from './move.ts';
-import type { ModelBuilder } from './network.ts';
+import type { ModelBuilder } from './model-builder.ts';
+import { largestOf, withRank } from './shape-ops.ts';
 import { broadcastShape, type Constant, isConstant, range, type SymbolicTensor, type Value } from './value.ts';
 import { memoryOrder, sizesAlong, viewOf } from './views.ts';
 

@@ -4,7 +4,7 @@ import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { transposedConstant } from './constants.ts';
-import type { ModelBuilder, NewLayer } from './network.ts';
+import type { ModelBuilder, NewLayer } from './model-builder.ts';
 import { type Constant, isConstant, range, type SymbolicTensor, sizeOf, type Value } from './value.ts';
 import { memoryOrder, runsOf, sizesAlong, viewOf } from './views.ts';
 

@@ -5,7 +5,7 @@ import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { applied, clipped, difference, product, quotient, sum } from './arithmetic.ts';
 import { arranged } from './arrange.ts';
 import { reducedConstant } from './constants.ts';
-import type { ModelBuilder } from './network.ts';
+import type { ModelBuilder } from './model-builder.ts';
 import { isConstant, type Numbers, type Value } from './value.ts';
 import { memoryOrder, sizesAlong, viewOf } from './views.ts';
 

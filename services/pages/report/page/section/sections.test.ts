@@ -5,7 +5,7 @@ import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
 import { goldenFile } from '../../../../../test/support/golden.ts';
 import type { Section } from '../../../parts.ts';
-import { imageCode } from '../../picture-code.ts';
+import { imageCode } from '../../image-code.ts';
 import { retainedStageCount, shownSelection } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
 import { badSamplesSection } from './bad-samples.ts';

@@ -1,6 +1,6 @@
 // Report section with each stage's cost and gain, and a breakdown of its time.
 
-import type { Metrics, StepParts } from '@thaw/common/results/figures.ts';
+import type { Metrics, StepParts } from '@thaw/common/results/measurements.ts';
 import { isLowerBetter, metricRules, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { bytesText, none, shortText } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';

@@ -1,9 +1,9 @@
 // The report's header: the model, its completion time and its headline metrics.
 
 import { servingText } from '@thaw/common/repeat/serving.ts';
-import { definedTest } from '@thaw/common/results/defined-test.ts';
 import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/common/results/report.ts';
+import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { modelDescription, nounOf } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '../../../markup.ts';

@@ -2,7 +2,7 @@
 
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { ConfusedPair } from '@thaw/common/objectives/classification/confused-pairs.ts';
-import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/defined-figures.ts';
+import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
 import { type ClassifierTest, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { heatTable } from '../../../chart/heat-table.ts';

@@ -1,0 +1,135 @@
+// Compares pretrained models on a job's data, excluding the test set. Evaluates each model's frozen features with a
+// linear probe on the same cross-validation folds.
+
+import path from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
+import { taskNames } from '@thaw/common/task-names.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
+import { findSamples } from '@thaw/datasets/index-dataset.ts';
+import { type FoldOptions, type SelectionFolds, selectionFolds } from '@thaw/datasets/splits/selection-folds.ts';
+import { locateDataField, withJobLocation } from '@thaw/plan/error-locations.ts';
+import { readJobText } from '../arguments/options.ts';
+import { progressLine } from '../inference/progress-line.ts';
+import { ensureEngine } from '../processes/ensure-components.ts';
+import { downloadReporter } from '../view/download-progress.ts';
+import { writeText } from '../view/write-text.ts';
+import type { World } from '../world.ts';
+import { candidatesFor, defaultComparison } from './candidates.ts';
+import type { Comparison } from './comparison-text.ts';
+import { type ExtractedFeatures, type ExtractionOptions, extractFeatures } from './extract-features.ts';
+import { type ComparedMetric, comparedMetric, foldMetrics } from './fold-metrics.ts';
+import { type OpenedCandidate, openCandidates, withModelInErrors } from './open-candidates.ts';
+import { type MeasuredModel, ranked } from './ranking.ts';
+
+export interface CompareModelsOptions extends Pick<ExtractionOptions, 'processesMax' | 'ending'> {
+  readonly sources: readonly string[];
+  readonly set: readonly string[];
+  readonly folds: number;
+  /** Maximum number of samples. The default depends on the modality. */
+  readonly samplesMax?: number | undefined;
+}
+
+/** Compares the models. `job` is the job file's path as typed. Throws a ThawError with the location of the problem. */
+export async function compareModels(world: World, job: string, options: CompareModelsOptions): Promise<Comparison> {
+  const text = await readJobText(path.resolve(world.cwd, job));
+  const parsed = parseJobFile(text, job, options.set);
+  const { task } = parsed.job.spec;
+  const metric = requireMetric(parsed);
+  const { sources: typed, set, folds, samplesMax = defaultComparison(task).samplesMax } = options;
+  const candidates = candidatesFor(parsed, { typed, set, cwd: world.cwd });
+  const { foldOf, available, groups } = await foldsOfJob(world, parsed, { folds, samplesMax });
+  const warned = new Set<string>();
+  const warn = (warning: string): void => {
+    if (!warned.has(warning)) writeText(world.stderr, `warning: ${warning}\n`);
+    warned.add(warning);
+  };
+  const measured: MeasuredModel[] = [];
+  for (const candidate of await openCandidates(world, job, candidates)) {
+    const { source } = candidate;
+    const model = await withModelInErrors(source, () =>
+      measure(world, candidate, { ...options, foldOf, metric, warn }),
+    );
+    measured.push(model);
+    const score = `${metricTitle(metric)} ${metricText(metric, spreadOf(model.figures).mean)}`;
+    writeText(world.stderr, `${measured.length} of ${candidates.length}: ${source}, ${score}\n`);
+  }
+  const { networks, recommended } = ranked(measured, metric);
+  const fields = candidates.find(({ source }) => source === recommended)?.set ?? [];
+  const words = ['run', job, ...fields.flatMap((field) => ['--set', field])];
+  const command = [world.command, ...words.map((word) => (word === '--set' ? word : shellWord(word)))].join(' ');
+  const { name } = parsed.job.metadata;
+  return { name, task, metric, folds, samples: foldOf.size, available, groups, networks, recommended, command };
+}
+
+function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {
+  const metric = comparedMetric(spec);
+  if (metric !== null) return metric;
+  const known = taskNames.filter((task) => comparedMetric({ ...spec, task }) !== null).join(', ');
+  const expected = `expected one of ${known}; a sweep over model.source compares models on any task`;
+  throw new ThawError('NotSupported', `${where(['spec', 'task'])}: found ${spec.task}; ${expected}`);
+}
+
+function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Promise<SelectionFolds> {
+  const { cwd, cacheDirectory, s3 } = world;
+  const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
+  const spec = dataSpecOf(parsed.job.spec);
+  const assignFolds = async (): Promise<SelectionFolds> => {
+    const { listed } = await findSamples(spec, {
+      baseDirectory,
+      cacheDirectory,
+      s3,
+      fetching: downloadReporter(world),
+    });
+    return selectionFolds(listed, spec, options);
+  };
+  return withJobLocation(parsed, assignFolds, locateDataField);
+}
+
+interface MeasureOptions extends Omit<ExtractionOptions, 'progress'> {
+  readonly metric: ComparedMetric;
+  readonly folds: number;
+  readonly warn: (warning: string) => void;
+}
+
+async function measure(world: World, { source, take }: OpenedCandidate, how: MeasureOptions): Promise<MeasuredModel> {
+  const { metric, folds, foldOf, ending, warn } = how;
+  const prepared = await take();
+  const { job, graph, manifest, plan } = prepared;
+  for (const warning of plan.warnings ?? []) warn(warning);
+  await ensureEngine(job.trainers, world.env);
+  ending.throwIfAborted();
+  const line = progressLine(world.stderr, systemClock);
+  const progress = (done: number, total: number): void => line.show(`${source}:`, done, total);
+  const seen = await extractFeatures(world, prepared, { ...how, progress }).finally(() => line.clear());
+  const badSamples = foldOf.size - seen.samples.length;
+  const found = badSamplesText(seen, { badSamples, noun: modalityOf(job.task).noun });
+  if (new Set(seen.samples.map(({ fold }) => fold)).size < folds) {
+    const expected = 'expected readable samples in every fold; `thaw data check` lists the bad ones';
+    throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
+  }
+  if (badSamples > 0) warn(`${found}; they are skipped, and \`thaw data check\` lists them`);
+  const pause = async (): Promise<void> => {
+    await turn();
+    ending.throwIfAborted();
+  };
+  const figures = await foldMetrics(seen.samples, { metric, classes: manifest.classes.length, folds }, pause);
+  const parameters = parametersOf(graph.layers.filter((layer) => !layer.path.startsWith('head/')));
+  return { source, figures, sampleSeconds: seen.sampleSeconds, parameters, computed: seen.computed, badSamples };
+}
+
+function badSamplesText(
+  { bad }: ExtractedFeatures,
+  { badSamples, noun }: { badSamples: number; noun: string },
+): string {
+  const [first] = bad.toSorted();
+  return `${plural(badSamples, noun)} cannot be read${first === undefined ? '' : ` (${first})`}`;
+}

@@ -1,0 +1,105 @@
+// Extracts one model's features for a comparison. Samples are split across as many processes as fit on the machine,
+// each computing like a trainer of the job.
+
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
+import type { SampleRef } from '@thaw/trainer/cache/level.ts';
+import { computeFeatures } from '@thaw/trainer/inference/inference-process.ts';
+import type { Notice } from '@thaw/trainer/inference/messages.ts';
+import { usableCpuCores } from '../processes/cpu-cores.ts';
+import type { World } from '../world.ts';
+import type { FeatureSample } from './fold-metrics.ts';
+
+export interface ExtractionOptions {
+  /** Maps the id of each compared sample to its fold. */
+  readonly foldOf: ReadonlyMap<string, number>;
+  /** Maximum number of processes. The default depends on CPU cores and memory. */
+  readonly processesMax?: number | undefined;
+  readonly progress: (done: number, total: number) => void;
+  /** Kills the processes. */
+  readonly ending: AbortSignal;
+}
+
+export interface ExtractedFeatures {
+  /** The samples that could be read. */
+  readonly samples: readonly FeatureSample[];
+  /** The samples that could not be decoded, each as its id and the reason. */
+  readonly bad: readonly string[];
+  readonly computed: number;
+  readonly sampleSeconds: number;
+}
+
+/** Minimum number of blocks per process, to amortize loading and compiling the model. */
+const processBlocksMin = 4;
+
+/** Computes the features or reads them from the cache. Throws trainer errors and NonFinite. */
+export async function extractFeatures(
+  { env, cacheDirectory }: Pick<World, 'env' | 'cacheDirectory'>,
+  prepared: PreparedJob,
+  { foldOf, processesMax = processLimit(prepared), progress, ending }: ExtractionOptions,
+): Promise<ExtractedFeatures> {
+  const { graph, weights, dataRoot } = prepared;
+  // Do not cache earlier layers: their features are large, and most of these models are never trained.
+  const { trainers } = prepared.job;
+  const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
+  const wanted = (['train', 'validation'] as const).flatMap((set) => {
+    const { ids, labels } = prepared.manifest.sets[set];
+    return Array.from(ids).flatMap((id, index) => {
+      const [fold, ref] = [foldOf.get(id), { set, index, view: 0 } satisfies SampleRef];
+      return fold === undefined ? [] : [{ id, ref, fold, label: labels[index] as number }];
+    });
+  });
+  const parts = partsOf(wanted, blockSizeOf(graph), processesMax);
+  const subject = { job, graph, weights, manifest: writeManifest(prepared.manifest), dataRoot, cacheDirectory };
+  const done = parts.map(() => 0);
+  const bad = new Set<string>();
+  const failing = new AbortController();
+  const signal = AbortSignal.any([ending, failing.signal]);
+  const computing = parts.map((part, position) => {
+    const onNotice = (notice: Notice): void => {
+      if (notice.kind === 'badSample') bad.add(`${notice.id}: ${notice.reason}`);
+      if (notice.kind !== 'progress') return;
+      done[position] = notice.done;
+      progress(sumOf(done), wanted.length);
+    };
+    return computeFeatures({ ...subject, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
+  });
+  const results = await Promise.all(computing).finally(() => failing.abort());
+  const rows = results.flatMap((result) => result.rows);
+  const samples = wanted.flatMap(({ id, label, fold }, position) => {
+    const features = rows[position];
+    if (features?.every(Number.isFinite) === false) {
+      throw new ThawError('NonFinite', `${id}: the features contain NaN or infinity; expected finite values`);
+    }
+    return features ? [{ features, label, fold }] : [];
+  });
+  return {
+    samples,
+    bad: [...bad],
+    computed: sumOf(results.map(({ computed }) => computed)),
+    sampleSeconds: Math.min(...results.map(({ sampleSeconds }) => sampleSeconds)),
+  };
+}
+
+/** Returns how many processes fit in the machine's CPU cores and memory; one on a GPU. */
+function processLimit(prepared: PreparedJob): number {
+  if (prepared.job.trainers.gpus > 0) return 1;
+  const needs = trainerNeeds(prepared);
+  return trainerSlotsIn(availableMemory(), needs, Math.floor(usableCpuCores() / needs.processors));
+}
+
+/** Splits samples at block boundaries, so that only the very last block is padded. */
+function partsOf<T>(samples: readonly T[], blockSize: number, partsMax: number): T[][] {
+  const blocks = Math.ceil(samples.length / blockSize);
+  const count = Math.max(1, Math.min(partsMax, Math.floor(blocks / processBlocksMin)));
+  const startOf = (part: number): number => blockSize * Math.floor((part * blocks) / count);
+  return Array.from({ length: count }, (_, part) => samples.slice(startOf(part), startOf(part + 1)));
+}
+
+function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0);
+}

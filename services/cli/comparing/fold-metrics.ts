@@ -1,0 +1,73 @@
+// Scores a model's frozen features with a linear probe: one metric value per fold.
+
+import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
+import { confusionMetrics } from '@thaw/common/objectives/classification/metrics.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import { outOfFoldPredictions } from './linear-probe.ts';
+
+export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae';
+
+export interface FeatureSample {
+  readonly features: Float32Array;
+  /** The class index or regression target. */
+  readonly label: number;
+  /** The sample's fold, from 1. */
+  readonly fold: number;
+}
+
+export interface ScoringOptions {
+  readonly metric: ComparedMetric;
+  /** Number of classes; 0 for regression. */
+  readonly classes: number;
+  readonly folds: number;
+}
+
+/** Returns the metric for comparing models, or null if a linear probe does not support the task. */
+export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task' | 'output'>): ComparedMetric | null {
+  const { labels } = objectiveOf(task);
+  if (labels === 'numbers') return 'mae';
+  if (labels !== 'classes') return null;
+  return metric === 'balancedAccuracy' || metric === 'macroF1' ? metric : 'accuracy';
+}
+
+/** Returns the metric of each fold. Folds must not be empty. For `pause`, see outOfFoldPredictions(). */
+export async function foldMetrics(
+  samples: readonly FeatureSample[],
+  { metric, classes, folds }: ScoringOptions,
+  pause: () => Promise<void>,
+): Promise<number[]> {
+  const targetsOf = (label: number): Float64Array =>
+    metric === 'mae' ? Float64Array.of(label) : new Float64Array(classes).fill(1, label, label + 1);
+  const predictions = await outOfFoldPredictions(
+    samples.map(({ features, label, fold }) => ({ features, targets: targetsOf(label), fold })),
+    pause,
+  );
+  const predicted = samples.map(({ label, fold }, index) => ({
+    label,
+    fold,
+    answer: predictions[index] as Float64Array,
+  }));
+  return Array.from({ length: folds }, (_, i) => {
+    const heldOut = predicted.filter(({ fold }) => fold === i + 1);
+    if (metric === 'mae') {
+      return (
+        heldOut.reduce((sum, { label, answer }) => sum + Math.abs((answer[0] as number) - label), 0) / heldOut.length
+      );
+    }
+    const sizes = new Float64Array(classes);
+    for (const { label, fold } of samples) if (fold !== i + 1) sizes[label] = (sizes[label] as number) + 1;
+    const confusion = new Map<number, number>();
+    for (const { label, answer } of heldOut) {
+      const cell = label * classes + argmax(metric === 'balancedAccuracy' ? asIfBalanced(answer, sizes) : answer);
+      confusion.set(cell, (confusion.get(cell) ?? 0) + 1);
+    }
+    return confusionMetrics(sparseOfMap(confusion), classes)[metric];
+  });
+}
+
+/** Rescales class scores as if the head had been fitted on balanced classes. */
+function asIfBalanced(scores: Float64Array, sizes: Float64Array): Float64Array {
+  return scores.map((score, label) => (sizes[label] ? score / sizes[label] : Number.NEGATIVE_INFINITY));
+}

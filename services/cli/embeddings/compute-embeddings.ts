@@ -1,0 +1,96 @@
+// Computes embeddings in several processes. Each process takes the next chunk of samples when it is free, and chunks
+// are delivered in order, so memory use does not grow with the number of samples.
+
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { type Embed, withEmbedder } from '@thaw/trainer/inference/inference-process.ts';
+import type { Embedded } from '@thaw/trainer/inference/messages.ts';
+import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
+import type { NamedFile } from '../inference/list-files.ts';
+import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
+import { modelProcesses } from '../processes/model-processes.ts';
+import type { World } from '../world.ts';
+import type { Embedder } from './embedder.ts';
+
+export interface EmbeddingRunOptions {
+  readonly network: Embedder;
+  readonly engine: EngineChoice;
+  /** Maximum number of processes. The default depends on CPU cores and memory. */
+  readonly processesMax?: number | undefined;
+  /** Whether to compute samples one at a time. This is faster for a few samples but changes the last digits. */
+  readonly isUnbatched?: boolean;
+  /** Kills the processes. */
+  readonly ending: AbortSignal;
+}
+
+export type ChunkHandler = (samples: readonly NamedFile[], embedded: readonly Embedded[]) => Promise<void>;
+
+/** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
+const partTexts = 512;
+/** Minimum number of blocks per process, to amortize loading and compiling the model. */
+const processBlocksMin = 4;
+/** Chunks in flight per process: one is read while another is computed. */
+const partsAtOnce = 2;
+/** Number of activations of the largest layer that are live at once, as in a residual addition. */
+const outputsAtOnce = 3;
+
+/** Calls `take` with each chunk in order. Rethrows errors from the processes and from `take`. */
+export async function computeEmbeddings(
+  world: World,
+  samples: readonly NamedFile[],
+  { network, engine: choice, processesMax = processLimit(network), isUnbatched = false, ending }: EmbeddingRunOptions,
+  take: ChunkHandler,
+): Promise<void> {
+  const engine = chosenEngine(choice, world);
+  await ensureComponents(engineComponents(engine), world.env);
+  ending.throwIfAborted();
+  const { task, graph, weights, preprocessing, loss, place } = network;
+  const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
+  const model = { task, graph, weights, preprocessing, loss, place, engine, cacheDirectory };
+  const blockSize = blockSizeOf(graph);
+  const partSize = modalityOf(task).canBeInline ? partTexts : blockSize;
+  const worthOne = Math.max(partSize, processBlocksMin * blockSize);
+  const processes = Math.max(1, Math.min(processesMax, Math.floor(samples.length / worthOne)));
+  const work = inOrder(samples, partSize, take);
+  const failing = new AbortController();
+  const signal = AbortSignal.any([ending, failing.signal]);
+  const workAll = (embed: Embed) => Promise.all(Array.from({ length: partsAtOnce }, () => work(embed)));
+  const running = Array.from({ length: processes }, () => withEmbedder(model, world.env, workAll, signal));
+  try {
+    await Promise.all(running);
+  } finally {
+    failing.abort();
+    await Promise.allSettled(running);
+  }
+}
+
+/**
+ * Returns a worker loop that computes chunks until none is left. Any number of loops may run; `take` receives the
+ * chunks in order.
+ */
+export function inOrder(
+  samples: readonly NamedFile[],
+  partSize: number,
+  take: ChunkHandler,
+): (embed: Embed) => Promise<void> {
+  let next = 0;
+  let taken: Promise<void> = Promise.resolve();
+  return async (embed) => {
+    while (next < samples.length) {
+      const part = samples.slice(next, next + partSize);
+      next += partSize;
+      const computing = embed(part.map(({ file, piece }) => (piece ? { file, ...piece } : file)));
+      taken = Promise.all([computing, taken]).then(([embedded]) => take(part, embedded));
+      await taken;
+    }
+  };
+}
+
+/** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */
+function processLimit({ graph }: Embedder): number {
+  const largest = graph.layers.reduce((most, layer) => Math.max(most, floatsOf(layer)), 0);
+  const blockBytes = outputsAtOnce * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;
+  return Math.min(modelProcesses({ graph }), Math.floor(availableMemory() / blockBytes));
+}

@@ -1,0 +1,146 @@
+// Stores embeddings as one Parquet file with an `id` column, a `vector` column of float32 lists, and any other entry
+// fields in use. The model's metadata is JSON under the file's metadata key `thaw`.
+
+import { closeSync, fsyncSync, openSync, rmSync } from 'node:fs';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { putInPlace, temporaryName } from '@thaw/common/system/write-file.ts';
+import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type SchemaElement } from 'hyparquet';
+import { fileWriter, ParquetWriter } from 'hyparquet-writer';
+import {
+  type EmbeddingMetadata,
+  type EmbeddingSet,
+  type EmbeddingWriter,
+  type Entry,
+  type EntryField,
+  entrySchema,
+  invalidEmbeddingFile,
+  parseMetadata,
+} from './embedding-set.ts';
+
+const recordKey = 'thaw';
+/** Row group size, counted in floats and characters. Writers and readers hold one group at a time. */
+const groupSizeMax = 2 ** 19;
+
+const text = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
+const entryColumns: Readonly<Record<EntryField, Omit<SchemaElement, 'name'>>> = {
+  id: { ...text, repetition_type: 'REQUIRED' },
+  text: { ...text, repetition_type: 'OPTIONAL' },
+  file: { ...text, repetition_type: 'OPTIONAL' },
+  offset: { type: 'INT64', repetition_type: 'OPTIONAL' },
+  bytes: { type: 'INT64', repetition_type: 'OPTIONAL' },
+};
+const vectorColumn: readonly SchemaElement[] = [
+  { name: 'vector', repetition_type: 'REQUIRED', converted_type: 'LIST', num_children: 1 },
+  { name: 'list', repetition_type: 'REPEATED', num_children: 1 },
+  { name: 'element', repetition_type: 'REQUIRED', type: 'FLOAT' },
+];
+
+/** Starts the file. `fields` is the union of all entries' fields. */
+export function parquetWriter(file: string, about: EmbeddingMetadata, fields: readonly EntryField[]): EmbeddingWriter {
+  const temporary = temporaryName(file);
+  const ofEntries = fields.map((name) => ({ name, ...entryColumns[name] }));
+  const writer = new ParquetWriter({
+    writer: fileWriter(temporary),
+    schema: [{ name: 'root', num_children: fields.length + 1 }, ...ofEntries, ...vectorColumn],
+    kvMetadata: [{ key: recordKey, value: JSON.stringify(about) }],
+  });
+  let group: { entry: Entry; vector: Float32Array }[] = [];
+  let size = 0;
+  const writeGroup = (): void => {
+    const columns = fields.map((name) => ({ name, data: group.map(({ entry }) => stored(entry[name])) }));
+    const data = group.map(({ vector }) => Array.from(vector));
+    // Compression, dictionary encoding and statistics do not help with dense floats.
+    const vectors = { name: 'vector', data, codec: 'UNCOMPRESSED', encoding: 'PLAIN', statistics: false } as const;
+    if (group.length > 0) void writer.write({ columnData: [...columns, vectors], rowGroupSize: group.length });
+    [group, size] = [[], 0];
+  };
+  return {
+    add(entries, vectors) {
+      for (const [i, entry] of entries.entries()) {
+        group.push({ entry, vector: vectors[i] as Float32Array });
+        size += about.width + (entry.text?.length ?? 0);
+        if (size >= groupSizeMax) writeGroup();
+      }
+    },
+    async finish() {
+      writeGroup();
+      await writer.finish();
+      const descriptor = openSync(temporary, 'r+');
+      fsyncSync(descriptor);
+      closeSync(descriptor);
+      await putInPlace(temporary, file);
+    },
+    discard: () => rmSync(temporary, { force: true }),
+  };
+}
+
+function stored(value: Entry[EntryField]): string | bigint | null {
+  return typeof value === 'number' ? BigInt(value) : (value ?? null);
+}
+
+/** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */
+export async function openParquet(location: string, shown: string): Promise<EmbeddingSet> {
+  const reading = async <T>(work: () => Promise<T>): Promise<T> => {
+    try {
+      return await work();
+    } catch (cause) {
+      if (cause instanceof ThawError) throw cause;
+      throw invalidEmbeddingFile(
+        shown,
+        `unreadable content (${(cause as Error).message.replaceAll(/\s+/g, ' ')})`,
+        cause,
+      );
+    }
+  };
+  const file = await reading(() => asyncBufferFromFile(location));
+  const metadata = await reading(() => parquetMetadataAsync(file));
+  const { value } = metadata.key_value_metadata?.find(({ key }) => key === recordKey) ?? {};
+  if (value === undefined)
+    throw invalidEmbeddingFile(shown, 'no metadata about the model that produced the embeddings');
+  const about = await reading(async () => parseMetadata(JSON.parse(value), shown));
+  const { width } = about;
+  const fields = Object.keys(entryColumns).filter((field) => metadata.schema.some(({ name }) => name === field));
+  let count = 0;
+  const groups = metadata.row_groups.map(({ num_rows: rows }) => {
+    count += Number(rows);
+    return { rowStart: count - Number(rows), rowEnd: count };
+  });
+  const entriesIn = (group: (typeof groups)[number]): Promise<Entry[]> =>
+    reading(async () => {
+      const rows = await parquetReadObjects({ file, metadata, columns: fields, ...group });
+      const numberOf = (whole: unknown): unknown => (typeof whole === 'bigint' ? Number(whole) : whole);
+      return rows.map((row) => entrySchema.parse({ ...row, offset: numberOf(row.offset), bytes: numberOf(row.bytes) }));
+    });
+  const vectorsIn = (group: (typeof groups)[number]): Promise<Float32Array> =>
+    reading(async () => {
+      const rows = await parquetReadObjects({ file, metadata, columns: ['vector'], ...group });
+      const vectors = new Float32Array(rows.length * width);
+      for (const [row, { vector }] of rows.entries()) {
+        if (vector?.length !== width)
+          throw invalidEmbeddingFile(shown, `no embedding of dimension ${width} in row ${group.rowStart + row}`);
+        vectors.set(vector, row * width);
+      }
+      return vectors;
+    });
+  return {
+    about,
+    count,
+    async *entries() {
+      for (const group of groups) yield await entriesIn(group);
+    },
+    async *vectors() {
+      for (const group of groups) yield await vectorsIn(group);
+    },
+    async vectorsAt(rows) {
+      const found: Float32Array[] = [];
+      for (const group of groups) {
+        const own = rows
+          .filter((row) => row >= group.rowStart && row < group.rowEnd)
+          .map((row) => row - group.rowStart);
+        const vectors = own.length > 0 ? await vectorsIn(group) : new Float32Array();
+        for (const row of own) found.push(vectors.slice(row * width, (row + 1) * width));
+      }
+      return found;
+    },
+  };
+}

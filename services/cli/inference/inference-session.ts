@@ -1,0 +1,66 @@
+// Loads a trained model for inference on the user's files. Unreadable files are reported and set the exit status to 1;
+// the rest are still processed.
+
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
+import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
+import { threadsOf } from '../processes/model-processes.ts';
+import { plainText } from '../view/display-width.ts';
+import { writeText } from '../view/write-text.ts';
+import type { World } from '../world.ts';
+import { chosenEngine, type EngineChoice } from './engine-choice.ts';
+import type { ListedFiles } from './list-files.ts';
+import { type InputSample, prepareInputs } from './model-inputs.ts';
+import type { TrainedModel } from './open-trained-model.ts';
+
+export interface InferenceInputs extends ListedFiles {
+  readonly result: TrainedModel;
+  readonly engine: EngineChoice;
+  /** Folder for temporary files. */
+  readonly folder: string;
+}
+
+export interface InferenceSession {
+  readonly inference: Inference;
+  readonly samples: readonly InputSample[];
+  /** Reports a sample that turns out to be unreadable. The reason is printed after its name. */
+  readonly refuse: (name: string, reason: string) => void;
+}
+
+/**
+ * Up to this many inputs are computed one by one on all CPU cores, as in serving. More are computed in the same blocks
+ * as in training, which reproduces the test results exactly.
+ */
+const fewRowsMax = 4;
+
+/** Calls `work` with the open model, unless no file can be read. */
+export async function withInferenceSession(
+  world: World,
+  { result, engine: choice, files, unreadable, folder }: InferenceInputs,
+  work: (asked: InferenceSession) => Promise<void>,
+): Promise<void> {
+  let refused = 0;
+  const refuse = (name: string, reason: string): void => {
+    refused += 1;
+    writeText(world.stderr, `${plainText(name)} ${plainText(reason)}\n`);
+  };
+  for (const { name, reason } of unreadable) refuse(name, reason);
+  const { samples, preprocessing, unreadable: uncut } = await prepareInputs(files, result, folder);
+  for (const { name, reason } of uncut) refuse(name, reason);
+  if (samples.length > 0) {
+    const { task, graph, weights, temperature, testViews, loss } = result;
+    const engine = chosenEngine(choice, world);
+    await ensureComponents(engineComponents(engine), world.env);
+    const isUnbatched = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
+    const threads = isUnbatched ? threadsOf(0, engine, result) : 1;
+    const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, threads };
+    await withInference({ ...model, isBrief: isUnbatched, isExact: !isUnbatched }, world.env, (opened) => {
+      const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) =>
+        opened.predict(rows, isUnbatched, onNotice);
+      return work({ inference: { ...opened, predict }, samples, refuse });
+    });
+  }
+  if (refused === 0) return;
+  writeText(world.stderr, `${refused} of ${files.length + unreadable.length} could not be read\n`);
+  world.exitWith(1);
+}

@@ -1,0 +1,224 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
+import { readLabeledData } from './labeled-data.ts';
+
+let folder = '';
+const options = (labels: readonly string[]) => ({
+  cwd: folder,
+  cacheDirectory: path.join(folder, 'cache'),
+  task: 'imageClassification' as const,
+  labels,
+});
+
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-data-'));
+  for (const file of ['images/dog/b.png', 'images/cat/a.png', 'images/cat/sub/c.JPG', 'images/cat/notes.txt']) {
+    await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
+    await writeFile(path.join(folder, file), '');
+  }
+  await writeFile(
+    path.join(folder, 'list.csv'),
+    'path,label,split\nimages/dog/b.png,dog,train\nimages/cat/a.png,cat,test\n',
+  );
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+const inFolder = [
+  ['cat/a.png', 0],
+  ['cat/sub/c.JPG', 0],
+  ['dog/b.png', 1],
+] as const;
+const inCsv = [
+  ['images/cat/a.png', 0],
+  ['images/dog/b.png', 1],
+] as const;
+
+for (const [data, expected] of [
+  ['images', inFolder],
+  ['./images', inFolder],
+  ['file:images', inFolder],
+  ['list.csv', inCsv],
+  ['file:list.csv', inCsv],
+] as const) {
+  it(`lists every sample of ${data}, by id, with the model's labels`, async () => {
+    const { ids, files, labels } = await readLabeledData(data, options(['cat', 'dog']));
+    assert.deepEqual(
+      ids.map((id, i) => [id, labels[i]]),
+      expected,
+    );
+    assert.ok(
+      files.every((file, i) => file === path.join(folder, data.endsWith('.csv') ? '' : 'images', ids[i] as string)),
+    );
+  });
+}
+
+it('reads a table with inline texts and returns their byte ranges', async () => {
+  await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
+  const asked = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
+  const { ids, labels, files, pieces = [] } = await asked;
+  assert.deepEqual([ids, labels], [['reviews.csv:2', 'reviews.csv:3'], [0, 1]]); // biome-ignore format: one line
+  const texts = pieces.map(({ offset, bytes }, i) => readFileSync(files[i] as string).subarray(offset, offset + bytes));
+  assert.deepEqual(texts.map(String), ['fine', 'bad, very']);
+});
+
+it('keeps each text with its sample, although line 10 sorts before line 2', async () => {
+  const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
+  await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
+  const asked = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
+  const { ids, files, pieces = [] } = await asked;
+  const texts = pieces.map(({ offset, bytes }, i) => readFileSync(files[i] as string).subarray(offset, offset + bytes));
+  assert.deepEqual(ids.slice(0, 2), ['long.csv:10', 'long.csv:2']);
+  assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
+});
+
+it('keeps each time range with its sample, in any row order', async () => {
+  for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
+  const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
+  await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
+  const asked = readLabeledData('clips.csv', { ...options(['cat', 'dog']), task: 'videoClassification' });
+  const { ids, labels, stretches } = await asked;
+  assert.deepEqual([ids, labels], [['a.mp4 5-7', 'b.mp4 0-1', 'b.mp4 3-4'], [1, 0, 1]]); // biome-ignore format: one line
+  assert.deepEqual(stretches, [5000, 7000, 0, 1000, 3000, 4000]);
+});
+
+it('takes an absolute path', async () => {
+  const { ids } = await readLabeledData(path.join(folder, 'images'), options(['cat', 'dog']));
+  assert.equal(ids.length, 3);
+});
+
+it('takes data in which a class of the model does not occur', async () => {
+  const { labels } = await readLabeledData('images', options(['cat', 'emu', 'dog']));
+  assert.deepEqual(labels, [0, 0, 2]);
+});
+
+describe('refuses', () => {
+  for (const [what, data, labels, code, message] of [
+    [
+      'an unknown class',
+      'images',
+      ['cat', 'emu', 'dog', 'x'].slice(0, 1),
+      'DataInvalid',
+      /found class "dog".*; expected .* class "cat"/,
+    ],
+    [
+      'a misspelt class',
+      'images',
+      ['cat', 'dogs'],
+      'DataInvalid',
+      /found class "dog".*\(.*"dogs" .*"dog"\?\); expected/,
+    ],
+    ['a place that is not there', 'gone', ['cat'], 'SourceNotFound', /^DATA: file:gone does not exist \(.*gone\)/],
+    ['a source of another kind', 's3://bucket/x', ['cat'], 'NotSupported', /^DATA: found "s3:\/\/bucket\/x"/],
+    ['an unknown example', 'example:cats', ['cat'], 'SourceNotFound', /^DATA: unknown example.* "cats"/],
+    ['a file that is no CSV', 'images/cat/a.png', ['cat'], 'DataInvalid', /a\.png: .*empty; expected a table/],
+  ] as const) {
+    it(what, () => assert.rejects(readLabeledData(data, options(labels)), { code, message }));
+  }
+});
+
+it("maps annotation classes to the model's indices and names a sample with an unknown class", async () => {
+  const line = {
+    text: 'Ada in Rome',
+    entities: [
+      [0, 3, 'PER'],
+      [7, 11, 'LOC'],
+    ],
+  };
+  await writeFile(path.join(folder, 'names.jsonl'), JSON.stringify(line));
+  const read = (...types: string[]) => {
+    const tags = ['O', ...types.flatMap((type) => [`B-${type}`, `I-${type}`])];
+    return readLabeledData('names.jsonl', { ...options(tags), task: 'tokenClassification' });
+  };
+  const found = await read('LOC', 'ORG', 'PER');
+  assert.deepEqual(found.labels, [0]);
+  const [regions] = (found.regions ?? []).map(unpackAnnotations);
+  assert.deepEqual(regions?.kind === 'boxes' && regions.boxes.map(({ label }) => label), [2, 0]);
+  const message = /names\.jsonl:1 .*"LOC".*; expected ORG, PER$/;
+  await assert.rejects(read('ORG', 'PER'), { code: 'DataInvalid', message });
+});
+
+it('keeps regression targets unchanged', async () => {
+  await writeFile(path.join(folder, 'ages.csv'), 'path,label\nimages/dog/b.png,2.5\nimages/cat/a.png,-7\n');
+  assert.deepEqual((await readLabeledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
+});
+
+it('names eight classes of a model that has more', () =>
+  assert.rejects(readLabeledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
+
+it('names all unknown classes in order, and takes none for the misspelt name of one that occurs too', async () => {
+  await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
+  await assert.rejects(readLabeledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
+    message: /: found classes "cats", "zebra".*; expected .* classes "cat", "emu"$/,
+  });
+});
+
+it('warns of texts that it leaves out, and of how it reads numbers', async () => {
+  const lines = [3, 99].map((end) => JSON.stringify({ text: 'Ada came', entities: [[0, end, 'PER']] }));
+  await writeFile(path.join(folder, 'slipped.jsonl'), lines.join('\n'));
+  await writeFile(path.join(folder, 'shares.csv'), 'path,label\nimages/dog/b.png,5%\nimages/cat/a.png,6%\n');
+  const warnings: string[] = [];
+  const warn = (warning: string): void => void warnings.push(warning);
+  await readLabeledData('slipped.jsonl', { ...options(['O', 'B-PER', 'I-PER']), task: 'tokenClassification', warn });
+  await readLabeledData('shares.csv', { ...options([]), task: 'regression', warn });
+  assert.match(warnings.join('\n'), /^1 of 2 texts .*slipped\.jsonl:2 .*\n.*"5%" .* 5$/);
+});
+
+it("rejects keypoints that differ from the model's", async () => {
+  await writeShapes(folder, 1);
+  const skeleton = { names: ['left', 'right', 'bottom'], mirrored: [], sigmas: [], links: [] };
+  await assert.rejects(
+    readLabeledData('shapes', { ...options(['disc', 'square']), task: 'keypointDetection', skeleton }),
+    { code: 'DataInvalid', message: /^DATA: \S+shapes: found "top" as keypoint 3; expected "bottom"/ },
+  );
+});
+
+it('takes answers to questions for a model that has no classes', async () => {
+  const line = { question: 'Who?', context: 'Ada came.', answers: { text: ['Ada'], answer_start: [0] } };
+  await writeFile(path.join(folder, 'asked.jsonl'), JSON.stringify(line));
+  const { ids, regions } = await readLabeledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
+  assert.deepEqual([ids.length, regions?.length], [1, 1]);
+});
+
+it('returns only files and labels for plain images, and accepts a table without the training columns', async () => {
+  const ids = inCsv.map(([id]) => id);
+  const found = await readLabeledData('list.csv', {
+    ...options(['cat', 'dog']),
+    columns: { path: 'shot', label: 'pet' },
+  });
+  assert.deepEqual(found, { ids, files: ids.map((id) => path.join(folder, id)), labels: [0, 1] });
+});
+
+it("maps box classes to the model's indices, also without keypoints", async () => {
+  await writeShapes(folder, 1);
+  const labelsFor = async (...classes: string[]) => {
+    const { regions = [] } = await readLabeledData('shapes', { ...options(classes), task: 'objectDetection' });
+    return regions
+      .map(unpackAnnotations)
+      .flatMap((one) => (one.kind === 'boxes' ? one.boxes.map(({ label }) => classes[label]) : []));
+  };
+  const found = await labelsFor('disc', 'square');
+  assert.ok(found.length > 0);
+  assert.deepEqual(await labelsFor('star', 'square', 'ring', 'disc'), found);
+});
+
+it('rereads a table for other columns and for text pairs', async () => {
+  await writeFile(path.join(folder, 'both.csv'), 'text,text_pair,title,label\none,two,three,cat\n');
+  for (const [reading, text] of [
+    [{}, /^one$/],
+    [{ columns: { text: 'title' } }, /^three$/],
+    [{ hasPairs: true }, /^one.+two$/s],
+  ] as const) {
+    const wishes = { ...options(['cat']), task: 'textClassification', ...reading } as const;
+    const { files, pieces: [{ offset, bytes } = assert.fail('no piece')] = [] } = await readLabeledData(
+      'both.csv',
+      wishes,
+    );
+    assert.match(readFileSync(files[0] as string).toString('utf8', offset, offset + bytes), text);
+  }
+});

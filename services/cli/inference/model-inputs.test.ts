@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import type { ContextWindow } from '@thaw/common/objectives/label.ts';
+import { questionAnswering } from '@thaw/common/objectives/question-answering/question-answering.ts';
+import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyQuestions } from '../../../test/support/fixtures/tiny-texts.ts';
+import { listQuestions, type QuestionOptions } from './list-questions.ts';
+import { computeOutputs, type ModelInputs, prepareInputs } from './model-inputs.ts';
+import type { TrainedModel } from './open-trained-model.ts';
+
+const tokens = 48;
+const graph = { layers: [], outputs: [] } as unknown as TrainedModel['graph'];
+
+/** Inputs of a model whose tokens are bytes. `files` maps file names to texts. */
+async function ask(
+  context: TestContext,
+  files: Readonly<Record<string, string>>,
+  asking: QuestionOptions,
+): Promise<ModelInputs> {
+  const folder = await temporaryFolder(context);
+  await writeTinyQuestions(folder);
+  const given = Object.keys(files).map((name) => ({ name, file: path.join(folder, name) }));
+  for (const { name, file } of given) await writeFile(file, files[name] as string);
+  const place = { cwd: folder, cacheDirectory: folder, of: textModality };
+  const { files: listed } = await listQuestions(given, asking, place);
+  const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
+    path.join(folder, 'asked', name),
+  );
+  const preprocessing = { tokens, questions: { mayLack: false }, tokenizer: { tokenizer, config } };
+  return prepareInputs(listed, { task: 'questionAnswering', graph, preprocessing } as unknown as TrainedModel, folder);
+}
+
+/** Returns the outputs of a model that is confident about this word. */
+function sureOf(word: string, windows: readonly ContextWindow[]): Float32Array {
+  const outputs = new Float32Array(2 * tokens * windows.length).fill(-9);
+  for (const [row, { text, words }] of windows.entries()) {
+    const found = words.find(({ start, end }) => text.slice(start, end) === word);
+    if (!found) continue;
+    outputs[2 * (row * tokens + found.token)] = 9;
+    outputs[2 * (row * tokens + found.token + found.tokens - 1) + 1] = 9;
+  }
+  return outputs;
+}
+
+test('answer offsets refer to the original text, whatever its line endings', async (t) => {
+  const text = 'He came.\r\n\r\nHe was old then,\rand 🙂 he saw them all.\r\nAda was 68 and no more.\n';
+  const question = 'How old was she?';
+  for (const [files, asking] of [
+    [{}, { question, context: text }],
+    [{ 'a.txt': text }, { question }],
+    [{ 'a.jsonl': JSON.stringify({ question, context: text }) }, {}],
+  ] as const) {
+    const { samples } = await ask(t, files, asking);
+    const windows = samples[0]?.windows ?? [];
+    assert.ok(windows.length > 1, `${windows.length} windows`);
+    const { fields } = questionAnswering.predictions.format('a', sureOf('68', windows), [], { windows } as never);
+    const { answer, start, end } = fields as { answer: string; start: number; end: number };
+    assert.equal(answer, '68');
+    assert.equal([...text].slice(start, end).join(''), '68', JSON.stringify(Object.keys(files)));
+  }
+});
+
+test('a question without a text is refused by its name, also where it is the only one', async (t) => {
+  const { samples, unreadable } = await ask(t, {}, { question: 'Who?', context: ' ' });
+  assert.deepEqual(samples, []);
+  assert.match(unreadable.map(({ name, reason }) => `${name} ${reason}`).join('\n'), /^--context .*without a context$/);
+});
+
+test('a file of questions is recognized by its extension, ignoring case', async (t) => {
+  const { samples } = await ask(t, { 'A.CSV': 'question,context\nWho?,Ada came.\n' }, {});
+  assert.deepEqual(
+    samples.map(({ windows }) => windows?.map(({ question, text }) => [question, text])),
+    [[['Who?', 'Ada came.']]],
+  );
+});
+
+test("a sample's inputs may span blocks, and an unreadable input affects no other sample", async () => {
+  const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
+  const predict: Inference['predict'] = async (rows, _isSoon, tell) => {
+    if (rows[0] === '1') tell?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
+    return rows.map((row) =>
+      row === 'torn'
+        ? { kind: 'unreadable', reason: 'is torn' }
+        : { kind: 'predicted', outputs: Float32Array.of(+row, -row) },
+    );
+  };
+  const [told, answers]: [string[], string[]] = [[], []];
+  const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
+  for await (const { outputs, reason } of computeOutputs(samples, { predict }, tell, 2))
+    answers.push(outputs?.join() ?? reason);
+  assert.deepEqual(answers, ['1,-1', '2,-2,3,-3', 'is torn', '5,-5']);
+  assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
+});
+
+test('a sample is its file, or its piece of one', async () => {
+  const piece = { offset: 4, bytes: 3 };
+  const files = [
+    { name: 'a', file: '/a' },
+    { name: 'b', file: '/b', piece },
+  ];
+  const { samples } = await prepareInputs(files, { task: 'textClassification' } as TrainedModel, '/');
+  assert.deepEqual(
+    samples.map(({ rows }) => rows),
+    [['/a'], [{ file: '/b', ...piece }]],
+  );
+});
+
+test('each question has one sequence per window, stored consecutively', async (t) => {
+  const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
+  assert.deepEqual(
+    samples.map(({ name, rows }) => [name, rows.length > 1]),
+    [
+      ['a.txt', true],
+      ['b.txt', false],
+    ],
+  );
+  for (const { rows, windows } of samples) assert.equal(rows.length, windows?.length);
+  const rows = samples.flatMap((one) => one.rows) as { file: string }[];
+  assert.deepEqual(
+    rows,
+    rows.map((_, row) => ({ file: rows[0]?.file, offset: 4 * tokens * row, bytes: 4 * tokens })),
+  );
+});
+
+test('JSON is accepted as questions under any file name, but plain text is not', async (t) => {
+  await assert.rejects(ask(t, { 'a.txt': 'Ada came.' }, {}), { message: /^a\.txt: .*without a question; / });
+  assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
+});
+
+test('truncation is reported for the truncated text only', async () => {
+  const cut = { tokens: 64, read: 48 };
+  const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
+  const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));
+  const cuts: unknown[] = [];
+  for await (const one of computeOutputs(samples, { predict: async () => [{ ...whole, cut }, whole] }, () => undefined))
+    cuts.push(one.cut);
+  assert.deepEqual(cuts, [cut, undefined]);
+});

@@ -1,0 +1,124 @@
+// Prepares the model inputs of each sample for `thaw predict`: the file itself, or sliding windows for a question whose
+// context may exceed the sequence length.
+
+import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { blockSize } from '@thaw/common/data/block-size.ts';
+import type { CutText } from '@thaw/common/modalities/modality.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import type { ContextWindow } from '@thaw/common/objectives/label.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
+import type { SampleInput } from '@thaw/trainer/inference/messages.ts';
+import type { NamedFile } from './list-files.ts';
+import type { TrainedModel } from './open-trained-model.ts';
+import { pretokenizedSettings, tokenizeSequences } from './tokenize-sequences.ts';
+import { identityPlacement } from './word-context.ts';
+
+export interface InputSample extends NamedFile {
+  readonly rows: readonly SampleInput[];
+  /** The windows of a question's context, one per input sequence. */
+  readonly windows?: readonly ContextWindow[];
+}
+
+export interface ModelInputs {
+  readonly samples: readonly InputSample[];
+  /** Preprocessing settings for these inputs. */
+  readonly preprocessing: object;
+  readonly unreadable: readonly { readonly name: string; readonly reason: string }[];
+}
+
+/** Returns the preprocessing settings for inputs prepared by prepareInputs. */
+export function inputPreprocessing(result: Pick<TrainedModel, 'task' | 'preprocessing'>): object {
+  return objectiveOf(result.task).labels === 'answers' ? pretokenizedSettings(result) : result.preprocessing;
+}
+
+/** Prepares the inputs, writing tokenized sequences to `folder`. */
+export async function prepareInputs(
+  files: readonly NamedFile[],
+  result: TrainedModel,
+  folder: string,
+): Promise<ModelInputs> {
+  if (objectiveOf(result.task).labels !== 'answers') {
+    const samples = files.map((one) => ({ ...one, rows: [one.piece ? { file: one.file, ...one.piece } : one.file] }));
+    return { samples, preprocessing: result.preprocessing, unreadable: [] };
+  }
+  const data = {
+    ids: files.map((_, index) => String(index)),
+    files: files.map(({ file }) => file),
+    labels: files.map(() => 0),
+    pieces: files.flatMap(({ piece }) => piece ?? []),
+  };
+  const { samples: cut, preprocessing, badSamples } = await tokenizeSequences(data, { result, folder, tell: () => {} });
+  const found = new Map<string, { rows: SampleInput[]; windows: ContextWindow[] }>();
+  for (const [row, id] of cut.ids.entries()) {
+    const region = unpackAnnotations(cut.regions?.[row] as Uint8Array);
+    const [sample = ''] = id.split('#');
+    const own = found.get(sample) ?? { rows: [], windows: [] };
+    found.set(sample, own);
+    own.rows.push({ file: cut.files[row] as string, ...(cut.pieces?.[row] ?? { offset: 0, bytes: 0 }) });
+    if (region.kind === 'answer' && region.window) own.windows.push(region.window);
+  }
+  const nameOf = (id: string): string => (files[Number(id)] as NamedFile).name;
+  return {
+    samples: Array.from(found, ([id, own]) => ({ ...(files[Number(id)] as NamedFile), ...own })),
+    preprocessing,
+    unreadable: badSamples.map(({ id, reason }) => ({ name: nameOf(id), reason: `cannot be read: ${reason}` })),
+  };
+}
+
+export interface SampleOutputs {
+  readonly sample: InputSample;
+  /** Concatenated outputs for the sample's inputs; null if any input is unreadable. */
+  readonly outputs: Float32Array | null;
+  readonly reason: string;
+  /** Set if the sample is a text that was truncated. */
+  readonly cut?: CutText | undefined;
+}
+
+/** Yields model outputs in sample order. `atOnce` is the number of inputs per request, one block by default. */
+export async function* computeOutputs(
+  samples: readonly InputSample[],
+  inference: Pick<Inference, 'predict'>,
+  onProgress: (done: number, total: number) => void,
+  atOnce = blockSize,
+): AsyncGenerator<SampleOutputs> {
+  const rows = samples.flatMap((one) => one.rows);
+  const outputs: Float32Array[] = [];
+  let [asked, reason] = [0, ''];
+  let predictions: Awaited<ReturnType<Inference['predict']>> = [];
+  for (const sample of samples) {
+    outputs.length = 0;
+    reason = '';
+    let cut: CutText | undefined;
+    for (const _ of sample.rows) {
+      if (asked % atOnce === 0) {
+        if (asked > 0) onProgress(asked, rows.length);
+        predictions = await inference.predict(rows.slice(asked, asked + atOnce), false, (notice) => {
+          if (notice.kind === 'progress') onProgress(notice.done, notice.total);
+        });
+      }
+      const prediction = predictions[asked++ % atOnce];
+      if (prediction?.kind === 'predicted') {
+        outputs.push(prediction.outputs);
+        cut = prediction.cut;
+      } else reason = prediction?.reason ?? 'has no prediction';
+    }
+    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut };
+  }
+}
+
+function joined(parts: readonly Float32Array[]): Float32Array {
+  const [first = new Float32Array()] = parts;
+  if (parts.length < 2) return first;
+  const all = new Float32Array(first.length * parts.length);
+  for (const [i, part] of parts.entries()) all.set(part, i * first.length);
+  return all;
+}
+
+export function windowContext(
+  { graph }: Pick<TrainedModel, 'graph'>,
+  windows: readonly ContextWindow[],
+): PredictionContext {
+  return { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, windows };
+}

@@ -1,0 +1,59 @@
+// Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
+
+import type { CutText } from '@thaw/common/modalities/modality.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
+import type { Localizer } from './localizer.ts';
+import { computeOutputs, type InputSample, windowContext } from './model-inputs.ts';
+import type { TrainedModel } from './open-trained-model.ts';
+import { identityPlacement, wordContext } from './word-context.ts';
+
+export interface Answering {
+  readonly result: TrainedModel;
+  readonly inference: Pick<Inference, 'predict'>;
+  /** Maps outputs to image or video coordinates. Null for models with one prediction per sample. */
+  readonly regions: Localizer | null;
+}
+
+/** Returns the postprocessing context of a multi-label model, or undefined for other models. */
+function thresholdContext({ graph, thresholds }: TrainedModel): PredictionContext | undefined {
+  return thresholds && { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, thresholds };
+}
+
+export type SamplePrediction =
+  | {
+      readonly sample: InputSample;
+      /** Includes a `cut` field if the text was truncated. */
+      readonly answer: FormattedPrediction;
+      readonly outputs: Float32Array;
+      readonly seen?: PredictionContext;
+      readonly cut?: CutText | undefined;
+    }
+  /** The sample is unreadable. The reason is printed after its name. */
+  | { readonly sample: InputSample; readonly answer: null; readonly reason: string };
+
+/** Yields the predictions in sample order. */
+export async function* predictSamples(
+  samples: readonly InputSample[],
+  { result, inference, regions }: Answering,
+  onProgress: (done: number, total: number) => void = () => undefined,
+): AsyncGenerator<SamplePrediction> {
+  const { predictions: rule } = objectiveOf(result.task);
+  // Yield each long video's prediction as soon as it is ready.
+  const atOnce = modalityOf(result.task).windows ? 1 : undefined;
+  for await (const { sample, outputs, reason, cut } of computeOutputs(samples, inference, onProgress, atOnce)) {
+    const { name, windows } = sample;
+    if (!outputs) {
+      yield { sample, answer: null, reason };
+      continue;
+    }
+    const seen = windows
+      ? windowContext(result, windows)
+      : ((await regions?.seen(sample, outputs)) ?? (await wordContext(result, sample)) ?? thresholdContext(result));
+    const answer = rule.format(name, outputs, result.labels, seen);
+    const fields = cut ? { ...answer.fields, cut } : answer.fields;
+    yield { sample, answer: { ...answer, fields }, outputs, ...(seen && { seen }), cut };
+  }
+}

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { predictionsCsv } from './predictions-csv.ts';
+
+test('each class has a column, and texts stay texts', () => {
+  const probabilities = { '=1+1': 0.25, 'a "b"': 0.75 };
+  const text = predictionsCsv(
+    [{ name: '-x,\n.png', fields: { label: 'a "b"', probability: 0.75, probabilities } }],
+    '/',
+  );
+  assert.equal(
+    text,
+    `"file","label","probability","probabilities: =1+1","probabilities: a ""b"""\n"'-x,\n.png","a ""b""",0.75,0.25,0.75\n`,
+  );
+});
+
+test('multiple labels share one cell', () => {
+  const answers = [['run', 'jump'], []].map((labels) => ({ name: 'a.png', fields: { labels } }));
+  assert.equal(predictionsCsv(answers, '/'), '"file","labels"\n"a.png","run|jump"\n"a.png",""\n');
+});
+
+test('each object has a row, and an image without one too', () => {
+  const objects = [
+    { class: 'cat', score: 0.9, box: [1, 2, 3, 4] },
+    { class: 'dog', score: 0.5, box: [5, 6, 7, 8] },
+  ];
+  const text = predictionsCsv(
+    [
+      { name: 'a.jpg', fields: { objects } },
+      { name: 'b.jpg', fields: { objects: [] } },
+    ],
+    '/',
+  );
+  assert.deepEqual(text.split('\n'), [
+    '"file","class","score","x","y","width","height"',
+    '"a.jpg","cat",0.9,1,2,3,4',
+    '"a.jpg","dog",0.5,5,6,7,8',
+    '"b.jpg",,,,,,',
+    '',
+  ]);
+});
+
+test('keypoints have columns, and RLE masks do not', () => {
+  const objects = [
+    {
+      class: 'cat',
+      segmentation: { counts: 'a' },
+      points: [
+        { name: 'ear', x: 1, y: 2 },
+        { name: 'tail', x: 3, y: 4 },
+      ],
+    },
+  ];
+  assert.equal(
+    predictionsCsv([{ name: 'a', fields: { objects } }], '/'),
+    '"file","class","ear: x","ear: y","tail: x","tail: y"\n"a","cat",1,2,3,4\n',
+  );
+});
+
+test('a text from a table follows its name, and a missing value is an empty cell', () => {
+  const text = predictionsCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
+  assert.equal(text, '"file","text","answer","score"\n"a.csv:2","Who?",,0.5\n');
+});

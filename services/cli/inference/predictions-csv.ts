@@ -1,0 +1,59 @@
+// Formats predictions as CSV: one row per sample, or per detected object or action segment.
+
+import { type Cell, csvText } from '@thaw/common/text/csv-text.ts';
+import { segmentsCsv, type VideoPrediction } from './segments-csv.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface NamedPrediction {
+  readonly name: string;
+  /** The sample's text, if it came from a table. */
+  readonly text?: string | undefined;
+  /** The fields that `--json` prints too. */
+  readonly fields: Fields;
+  /** A video's action segments, which are written in the dataset format. */
+  readonly video?: VideoPrediction | undefined;
+}
+
+/** Column names of a bounding box, in COCO order. */
+const boxColumns = ['x', 'y', 'width', 'height'];
+
+/** Returns the CSV text. `folder` is where the file will be written. */
+export function predictionsCsv(predictions: readonly NamedPrediction[], folder: string): string {
+  const videos = predictions.flatMap(({ video }) => video ?? []);
+  if (videos.length > 0) return segmentsCsv(videos, folder);
+  const rows = predictions.flatMap(({ name, text, fields }) => {
+    const own: [string, Cell][] = text === undefined ? [] : [['text', text]];
+    return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...own, ...row]));
+  });
+  const columns = [...new Set(rows.flatMap((row) => [...row.keys()]))];
+  return csvText(
+    columns,
+    rows.map((row) => columns.map((column) => row.get(column))),
+  );
+}
+
+/** Returns the rows of one prediction. A sample without detections still gets a row. */
+function rowsOf(fields: Fields): (readonly (readonly [string, Cell])[])[] {
+  const { objects, ...others } = fields;
+  const own = cellsOf(others);
+  if (!Array.isArray(objects)) return [own];
+  return objects.length === 0 ? [own] : objects.map((one) => [...own, ...cellsOf(one as Fields)]);
+}
+
+function cellsOf(fields: Fields): (readonly [string, Cell])[] {
+  return Object.entries(fields).flatMap(([name, value]): (readonly [string, Cell])[] => {
+    // Multiple labels share one cell, in the format that Thaw reads.
+    if (Array.isArray(value) && name === 'labels') return [[name, value.join('|')]];
+    if (Array.isArray(value) && name === 'points') return value.flatMap(keypointCells);
+    // A run-length encoded mask is too long for a cell.
+    if (name === 'segmentation') return [];
+    if (Array.isArray(value)) return value.map((one, i) => [boxColumns[i] ?? `${name} ${i}`, one as Cell]);
+    if (value === null || typeof value !== 'object') return [[name, value as Cell]];
+    return Object.entries(value).map(([inner, one]) => [`${name}: ${inner}`, one as Cell]);
+  });
+}
+
+function keypointCells({ name, ...numbers }: Fields): (readonly [string, Cell])[] {
+  return Object.entries(numbers).map(([which, number]) => [`${name}: ${which}`, number as Cell]);
+}

@@ -1,0 +1,37 @@
+// Formats the part of `thaw plan` that compares fine-tuning strategies (last blocks, adapters, all layers) and
+// recommends one.
+
+import { linkBytes } from '@thaw/common/schedule/scale-estimate.ts';
+import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { recommendedMethod, type TrainingMethod } from '@thaw/plan/training-methods.ts';
+
+/** Returns lines of at most 80 columns, or none if there is only one strategy. */
+export function strategyLines(strategies: readonly TrainingMethod[], trainers: number): string[] {
+  if (strategies.length < 2) return [];
+  const best = recommendedMethod(strategies);
+  const rows = strategies.map(({ name, brokerBytesPerStep, memoryBytes, epochSeconds }) => [
+    name,
+    trainers === 1 ? 'none' : bytesText(brokerBytesPerStep),
+    bytesText(memoryBytes),
+    epochSeconds === null ? 'unknown' : `about ${timeText(epochSeconds)}`,
+  ]);
+  // Trainers on one machine do not use a network link and finish sooner.
+  const epoch = trainers === 1 ? 'epoch time' : `epoch time at ${(8 * linkBytes) / 1e9} Gbit/s`;
+  const head = ['strategy', 'traffic per step', 'memory', epoch];
+  const line = (cells: readonly string[]): string =>
+    cells
+      .map((cell) => cell.padEnd(19))
+      .join('')
+      .trimEnd();
+  return [
+    '',
+    ...[head, ...rows].map(line),
+    best
+      ? `recommended for ${plural(trainers, 'trainer')}: ${best.name}; only a run can compare quality`
+      : 'run with `--measure` to see which is fastest',
+  ];
+}
+
+function timeText(seconds: number): string {
+  return seconds < 60 ? secondsText(seconds) : durationText(seconds);
+}

@@ -1,0 +1,37 @@
+// Builds the context that maps a long video's outputs to times: the number of time steps and their duration.
+
+import { identityAffine } from '@thaw/common/modalities/affine.ts';
+import type { Windowing } from '@thaw/common/modalities/modality.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import type { NamedFile } from './list-files.ts';
+import type { TrainedModel } from './open-trained-model.ts';
+
+export interface VideoOutputs extends Pick<NamedFile, 'file'> {
+  readonly outputs: Float32Array;
+  /** Confidence threshold. */
+  readonly scoreMin?: number | undefined;
+}
+
+interface LongModel extends Pick<TrainedModel, 'task' | 'graph'> {
+  readonly windowing: Windowing;
+}
+
+export async function timeContext(
+  { task, graph, windowing }: LongModel,
+  { file, outputs, scoreMin }: VideoOutputs,
+): Promise<PredictionContext> {
+  const model = modelOutput(graph);
+  const timeSteps = outputs.length / model.outputs;
+  const ofWindow = (model.grid?.width ?? 1) / windowing.count;
+  const seen = { width: (timeSteps / ofWindow) * windowing.seconds, height: 1 };
+  const seconds = (await modalityOf(task).secondsOf?.(file)) ?? seen.width;
+  return {
+    ...model,
+    grid: { width: timeSteps, height: 1 },
+    size: { width: seconds, height: 1 },
+    placement: { ...seen, map: identityAffine },
+    scoreMin,
+  };
+}

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { engineComponents } from './ensure-components.ts';
+import { reportedExitReason } from './exit-reason.ts';
+
+test('reads the exit reason from a last line with a known error code', () => {
+  const reasonOf = (...lines: readonly string[]) =>
+    reportedExitReason({ name: 'trainer-0', lastLines: () => [...lines] });
+  assert.deepEqual(reasonOf('warning: x', 'error [NonFinite] the loss became NaN'), {
+    code: 'NonFinite',
+    message: 'trainer-0: the loss became NaN',
+  });
+  for (const lines of [
+    [],
+    ['error [NonFinite] before', 'Segmentation fault'],
+    ['error [NoSuchCode] x'],
+    ['error [toString] x'],
+    // A process that lost the coordinator does not know the cause.
+    ['error [CoordinatorLost] it is gone'],
+  ]) {
+    assert.equal(reasonOf(...lines), null);
+  }
+});
+
+test('TensorFlow is downloaded for every engine but the one that is always there', () => {
+  assert.deepEqual(
+    [engineComponents('auto'), engineComponents('tensorflow'), engineComponents('wasm')],
+    [['tensorflow'], ['tensorflow'], []],
+  );
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import { trialProgress } from './trial-progress.ts';
+
+const shape = { sharedStages: 1, sharedEpochs: 2, epochs: 4, order: [], early: [], metric: 'accuracy' };
+const figures = (accuracy: number) => ({ validation: { loss: 1, accuracy, count: 9 } });
+const head = { kind: 'stageReused', stage: 0, epochs: 2, lastEpoch: 1, bestEpoch: 1, ...figures(0.9) };
+const progress = (...events: readonly object[]) =>
+  trialProgress([{ kind: 'jobStarted', stages: ['head', 'all'] }, head, ...events] as unknown as JobEvent[], shape);
+
+test('the epochs of shared stages do not count', () => {
+  assert.deepEqual(progress(), { standing: null, isTrained: false });
+  const { standing } = progress({ kind: 'epochEvaluated', stage: 1, epoch: 2, ...figures(0.5) });
+  assert.deepEqual(standing, { epochs: 1, value: 0.5, loss: 1 });
+});
+
+test('an epoch counts wherever it was trained, and once when it is evaluated again', () => {
+  const kept = { kind: 'stageContinued', stage: 1, epochs: 2, lastEpoch: 3, bestEpoch: 2, ...figures(0.8) };
+  const more = { kind: 'epochEvaluated', stage: 1, epoch: 4, ...figures(0.7) };
+  assert.deepEqual(progress(kept).standing, { epochs: 2, value: 0.8, loss: 1 });
+  const whole = progress(kept, more, more, { kind: 'stageEnded', stage: 1 });
+  assert.deepEqual(whole, { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
+});
+
+test('a trial whose stages were all trained before has all their epochs', () => {
+  const last = { kind: 'stageReused', stage: 1, epochs: 3, lastEpoch: 4, bestEpoch: 3, ...figures(0.8) };
+  assert.deepEqual(progress(last), { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
+});

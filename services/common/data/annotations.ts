@@ -1,0 +1,120 @@
+// Serializes a sample's annotations for the manifest, independently of the dataset format. Objects use the sample's own
+// pixel coordinates, masks are run-length encoded row by row, and tags apply to the whole sample.
+
+import { invariant } from '../errors/thaw-error.ts';
+import type { SampleSize } from '../modalities/affine.ts';
+import { type AnswerSpan, ignoreIndex, type LabeledBox, type Mask, type Tags, tagSet } from '../objectives/label.ts';
+import { packAnswer, unpackAnswer } from './packed-answer.ts';
+import { formOf, packObjects, unpackObjects } from './packed-objects.ts';
+import { PackedReader, pushVarint } from './varint.ts';
+
+/** The annotations of one sample of size `width` x `height`. A mask is scaled to that size. */
+export type Annotations =
+  | (SampleSize & { readonly kind: 'boxes'; readonly boxes: readonly LabeledBox[] })
+  | (SampleSize & { readonly kind: 'mask'; readonly mask: Mask })
+  | AnswerSpan
+  | Tags;
+
+/** Maximum side length of a mask. No model predicts at a higher resolution. */
+export const maskSideMax = 1024;
+
+const headerBytes = 9;
+
+/** Annotation kinds, indexed by the first byte of the packed form. */
+const kinds = ['boxes', 'mask', 'answer', 'tags', 'points', 'outlines'] as const;
+
+export function packAnnotations(annotations: Annotations): Uint8Array {
+  const body = packBody(annotations);
+  const bytes = new Uint8Array(headerBytes + body.length);
+  const view = new DataView(bytes.buffer);
+  const { width, height } = annotations.kind === 'mask' ? annotations.mask : { width: 0, height: 0 };
+  view.setUint8(0, kinds.indexOf(annotations.kind === 'boxes' ? formOf(annotations.boxes) : annotations.kind));
+  for (const [i, side] of [annotations.width, annotations.height, width, height].entries())
+    view.setUint16(1 + 2 * i, side, true);
+  bytes.set(body, headerBytes);
+  return bytes;
+}
+
+function packBody(annotations: Annotations): Uint8Array {
+  if (annotations.kind === 'answer') return packAnswer(annotations);
+  if (annotations.kind === 'tags') return packTags(annotations);
+  return annotations.kind === 'boxes' ? packObjects(annotations.boxes, annotations.width) : packRuns(annotations.mask);
+}
+
+export function unpackAnnotations(bytes: Uint8Array): Annotations {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const side = (i: number): number => view.getUint16(1 + 2 * i, true);
+  const size = { width: side(0), height: side(1) };
+  const body = bytes.subarray(headerBytes);
+  const kind = kinds[view.getUint8(0)];
+  if (kind === 'boxes' || kind === 'points' || kind === 'outlines')
+    return { kind: 'boxes', ...size, boxes: unpackObjects(body, kind, size.height) };
+  if (kind === 'answer') return { kind, ...size, ...unpackAnswer(body) };
+  if (kind === 'tags') return tagSet(tagsIn(body));
+  return {
+    kind: 'mask',
+    ...size,
+    mask: { kind: 'mask', width: side(2), height: side(3), classes: unpackRuns(body, side(2) * side(3)) },
+  };
+}
+
+/** The distinct classes in a sample's annotations. */
+export function classesIn(bytes: Uint8Array): ReadonlySet<number> {
+  const annotations = unpackAnnotations(bytes);
+  if (annotations.kind === 'boxes') return new Set(annotations.boxes.map(({ label }) => label));
+  if (annotations.kind === 'answer') return new Set();
+  if (annotations.kind === 'tags') return new Set(annotations.tags);
+  const found = new Set(annotations.mask.classes);
+  found.delete(ignoreIndex);
+  return found;
+}
+
+/** Returns the annotations with their class indices remapped. */
+export function relabeled(annotations: Annotations, numberOf: (label: number) => number): Annotations {
+  if (annotations.kind === 'answer') return annotations;
+  if (annotations.kind === 'tags') return tagSet(annotations.tags.map(numberOf));
+  if (annotations.kind === 'boxes') {
+    return { ...annotations, boxes: annotations.boxes.map((box) => ({ ...box, label: numberOf(box.label) })) };
+  }
+  const { mask } = annotations;
+  const classes = mask.classes.map((label) => (label === ignoreIndex ? ignoreIndex : numberOf(label)));
+  return { ...annotations, mask: { ...mask, classes } };
+}
+
+function packTags({ tags }: Tags): Uint8Array {
+  const bytes: number[] = [];
+  for (const tag of tags) pushVarint(bytes, tag);
+  return Uint8Array.from(bytes);
+}
+
+function* tagsIn(bytes: Uint8Array): Generator<number> {
+  const reader = new PackedReader(bytes);
+  while (!reader.isAtEnd) yield reader.number();
+}
+
+/** Run-length encodes a mask as pairs of class and length. */
+function packRuns({ classes }: Mask): Uint8Array {
+  const bytes: number[] = [];
+  for (let start = 0; start < classes.length; ) {
+    let end = start + 1;
+    while (end < classes.length && classes[end] === classes[start]) end += 1;
+    bytes.push(classes[start] as number);
+    pushVarint(bytes, end - start);
+    start = end;
+  }
+  return Uint8Array.from(bytes);
+}
+
+function unpackRuns(bytes: Uint8Array, pixels: number): Uint8Array {
+  const classes = new Uint8Array(pixels);
+  const reader = new PackedReader(bytes);
+  let filled = 0;
+  while (!reader.isAtEnd) {
+    const label = reader.byte();
+    const length = reader.number();
+    classes.fill(label, filled, filled + length);
+    filled += length;
+  }
+  invariant(filled === pixels, `the runs cover ${filled} of the mask's ${pixels} pixels`);
+  return classes;
+}

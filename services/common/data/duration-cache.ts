@@ -1,0 +1,50 @@
+// Caches video durations by file content, so each file is probed once across all splits, views, runs and jobs.
+// Truncated lines are ignored.
+
+import path from 'node:path';
+import type { FileSeconds } from '../modalities/modality.ts';
+import { LineCache } from './line-cache.ts';
+
+/** The folder under the cache directory. */
+export const durationFolder = 'lengths';
+/** Change the name when the format or the way of measuring durations changes. */
+const fileName = 'seconds-1';
+/** Each line has a SHA-256 prefix and the duration. */
+const line = /^([0-9a-f]{32}) (?:(\d+(?:\.\d+)?) s|unsaid)$/;
+
+export class DurationCache {
+  readonly #lines: LineCache;
+  #known: Promise<Map<string, FileSeconds | Promise<FileSeconds>>> | null = null;
+
+  constructor(cacheDirectory: string) {
+    this.#lines = new LineCache(path.join(cacheDirectory, durationFolder, fileName));
+  }
+
+  /** A file's duration. `content` identifies its bytes, if known. `ask` probes the file and never throws. */
+  async of(content: string | undefined, ask: () => Promise<FileSeconds>): Promise<FileSeconds> {
+    if (content === undefined) return ask();
+    this.#known ??= readDurations(this.#lines);
+    const known = await this.#known;
+    const found = known.get(content);
+    if (found !== undefined) return found;
+    const asked = ask();
+    known.set(content, asked);
+    const seconds = await asked;
+    if (seconds === 'unreadable') {
+      // It may be readable the next time.
+      known.delete(content);
+    } else {
+      void this.#lines.add(`${content} ${seconds === 'unsaid' ? seconds : `${seconds} s`}`);
+    }
+    return seconds;
+  }
+}
+
+async function readDurations(lines: LineCache): Promise<Map<string, FileSeconds | Promise<FileSeconds>>> {
+  return new Map(
+    (await lines.read()).flatMap((one): [string, FileSeconds][] => {
+      const [, content, seconds] = line.exec(one) ?? [];
+      return content === undefined ? [] : [[content, seconds === undefined ? 'unsaid' : Number(seconds)]];
+    }),
+  );
+}

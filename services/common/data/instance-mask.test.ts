@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { packAnnotations, unpackAnnotations } from './annotations.ts';
+import { decodeCocoRle, encodeCocoRle } from './coco-rle.ts';
+import {
+  forEachColumnRun,
+  type InstanceMask,
+  isInMask,
+  maskArea,
+  maskBounds,
+  maskFromRleCounts,
+  maskFromRuns,
+  maskIntersection,
+  maskWithinBox,
+  rleCountsOf,
+} from './instance-mask.ts';
+
+const [width, height] = [7, 5];
+const pixels = fc.array(fc.boolean(), { minLength: width * height, maxLength: width * height });
+const seeded = { seed: 3, numRuns: 200 };
+const traced = (covered: readonly boolean[]): InstanceMask =>
+  maskWithinBox([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
+
+test('a mask contains the pixels it was built from, individually and as runs', () => {
+  const holds = (covered: boolean[]): void => {
+    const outline = traced(covered);
+    const visited = covered.map(() => false);
+    forEachColumnRun(outline, (x, top, bottom) => {
+      assert.ok(top < bottom && bottom <= height);
+      visited.fill(true, x * height + top, x * height + bottom);
+    });
+    assert.deepEqual(visited, covered);
+    assert.deepEqual(
+      covered.map((_, at) => isInMask(outline, Math.floor(at / height) + 0.9, (at % height) + 0.1)),
+      covered,
+    );
+    assert.equal(maskArea(outline), covered.filter(Boolean).length);
+    assert.ok(!isInMask(outline, 0, height) && !isInMask(outline, 1, -1));
+  };
+  fc.assert(fc.property(pixels, holds), seeded);
+});
+
+test('the intersection counts the pixels that both masks cover', () => {
+  const holds = (one: boolean[], other: boolean[]): boolean =>
+    maskIntersection(traced(one), traced(other)) === one.filter((is, at) => is && other[at]).length;
+  fc.assert(fc.property(pixels, pixels, holds), seeded);
+});
+
+test('runs that overlap or touch become one, and empty ones none', () => {
+  assert.deepEqual(
+    maskFromRuns(
+      [
+        [8, 9],
+        [0, 4],
+        [1, 2],
+        [4, 6],
+        [7, 7],
+      ],
+      height,
+    ).borders,
+    [0, 6, 8, 9],
+  );
+});
+
+test('a mask round-trips through COCO RLE, which counts every pixel', () => {
+  const holds = (covered: boolean[]): void => {
+    const counts = rleCountsOf(traced(covered), width);
+    assert.equal(
+      counts.reduce((sum, count) => sum + count),
+      width * height,
+    );
+    assert.deepEqual(maskFromRleCounts(decodeCocoRle(encodeCocoRle(counts)), height), traced(covered));
+  };
+  fc.assert(fc.property(pixels, holds), { ...seeded, examples: [[Array(35).fill(true)], [Array(35).fill(false)]] });
+});
+
+test('objects round-trip with their instance masks or keypoints', () => {
+  const box = { label: 300, isIgnored: true, edges: [0.5, 1, 6, 4.25] } as const;
+  const outline = maskFromRuns(
+    [
+      [0, 3],
+      [30, 35],
+    ],
+    height,
+  );
+  const pose = {
+    area: 12.5,
+    points: [
+      [1.5, 2, 1],
+      [0, 0, 0],
+    ],
+  } as const;
+  for (const more of [{ outline }, { pose }]) {
+    const boxes = [
+      { ...box, ...more },
+      { ...box, label: 0, isIgnored: false, ...more },
+    ];
+    const regions = { kind: 'boxes', width, height, boxes } as const;
+    assert.deepEqual(unpackAnnotations(packAnnotations(regions)), regions);
+  }
+});
+
+test('a box includes partly covered pixels, and a point on the top edge is inside', () => {
+  const outline = maskWithinBox([1.5, 0.5, 2.5, 2], height, () => true);
+  assert.deepEqual([outline.borders, maskBounds(outline)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
+  assert.ok(isInMask(outline, 1, 0));
+  assert.deepEqual(
+    [maskBounds({ height, borders: [7, 8, 10, 14, 16, 17] }), maskBounds({ height, borders: [] })],
+    [[1, 0, 4, 4], null],
+  );
+});
+
+test('run lengths are written as pycocotools writes them', () => {
+  // 40 is 8 + 32, and from the fourth count on the differences are -2 and 16, whose highest bit needs another character.
+  const [counts, text] = [[3, 40, 5, 38, 21], '3X15N`0'];
+  assert.deepEqual([encodeCocoRle(counts), decodeCocoRle(text)], [text, counts]);
+});
+
+test('run lengths begin outside of the object, and end with its last run where that is the last pixel', () => {
+  assert.deepEqual(rleCountsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
+  assert.ok(isInMask({ height, borders: [0, 3] }, 0, 0));
+});

@@ -1,0 +1,29 @@
+// Statistics of a dataset's loss masks, for objectives that compute the loss on only some token positions.
+
+import type { TaskName } from '../task-names.ts';
+import { objectiveOf } from '../tasks.ts';
+import { unpackAnnotations } from './annotations.ts';
+import { type DataManifest, splitNames } from './manifest.ts';
+
+export interface LossMaskStats {
+  /** Mean loss weight of a training sample. */
+  readonly usualWeight: number;
+  /** Maximum number of positions in one sample for which the objective needs logits. */
+  readonly askedMax: number;
+}
+
+/** Returns null for objectives without a loss mask. */
+export function lossMaskStats(task: TaskName, { sets }: Pick<DataManifest, 'sets'>): LossMaskStats | null {
+  const { weightOf, lossPositions: askedPlaces } = objectiveOf(task).learning;
+  if (!weightOf || !askedPlaces) return null;
+  let [weight, askedMax] = [0, 1];
+  for (const set of splitNames) {
+    for (const regions of sets[set].regions ?? []) {
+      const found = unpackAnnotations(regions);
+      if (found.kind !== 'mask') continue;
+      if (set === 'train') weight += weightOf(found.mask);
+      askedMax = Math.max(askedMax, askedPlaces(found.mask).length);
+    }
+  }
+  return { usualWeight: weight / sets.train.ids.length, askedMax };
+}

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { packAnnotations } from '../data/annotations.ts';
+import { lossMaskStats } from '../data/loss-mask-stats.ts';
+import { packMetrics, unpackMetrics } from './step-metrics.ts';
+
+test("a shard's metrics precede its statistics, and are zero for an empty shard", () => {
+  const statistics = BigInt64Array.of(5n, -6n);
+  const joined = packMetrics({ correct: 2.5 }, statistics);
+  assert.deepEqual([...joined], [BigInt(2.5 * 2 ** 24), 5n, -6n]);
+  assert.deepEqual(unpackMetrics(joined), { figures: { correct: 2.5 }, statistics });
+  assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).figures, { correct: 0 });
+});
+
+test('targets per sample come from the training set, and the longest reply from all splits', () => {
+  const reply = (...classes: readonly number[]) => {
+    const size = { width: classes.length, height: 1 };
+    return packAnnotations({
+      kind: 'mask',
+      ...size,
+      mask: { kind: 'mask', ...size, classes: Uint8Array.from(classes) },
+    });
+  };
+  const set = (...regions: readonly Uint8Array[]) => ({ ids: regions.map(String), regions });
+  const sets = {
+    train: set(reply(0, 1, 1, 1), reply(0, 1)),
+    validation: set(reply(0, 1, 1, 1, 1, 1)),
+    test: set(),
+  } as unknown as Parameters<typeof lossMaskStats>[1]['sets'];
+  assert.deepEqual(lossMaskStats('chat' as never, { sets }), { usualWeight: 2, askedMax: 5 });
+  assert.equal(lossMaskStats('imageClassification' as never, { sets }), null);
+});

@@ -1,0 +1,85 @@
+// Tests with MP4 indexes built box by box, per ISO/IEC 14496-12.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { withReader } from '../read-content.ts';
+import { findMoovBox, videoTrack } from './mp4-index.ts';
+
+function words(...values: number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  for (const [i, value] of values.entries()) bytes.writeUInt32BE(value, 4 * i);
+  return bytes;
+}
+
+function box(type: string, ...parts: Buffer[]): Buffer {
+  const content = Buffer.concat(parts);
+  return Buffer.concat([words(8 + content.length), Buffer.from(type), content]);
+}
+
+const table = (type: string, ...rows: number[][]): Buffer => box(type, words(0, rows.length, ...rows.flat()));
+
+/**
+ * A track of six frames with 10 to 15 bytes. Two last a second and four last half a second; the first and fourth are
+ * keyframes; chunks hold one, one, two and two frames. A long track uses 64-bit fields.
+ */
+function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide' } = {}): Buffer {
+  const settings = box('avcC', Buffer.of(1, 0, 0, 0, 0xfd));
+  const chunks = [100, 200, 300, 400];
+  const samples = box(
+    'stbl',
+    box('stsd', words(0, codecs.length), ...codecs.map((codec) => box(codec, Buffer.alloc(78), settings))),
+    table('stts', [2, 10], [4, 5]),
+    table('stss', [1], [4]),
+    table('stsc', [1, 1, 1], [3, 2, 1]),
+    box('stsz', words(0, 0, 6, 10, 11, 12, 13, 14, 15)),
+    isLong ? table('co64', ...chunks.map((at) => [1, at])) : table('stco', ...chunks.map((at) => [at])),
+  );
+  const header = box('mdhd', isLong ? words(1 << 24, 0, 0, 0, 0, 10) : words(0, 0, 0, 10));
+  return box('trak', box('mdia', header, box('hdlr', words(0, 0), Buffer.from(handler)), box('minf', samples)));
+}
+
+for (const isLong of [false, true]) {
+  test(`lists the frames of a ${isLong ? 'long' : 'short'} track from the last keyframe up to a time`, () => {
+    const track = videoTrack(aFilm(isLong));
+    const before = (second: number) =>
+      track?.framesBefore(second).map(({ position, bytes }) => `${bytes} at ${position - (isLong ? 2 ** 32 : 0)}`);
+    assert.equal(track?.lengthBytes, 2);
+    assert.deepEqual(before(0), []);
+    assert.deepEqual(before(2.5), ['10 at 100', '11 at 200', '12 at 300']);
+    assert.deepEqual(before(2.6), ['13 at 312']);
+    assert.deepEqual(before(99), ['13 at 312', '14 at 400', '15 at 414']);
+  });
+}
+
+test('finds the index after a box with a 64-bit size, and rejects an invalid size', async () => {
+  const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);
+  const film = aFilm(false);
+  assert.deepEqual(await withReader(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMoovBox), film);
+  assert.equal(await withReader(large, findMoovBox), null);
+  await assert.rejects(withReader(words(7, 0, 0, 0), findMoovBox), new RangeError('found a box of 7 bytes'));
+});
+
+test('the index ends with its box, and a huge one is not read', async () => {
+  const film = aFilm(false);
+  assert.deepEqual(
+    await withReader(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMoovBox),
+    film,
+  );
+  assert.equal(await withReader(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMoovBox), null);
+});
+
+test('only a single video track with one H.264 description is supported', () => {
+  const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
+  const untilTheEnd = Buffer.concat([words(0), film.subarray(4)]);
+  for (const [what, tracks, isKnown] of [
+    ['behind sound', [sound, film], true],
+    ['in a last box without a size', [sound, untilTheEnd], true],
+    ['with in-band parameter sets', [aFilm(false, { codecs: ['avc3'] })], true],
+    ['sound alone', [sound], false],
+    ['two films', [film, film], false],
+    ['two descriptions', [aFilm(false, { codecs: ['avc1', 'avc3'] })], false],
+    ['HEVC', [aFilm(false, { codecs: ['hvc1'] })], false],
+  ] as const) {
+    assert.equal(videoTrack(Buffer.concat(tracks)) !== null, isKnown, what);
+  }
+});

@@ -1,0 +1,69 @@
+// Thumbnails, previews, fingerprints and dataset warnings for clips. Like the model, they use frames from the middle of
+// the video.
+
+import sharp from 'sharp';
+import type { TimeRange } from '../../data/manifest.ts';
+import { type Fingerprint, imageFingerprints } from '../images/fingerprint.ts';
+import { inputPreview } from '../images/input-preview.ts';
+import { imageThumbnail } from '../images/thumbnail.ts';
+import type { Content, Fingerprints, Thumbnail, UnreadSample } from '../modality.ts';
+import { spotCheckWarnings } from '../spot-check.ts';
+import { decodeClip } from './decode-clip.ts';
+import type { ClipSettings } from './settings.ts';
+
+/** A thumbnail is a square grid with this many frames per side. */
+const framesPerSide = 2;
+/** Height and width of a thumbnail frame, in pixels. */
+const side = 96;
+const thumbnailFrames = { height: side, width: side, frames: framesPerSide ** 2, framesPerSecond: 3 } as const;
+
+/** Returns a thumbnail of four frames in reading order. Throws if the clip cannot be decoded. */
+export async function clipThumbnail(bytes: Content, stretch?: TimeRange): Promise<Thumbnail> {
+  const clip = await decodeClip(bytes, stretch ?? {}, { ...thumbnailFrames, resize: 'pad' });
+  const frameBytes = side * side * 3;
+  const frames = Array.from({ length: thumbnailFrames.frames }, (_, i) => ({
+    input: Buffer.from(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),
+    raw: { width: side, height: side, channels: 3 as const },
+    left: (i % framesPerSide) * side,
+    top: Math.floor(i / framesPerSide) * side,
+  }));
+  const sheet = {
+    width: framesPerSide * side,
+    height: framesPerSide * side,
+    channels: 3 as const,
+    background: '#000000',
+  };
+  return imageThumbnail(await sharp({ create: sheet }).composite(frames).png().toBuffer());
+}
+
+/** Renders a preprocessed clip as an image of evenly spaced frames, from the first to the last. */
+export function clipPreview(row: Uint8Array, { height, width, frames }: ClipSettings): Promise<Uint8Array> {
+  const frameBytes = height * width * 3;
+  const count = Math.min(frames, framesPerSide ** 2);
+  const chosen = Array.from({ length: count }, (_, i) => Math.round((i * (frames - 1)) / Math.max(1, count - 1)));
+  return inputPreview(
+    chosen.map((frame) => row.subarray(frame * frameBytes, (frame + 1) * frameBytes)),
+    { height, width },
+  );
+}
+
+/** Compares clips by their middle frames. */
+export const clipFingerprints: Fingerprints<Fingerprint> = {
+  async of(bytes, stretch) {
+    const frame = await decodeClip(bytes, stretch ?? {}, { ...thumbnailFrames, frames: 1, resize: 'squash' });
+    const raw = { width: side, height: side, channels: 3 as const };
+    return imageFingerprints.of(await sharp(frame, { raw }).png().toBuffer());
+  },
+  likeness: imageFingerprints.likeness,
+};
+
+/** Returns warnings about the clips of a split. Clip length is checked against the job's frame count and rate. */
+export function clipWarnings(
+  set: string,
+  samples: readonly UnreadSample[],
+  { frames, framesPerSecond }: Pick<ClipSettings, 'frames' | 'framesPerSecond'> = thumbnailFrames,
+): Promise<string[]> {
+  return spotCheckWarnings({ set, noun: 'clip' }, samples, (bytes, { stretch }) =>
+    decodeClip(bytes, stretch ?? {}, { ...thumbnailFrames, resize: 'squash', frames, framesPerSecond }),
+  );
+}

@@ -1,0 +1,121 @@
+// Frame-accurate seeking: returns the same frames as decoding the file from the start. ffmpeg's seek does not guarantee
+// that. In a file without an index it lands after the target, and the frames there may be gray. A filter therefore logs
+// the first decoded timestamp, and decoding restarts earlier if that timestamp is too late.
+
+import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
+import {
+  inputPlaceholder,
+  logFirstTimestamp,
+  loggedTimestamps,
+  logOptions,
+  strictOptions,
+} from '../ffmpeg/ffmpeg-cli.ts';
+import type { Content } from '../modality.ts';
+import type { ClipFrames } from './clip-frames.ts';
+import { resizeFilters } from './frame-size.ts';
+import { skipFrameOptions } from './non-reference-frames.ts';
+
+export interface ClipSpan {
+  /** Index of the video stream in the file. */
+  readonly stream: number;
+  /** Seconds from the start of the video. */
+  readonly first: number;
+  readonly frames: number;
+}
+
+/**
+ * Pre-roll times in seconds, tried in order until a seek lands early enough. The last resort is decoding from the
+ * start.
+ */
+const prerollSeconds = [0, 3, 12];
+
+/**
+ * Maximum gap in seconds that the next frame may fill. Screen recordings hold a frame for longer, and the next frame
+ * then shows different content.
+ */
+const gapMax = 0.5;
+
+export interface ClipRequest {
+  readonly video: Content;
+  readonly wanted: ClipFrames;
+  readonly span: ClipSpan;
+}
+
+/** Decodes the requested frames of the shell's video. The return value includes ffmpeg's log, also on failure. */
+export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): Promise<Decoded> {
+  for (const lead of prerollSeconds) {
+    const from = clip.span.first - lead;
+    if (from <= 0) break;
+    const decoded = await decodeFramesFrom(shell, clip, from);
+    const isWhole = decoded.succeeded && decoded.output.length > 0;
+    if (isWhole && seekedEarlyEnough(clip.span, loggedTimestamps(decoded.stderr))) return decoded;
+  }
+  return decodeFramesFrom(shell, clip, null);
+}
+
+/**
+ * Returns whether decoding started early enough, given the timestamps of the first decoded and first requested frame.
+ */
+export function seekedEarlyEnough(
+  { first }: ClipSpan,
+  [begins = Number.POSITIVE_INFINITY]: readonly number[],
+): boolean {
+  return begins <= Number(first.toFixed(6));
+}
+
+/** Returns whether an earlier frame is still displayed at the clip's start time. */
+export function holdsEarlierFrame({ first }: ClipSpan, [begins = 0, next = 0]: readonly number[]): boolean {
+  return begins < first && next - first > gapMax;
+}
+
+/** Decodes the clip after seeking to `from` seconds, or from the first frame if `from` is null. */
+async function decodeFramesFrom(shell: DecodingShell, clip: ClipRequest, from: number | null): Promise<Decoded> {
+  const { wanted, span } = clip;
+  const leftOut = from === span.first ? await skipFrameOptionsOf(clip) : [];
+  const run = (input: readonly string[], cut: readonly string[]): Promise<Decoded> =>
+    shell.run([
+      ...[...logOptions, ...input, ...seekOptions(from)],
+      ...['-map', `0:V:${span.stream}`, '-filter_threads', '1', '-vf', frameFilters(wanted, span, cut)],
+      ...['-frames:v', String(span.frames), ...pixelsOut],
+    ]);
+  const decoded = await run(leftOut, trimFilters(span));
+  // Without the trim, the fps filter uses the last frame before the start time.
+  return holdsEarlierFrame(span, loggedTimestamps(decoded.stderr)) ? run([], []) : decoded;
+}
+
+/** Returns the options that open one of the run's videos and seek to `from`. */
+export function seekOptions(from: number | null, video?: number): string[] {
+  const seek = from === null ? [] : ['-copyts', '-start_at_zero', '-noaccurate_seek', '-ss', from.toFixed(6)];
+  return [...strictOptions, '-max_pixels', '40000000', ...seek, ...inputPlaceholder(video)];
+}
+
+export async function skipFrameOptionsOf({ video, span: { stream, first } }: ClipRequest): Promise<readonly string[]> {
+  return stream === 0 && first > 0 ? skipFrameOptions(video, first) : [];
+}
+
+export function trimFilters({ first }: ClipSpan, video?: number): string[] {
+  return [`trim=start=${first.toFixed(6)}`, logFirstTimestamp(video)];
+}
+
+/**
+ * Returns filters that sample frames by time, which supports any frame rate, including a variable one. The time base is
+ * set to microseconds, because some files' time base is as coarse as a frame.
+ */
+export function frameFilters(wanted: ClipFrames, { first }: ClipSpan, cut: readonly string[], video?: number): string {
+  const fromFirst = ['settb=AVTB', logFirstTimestamp(video), ...cut, `setpts=PTS-${first.toFixed(6)}/TB`];
+  return [...fromFirst, `fps=${wanted.framesPerSecond}:start_time=0`, ...resizeFilters(wanted)].join(',');
+}
+
+export const pixelsOut = ['-f', 'rawvideo', '-pix_fmt', 'rgb24', 'pipe:1'];
+
+/** Returns a stream's frame count and the timestamp of its last frame in seconds, without decoding. */
+export async function lastFrame(
+  shell: DecodingShell,
+  stream: number,
+): Promise<Decoded & { readonly seconds: number; readonly pictures: number }> {
+  const copied = ['-map', `0:V:${stream}`, '-c', 'copy', '-f', 'null', '-progress', 'pipe:1', '-'];
+  const decoded = await shell.run([...logOptions, '-xerror', ...inputPlaceholder(), ...copied]);
+  const progressValue = (name: string): number =>
+    Number([...decoded.output.toString().matchAll(new RegExp(`^${name}=(\\d+)$`, 'gm'))].at(-1)?.[1] ?? 0);
+  return { ...decoded, seconds: progressValue('out_time_us') / 1e6, pictures: progressValue('frame') };
+}

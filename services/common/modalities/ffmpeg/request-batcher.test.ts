@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { DecodingShell } from './decoding-shell.ts';
+import type { DecodingShells } from './decoding-shells.ts';
+import { RequestBatcher } from './request-batcher.ts';
+
+/** Fake shells that only call the work function. */
+function shells(atOnce: number, hasProgram = true): DecodingShells {
+  const use = async <T>(work: (shell: DecodingShell) => Promise<T>): Promise<T> => {
+    if (!hasProgram) throw new Error('there is no ffmpeg');
+    return work({} as DecodingShell);
+  };
+  return { atOnce, use } as DecodingShells;
+}
+
+test('splits concurrent requests into small batches across the shells', async () => {
+  const runs: number[][] = [];
+  const work = new RequestBatcher<number, number>(shells(2), async (_shell, requests) => {
+    runs.push([...requests]);
+    return requests.map((request) => 10 * request);
+  });
+  const asked = Array.from({ length: 17 }, (_, i) => i);
+  assert.deepEqual(await Promise.all(asked.map((one) => work.submit(one))), asked.map((one) => 10 * one)); // biome-ignore format: one line
+  assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
+});
+
+test('a failed run or an unavailable shell returns null for individual retries', async () => {
+  const work = new RequestBatcher<number, number>(shells(1), async (_shell, requests) => {
+    if (requests.includes(3)) throw new Error('broken');
+    return requests;
+  });
+  assert.deepEqual(await Promise.all([1, 2, 3].map((one) => work.submit(one))), [null, null, null]);
+  assert.deepEqual(await Promise.all([1, 2].map((one) => work.submit(one))), [1, 2]);
+  const nowhere = new RequestBatcher<number, number>(shells(1, false), async (_shell, requests) => requests);
+  assert.deepEqual(await Promise.all([1, 2].map((one) => nowhere.submit(one))), [null, null]);
+});
+
+test('only requests without a result are retried individually', async () => {
+  const work = new RequestBatcher<number, number>(shells(1), async () => [0, null]);
+  assert.deepEqual(await Promise.all([1, 2, 3].map((one) => work.submit(one))), [0, null, null]);
+});

@@ -1,0 +1,31 @@
+// Reads an image's displayed size from its header, with the EXIF orientation applied.
+
+import { readFile } from 'node:fs/promises';
+import sharp from 'sharp';
+import type { SampleSize } from '../../affine.ts';
+import { isBitmap, readBitmap } from './bitmap.ts';
+
+/**
+ * Returns null for a file that is not an image; decoding reports that later. The format is detected from the content,
+ * not the extension.
+ */
+export async function imageSize(file: string): Promise<SampleSize | null> {
+  try {
+    return sizeOf((await sharp(file, { limitInputPixels: false }).metadata()).autoOrient);
+  } catch {
+    return bitmapSize(file);
+  }
+}
+
+async function bitmapSize(file: string): Promise<SampleSize | null> {
+  try {
+    const bytes = await readFile(file);
+    return isBitmap(bytes) ? sizeOf(readBitmap(bytes)) : null;
+  } catch {
+    return null;
+  }
+}
+
+function sizeOf({ width, height }: SampleSize): SampleSize {
+  return { width, height };
+}

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import sharp from 'sharp';
+import { bitmapFile } from '../../../../test/support/fixtures/bitmap-file.ts';
+import { keyedStream } from '../../random/stream.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
+import { imageModality } from './images.ts';
+import { pixelPresets } from './settings.ts';
+
+const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
+
+test('the job sets the input shape if it gives both sides', () => {
+  assert.deepEqual(
+    [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) =>
+      imageModality.wantedShape(input),
+    ),
+    [undefined, undefined, undefined, [9, 9, 3], [6, 8, 3]],
+  );
+  assert.deepEqual(imageModality.inputShape(settings), [6, 8, 3]);
+});
+
+test('warns only if the model rescales the pixels again', () => {
+  const said = { source: 'file:a', input: { preset: 'unit' }, augment: [] } as const;
+  const warningsOf = (scale: number) =>
+    imageModality.resolve(said, { source: 'file:a', graph: layerChain([6, 8, 3], ['first', 'Rescaling', { scale }]) })
+      .warnings;
+  assert.deepEqual(warningsOf(2), []);
+  assert.match(warningsOf(1 / 255).join(), /rescales.* layer first/);
+});
+
+test("the cache key contains exactly the settings that change an image's bytes", async () => {
+  const keyOf = async (more: object) =>
+    (await imageModality.open({ settings: { ...settings, ...more }, augment: [] })).key;
+  for (const more of [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }]) {
+    assert.notEqual(await keyOf(more), await keyOf({}), JSON.stringify(more));
+  }
+  assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
+});
+
+test('the data check decodes to 32 x 32 pixels, and reports why it fails', async () => {
+  const check = await imageModality.openCheck({});
+  const pixels = await check.read({ bytes: bitmapFile({ bits: 24, rows: [[90, 90, 90]] }) }, null);
+  assert.equal(Buffer.compare(pixels, Buffer.alloc(32 * 32 * 3, 90)), 0);
+  await assert.rejects(check.read({ bytes: new Uint8Array() }, null), /the file is empty/);
+});
+
+test('a thumbnail of noise gives up quality to stay within 24 KiB', async () => {
+  const stream = keyedStream(1, 'probe', 'noise');
+  const noise = new Uint8Array(Uint32Array.from({ length: (192 * 192 * 3) / 4 }, () => stream.uint32()).buffer);
+  const image = sharp(noise, { raw: { width: 192, height: 192, channels: 3 } }).png({ compressionLevel: 0 });
+  const { jpeg, width } = await imageModality.thumbnail(await image.toBuffer());
+  assert.equal(width, 192);
+  assert.ok(jpeg.length <= 24 * 1024, `${jpeg.length} bytes`);
+});
+
+test('stored settings are read as they were written, and those of clips are not', () => {
+  const cropped = { ...settings, cropFraction: 1 };
+  const others = ['squash', 'pad'].map((resize) => ({ ...settings, ...pixelPresets.caffe, resize }));
+  for (const stored of [settings, cropped, ...others]) assert.deepEqual(imageModality.stored.parse(stored), stored);
+  for (const odd of [
+    { frames: 8 },
+    { height: 0 },
+    { width: 1.5 },
+    { cropFraction: 0 },
+    { cropFraction: 1.1 },
+    { mean: [0] },
+  ]) {
+    assert.throws(() => imageModality.stored.parse({ ...settings, ...odd }), Error, JSON.stringify(odd));
+  }
+});
+
+test('recognizes common image extensions', () => {
+  for (const ending of 'jpg jpeg jpe jfif png webp gif bmp tif tiff avif heic heif hif'.split(' ')) {
+    assert.ok(imageModality.extensions.has(`.${ending}`), ending);
+  }
+});
+
+test('a reader augments only when given a stream, and annotations get the same transform', async () => {
+  const samples = {
+    settings: { ...settings, height: 1, width: 2 },
+    augment: [{ kind: 'flip', axis: 'horizontal' }],
+  } as const;
+  const reader = await imageModality.open(samples);
+  const bytes = bitmapFile({ bits: 24, width: 2, rows: [[3, 2, 1, 6, 5, 4]] });
+  const mirroring = { uniform: () => 0.9, uint32: () => 0, below: () => 0 };
+  for (const [vary, pixels, across] of [
+    [null, [1, 2, 3, 4, 5, 6], 1],
+    [mirroring, [4, 5, 6, 1, 2, 3], -1],
+  ] as const) {
+    assert.deepEqual([reader.rowBytes, [...(await reader.read({ bytes }, vary))]], [6, pixels]);
+    assert.equal(imageModality.coordinateTransformer?.(samples)({ width: 2, height: 1 }, vary).map.xx, across);
+  }
+});

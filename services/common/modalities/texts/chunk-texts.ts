@@ -1,0 +1,242 @@
+// Tokenizes texts into fixed-length sequences. For language modeling, texts are concatenated and chunked. For token
+// classification and question answering, a long text becomes several sequences. For other tasks, each text is one
+// sequence, and truncated texts are counted.
+
+import { type Annotations, packAnnotations, unpackAnnotations } from '../../data/annotations.ts';
+import { digestOfJson } from '../../data/digest.ts';
+import { isReadBy } from '../../data/earlier-rules.ts';
+import { viewBytes } from '../../data/view-bytes.ts';
+import { ThawError } from '../../errors/thaw-error.ts';
+import type { Graph } from '../../model/graph.ts';
+import { contextLengthOf } from '../../model/sequence-length.ts';
+import { tagsOf } from '../../objectives/token-classification/bio-tags.ts';
+import { plural } from '../../text/number-text.ts';
+import type { Chunker, ChunkerOptions, ChunkSample } from '../modality.ts';
+import { concatenatingChunker, documentEnds, promptOf } from './concatenate-texts.ts';
+import { assistantRole, isLearned } from './conversation.ts';
+import { conversationIssues } from './conversation-issues.ts';
+import { encodeConversation } from './encode-conversation.ts';
+import { hasEscapedSpecialTokens } from './escape-special-tokens.ts';
+import { conversationPacker, packingWarnings, turnsOfSample } from './pack-conversations.ts';
+import { noAnswer } from './question-text.ts';
+import { questionChunker, questionWarnings } from './question-windows.ts';
+import { readText } from './read-text.ts';
+import { tagsOfSequence, wordSequences } from './tag-words.ts';
+import { encodePair } from './text-pairs.ts';
+import { type ChatSettings, defaultSequenceLength, sequenceLengthMax, type TextSettings } from './text-settings.ts';
+import { openChatTokenizer, openTokenizer, padOrTruncate } from './tokenize.ts';
+
+/** Upper bound on the default sequence length for question answering. Longer contexts are split into windows. */
+const questionTokensMax = 384;
+/** The default sequence length fits this fraction of the texts without truncation. */
+const untruncatedFraction = 0.95;
+/** The default sequence length is rounded up to a multiple of this: 197 positions are no faster than 208. */
+const tokensStep = 16;
+
+type Options = ChunkerOptions<TextSettings, { readonly tokens?: number | undefined }>;
+
+export async function openTextChunker(requested: Options): Promise<Chunker<TextSettings>> {
+  if (requested.labels === 'replies') return openConversationChunker(requested);
+  const { labels, areParts, arePairs, encoding, dataRules } = requested;
+  const [isJoined, hasEntities, hasQuestions] = [labels === 'none', labels === 'entities', labels === 'answers'];
+  const tokenizer = await openTokenizer(requested.tokenizer, dataRules);
+  if (hasQuestions || arePairs) requirePairs(tokenizer);
+  const read = (bytes: Uint8Array): string => readText(bytes, encoding);
+  const encode = (bytes: Uint8Array): readonly number[] => tokenizer.encode(read(bytes));
+  // The separator tokens of a pair add to its length.
+  const ofPair = hasQuestions || arePairs ? tokenizer.between : [];
+  const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + ofPair.length);
+  const isChosen = requested.input.tokens === undefined;
+  const keepsTokens = hasWordTokens(requested);
+  const counted = { texts: 0, cutOff: 0 };
+  const single: ChunkSample = (id, bytes, regions) => {
+    const ids = encode(bytes);
+    counted.texts += 1;
+    if (ids.length > tokens) counted.cutOff += 1;
+    return [{ id, bytes: viewBytes(padOrTruncate(ids, tokens)), ...(regions && { regions }) }];
+  };
+  const paired: ChunkSample = (id, bytes, regions) => {
+    const { ids, isCutOff } = encodePair(read(bytes), tokens, tokenizer);
+    counted.texts += 1;
+    if (isCutOff) counted.cutOff += 1;
+    return [{ id, bytes: viewBytes(ids), ...(regions && { regions }) }];
+  };
+  const tagged: ChunkSample = (id, bytes, regions) => {
+    const { boxes } = unpackAnnotations(regions as Uint8Array) as Extract<Annotations, { kind: 'boxes' }>;
+    const rows = wordSequences(read(bytes), tokens, { ...tokenizer, keepsTokens });
+    return rows.map((row, i) => {
+      const mask = tagsOfSequence(row, boxes);
+      const shown = packAnnotations({ kind: 'mask', width: tokens, height: 1, mask });
+      return { id: rows.length === 1 ? id : `${id}#${i}`, bytes: viewBytes(row.ids), regions: shown };
+    });
+  };
+  const joined = documentEnds(dataRules, tokenizer);
+  const mayLack = requested.settings.questions?.mayLack ?? requested.classes.includes(noAnswer);
+  const questions = { all: 0, inWindows: 0, cutOff: 0 };
+  // Token types change the model but not the sequences. They are in the key so that a resumed run can detect the data
+  // rules that it started with.
+  const hasTypes = requested.graph.layers.some(({ kind }) => kind === 'TokenTypes') || undefined;
+  const asked = { ...tokenizer, keepsTokens, tokens, encoding, mayLack, counted: questions };
+  return {
+    settings: {
+      ...{ ...requested.settings, tokens },
+      ...(hasEntities && { hasWords: true }),
+      ...(arePairs && { hasPairs: true }),
+      ...(hasQuestions && { questions: { mayLack } }),
+      ...(keepsTokens && { keepsTokens }),
+    },
+    key: digestOfJson([
+      ...[chunkingRules, tokenizer.digest],
+      { tokens, areParts, encoding, labels, mayLack, keepsTokens, hasTypes, arePairs },
+      ...(isJoined ? joined.key : []),
+    ]),
+    ...(hasEntities && { classesOf: tagsOf }),
+    ...(hasQuestions && { classesOf: () => [] }),
+    begin(set) {
+      if (hasQuestions) return questionChunker({ ...asked, areJudged: set !== 'train' });
+      if (hasEntities) return tagged;
+      if (arePairs) return paired;
+      return isJoined ? concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read }) : single;
+    },
+    warnings() {
+      if (hasQuestions) return questionWarnings(questions, tokens);
+      return ['classes', 'tags', 'numbers'].includes(labels)
+        ? lengthWarnings({ ...counted, tokens, isChosen, most: sequenceLengthLimit(requested.graph) })
+        : [];
+    },
+    ...(isJoined &&
+      continuationPrompts((bytes) => promptOf(read(bytes), { ...tokenizer, ...joined, tokens }), tokenizer)),
+  };
+}
+
+/** Builds prompts for a language model from the beginnings of texts. */
+function continuationPrompts(
+  promptOf: (bytes: Uint8Array) => readonly number[],
+  { encode, decode }: Awaited<ReturnType<typeof openTokenizer>>,
+): Pick<Chunker, 'promptOf' | 'questionOf'> {
+  return {
+    promptOf,
+    questionOf(bytes) {
+      const text = decode(promptOf(bytes));
+      return text === '' ? null : { text, tokens: [...encode(text)] };
+    },
+  };
+}
+
+async function openConversationChunker(requested: Options): Promise<Chunker<TextSettings>> {
+  const { template, ...tokenizer } = await openChatTokenizer(requested.tokenizer);
+  const chatTokenizer = { ...tokenizer, template };
+  const lengthOf = (bytes: Uint8Array): number => {
+    return Math.max(...encodeConversation(turnsOfSample(bytes), chatTokenizer).map(({ ids }) => ids.length));
+  };
+  const tokens = await chooseSequenceLength(requested, lengthOf);
+  const { end = null, otherEnds } = tokenizer;
+  const chat = { end, ...(otherEnds.length > 0 && { otherEnds }), ...(await sharedSystemPrompt(requested)) };
+  // Absolute position embeddings would be wrong for the second conversation in a packed sequence.
+  const canShare = !requested.graph.layers.some(({ kind }) => kind === 'Positions');
+  const counted = { cutOff: 0, unanswered: 0, rows: 0, sharing: 0 };
+  return {
+    settings: { ...requested.settings, tokens, chat },
+    key: digestOfJson([conversationRules, tokenizer.digest, { tokens, canShare }]),
+    // The test set is not packed, because the report quotes its conversations individually.
+    begin: (set) => conversationPacker({ ...chatTokenizer, tokens, areShared: canShare && set !== 'test', counted }),
+    warnings: () => packingWarnings(counted, tokens),
+    emptyReason: 'no answer starts within the sequence length; increase model.input.tokens',
+    issuesOf: (bytes) => conversationIssues(turnsOfSample(bytes), { ...chatTokenizer, tokens }),
+    promptOf(bytes) {
+      const turns = turnsOfSample(bytes);
+      const asked = tokenizer.encodePart(template(turns.slice(0, turns.findIndex(isLearned)), true));
+      // The model was never trained on an answer after a prompt that fills the sequence.
+      return asked.length < tokens ? asked : [];
+    },
+    questionOf(bytes) {
+      const all = turnsOfSample(bytes);
+      // Prefer the last answer: a multi-turn prompt exercises more of the template.
+      const before = [all.findLastIndex(isLearned), all.findIndex(isLearned)].map((answer) => {
+        const turns = all.slice(0, answer).map(({ role, content }) => ({ role, content }));
+        const text = template(turns, true);
+        return { turns, text, tokens: [...tokenizer.encodePart(text)] };
+      });
+      // Other runtimes continue a trailing assistant turn and interpret special tokens in content, so skip such
+      // prompts.
+      const fair = before.filter(
+        ({ turns, text }) => turns.at(-1)?.role !== assistantRole && !hasEscapedSpecialTokens(text),
+      );
+      return fair.find((one) => one.tokens.length < tokens) ?? null;
+    },
+  };
+}
+
+/** Returns the system prompt if all sampled conversations share one. Inference then uses the same prompt. */
+async function sharedSystemPrompt({ some }: Options): Promise<Pick<ChatSettings, 'system'>> {
+  const prompts = new Set<string | undefined>();
+  for await (const bytes of some()) {
+    const [first] = turnsOfSample(bytes);
+    prompts.add(first?.role === 'system' ? first.content : undefined);
+    if (prompts.size > 1) return {};
+  }
+  const [system] = prompts;
+  return system === undefined ? {} : { system };
+}
+
+/** Version of the conversation preprocessing; part of the cache key. */
+const conversationRules = 'conversations 3';
+
+/** Returns whether words are tokenized in context. Models and runs that tokenized each word separately continue to. */
+function hasWordTokens({ settings, labels, dataRules }: Options): true | undefined {
+  if (labels !== 'entities' && labels !== 'answers') return undefined;
+  const isLearned = settings.hasWords || settings.questions;
+  return (isLearned ? settings.keepsTokens : !isReadBy(3, dataRules)) || undefined;
+}
+
+/** Throws HeadMismatch if the tokenizer does not support text pairs. */
+function requirePairs({ between, ends: [begin] }: Awaited<ReturnType<typeof openTokenizer>>): void {
+  if (between.length > 0 && begin.length > 0) return;
+  const found = 'found a tokenizer without a separator token for text pairs';
+  throw new ThawError('HeadMismatch', `spec.model.source: ${found}; expected a BERT, DistilBERT or RoBERTa model`);
+}
+
+/** Version of the text preprocessing; part of the cache key. */
+const chunkingRules = 'cut 1';
+
+async function chooseSequenceLength(
+  { input, labels, graph, some }: Options,
+  lengthOf: (bytes: Uint8Array) => number,
+): Promise<number> {
+  if (input.tokens !== undefined) return input.tokens;
+  const most = Math.min(sequenceLengthLimit(graph), labels === 'answers' ? questionTokensMax : sequenceLengthMax);
+  if (labels === 'none') return Math.min(defaultSequenceLength, most);
+  const lengths: number[] = [];
+  for await (const bytes of some()) {
+    try {
+      lengths.push(lengthOf(bytes));
+    } catch {
+      // The error is reported when the text is tokenized.
+    }
+  }
+  lengths.sort((a, b) => a - b);
+  const usual = lengths[Math.ceil(untruncatedFraction * lengths.length) - 1] ?? defaultSequenceLength;
+  const requested = labels === 'replies' ? Math.max(usual, defaultSequenceLength) : usual;
+  return Math.min(tokensStep * Math.ceil(requested / tokensStep), most);
+}
+
+/** Returns the maximum sequence length. */
+const sequenceLengthLimit = (graph: Graph): number => Math.min(contextLengthOf(graph), sequenceLengthMax);
+
+interface Lengths {
+  readonly texts: number;
+  readonly cutOff: number;
+  readonly tokens: number;
+  readonly isChosen: boolean;
+  /** The model's maximum sequence length. */
+  readonly most: number;
+}
+
+function lengthWarnings({ texts, cutOff, tokens, isChosen, most }: Lengths): string[] {
+  if (cutOff > 0) {
+    const found = `${cutOff} of ${plural(texts, 'text')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens} tokens`;
+    const why = tokens === most ? "that is the model's maximum sequence length" : 'increase model.input.tokens';
+    return [`${found}; ${why}`];
+  }
+  return isChosen ? [`the sequence length is ${tokens} tokens, and no text is truncated`] : [];
+}

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { concatenatingChunker, documentEnds, promptOf } from './concatenate-texts.ts';
+import { documentSeparators } from './end-of-text.ts';
+
+test('documents end with the EOS token and at separators; under earlier rules, only with a named token', () => {
+  const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
+  for (const [dataRules, endToken, end, marks] of [
+    [undefined, unnamed, 7, documentSeparators('</s>')],
+    [undefined, undefined, undefined, null],
+    [3, named, 7, null],
+    [3, unnamed, undefined, null],
+  ] as const) {
+    const found = documentEnds(dataRules, { endToken });
+    assert.deepEqual([found.end, found.marks], [end, marks]);
+  }
+  const keyOf = (id: number) => documentEnds(undefined, { endToken: { id, name: '</s>', isNamed: false } }).key;
+  assert.notDeepEqual(keyOf(7), keyOf(8));
+});
+
+test('a very long text is tokenized in parts, split at line breaks', () => {
+  const text = `a\n${'b'.repeat(2 ** 20)}\nc\nd`;
+  const reading = { read: () => text, encode: (part: string) => [part.length] };
+  const rows = concatenatingChunker({ ...reading, tokens: 1, end: undefined, marks: null, areParts: false })(
+    'a',
+    new Uint8Array(),
+  );
+  assert.deepEqual(
+    rows.map(({ bytes }) => Buffer.from(bytes).readInt32LE()),
+    [2 + 2 ** 20, 4],
+  );
+});
+
+test('a prompt is at most 32 tokens and half of the first document', () => {
+  const encode = (text: string): number[] => [...Buffer.from(text)];
+  const decode = (ids: readonly number[]): string => String.fromCharCode(...ids);
+  for (const [text, prompt] of [
+    ['<|endoftext|>\nabcde<|endoftext|>fghijklm', 'abc'],
+    ['x'.repeat(100), 'x'.repeat(32)],
+  ] as const) {
+    assert.equal(decode(promptOf(text, { tokens: 128, marks: documentSeparators(), encode, decode })), prompt);
+  }
+});

@@ -1,0 +1,120 @@
+// Sequence packing for conversations. Short conversations share a sequence, separated by a padding position from which
+// the attention mask is derived. Each sequence carries a loss mask.
+
+import { packAnnotations } from '../../data/annotations.ts';
+import { viewBytes } from '../../data/view-bytes.ts';
+import { plural } from '../../text/number-text.ts';
+import type { ChunkedRow, ChunkSample } from '../modality.ts';
+import type { Turn } from './conversation.ts';
+import { type ChatTokenizer, type EncodedConversation, encodeConversation } from './encode-conversation.ts';
+import { readText } from './read-text.ts';
+
+export interface PackingOptions extends ChatTokenizer {
+  /** The sequence length. */
+  readonly tokens: number;
+  /** Whether several conversations may be packed into one sequence. */
+  readonly areShared: boolean;
+  readonly counted: PackingCounts;
+}
+
+export interface PackingCounts {
+  cutOff: number;
+  /** Conversations whose first answer starts beyond the sequence length. */
+  unanswered: number;
+  /** The number of packed sequences. `sharing` counts the conversations in them. */
+  rows: number;
+  sharing: number;
+}
+
+/**
+ * Maximum number of open sequences. More give denser packing, but move conversations further from their dataset order.
+ */
+const openSequencesMax = 32;
+
+interface OpenSequence {
+  readonly ids: Int32Array;
+  readonly learned: Uint8Array;
+  readonly names: string[];
+  used: number;
+}
+
+/** Reads the turns of a sample. */
+export function turnsOfSample(bytes: Uint8Array): readonly Turn[] {
+  return JSON.parse(readText(bytes)) as readonly Turn[];
+}
+
+export function conversationPacker({ tokens, areShared, counted, ...tokenizer }: PackingOptions): ChunkSample {
+  const open: OpenSequence[] = [];
+  const cut: ChunkSample = (id, bytes) => {
+    return encodeConversation(turnsOfSample(bytes), tokenizer).flatMap((encoded) => {
+      if (!encoded.learned.slice(0, tokens).includes(true)) {
+        counted.unanswered += 1;
+        return [];
+      }
+      if (encoded.ids.length > tokens) counted.cutOff += 1;
+      return packBestFit(open, { id, encoded, tokens, counted }, areShared ? openSequencesMax : 0);
+    });
+  };
+  return Object.assign(cut, { rest: () => open.splice(0).map(closed) });
+}
+
+interface PackingItem {
+  readonly id: string;
+  readonly encoded: EncodedConversation;
+  readonly tokens: number;
+  readonly counted: PackingCounts;
+}
+
+/**
+ * Best-fit packing: adds a conversation to the fullest sequence that has room. Returns any sequence that this closes.
+ */
+function packBestFit(
+  open: OpenSequence[],
+  { id, encoded, tokens, counted }: PackingItem,
+  rowsMax: number,
+): ChunkedRow[] {
+  const length = Math.min(encoded.ids.length, tokens);
+  const fitting = open.filter(({ used }) => used + 1 + length <= tokens).sort((a, b) => b.used - a.used);
+  const row = fitting[0] ?? {
+    ids: new Int32Array(tokens).fill(-1),
+    learned: new Uint8Array(tokens),
+    names: [],
+    used: -1,
+  };
+  if (!fitting[0]) {
+    open.push(row);
+    if (rowsMax > 0) counted.rows += 1;
+  }
+  const start = row.used + 1;
+  row.ids.set(encoded.ids.slice(0, length), start);
+  row.learned.set(encoded.learned.slice(0, length).map(Number), start);
+  row.used = start + length;
+  row.names.push(id);
+  if (rowsMax > 0) counted.sharing += 1;
+  if (open.length <= rowsMax) return [];
+  const fullest = open.reduce((best, one, at) => (one.used > (open[best] as OpenSequence).used ? at : best), 0);
+  return open.splice(fullest, 1).map(closed);
+}
+
+function closed({ ids, learned, names }: OpenSequence): ChunkedRow {
+  const [first = '', ...others] = names;
+  const mask = { kind: 'mask', width: ids.length, height: 1, classes: learned } as const;
+  return {
+    id: others.length === 0 ? first : `${first} and ${others.length} more`,
+    bytes: viewBytes(ids),
+    regions: packAnnotations({ kind: 'mask', width: ids.length, height: 1, mask }),
+  };
+}
+
+/** Returns notes on packing and truncation. */
+export function packingWarnings({ cutOff, unanswered, rows, sharing }: PackingCounts, tokens: number): string[] {
+  const shared = `${sharing} conversations are packed into ${plural(rows, 'sequence')} of ${tokens} tokens`;
+  const cut = `${plural(cutOff, 'conversation')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens} tokens`;
+  const left = `${plural(unanswered, 'conversation')} ${unanswered === 1 ? 'is' : 'are'} skipped, because the answer starts after the first ${tokens} tokens`;
+  const more = '; increase model.input.tokens';
+  return [
+    ...(rows < sharing ? [shared] : []),
+    ...(cutOff > 0 ? [cut + more] : []),
+    ...(unanswered > 0 ? [left + more] : []),
+  ];
+}

@@ -1,0 +1,97 @@
+// Transforms annotations into model input coordinates, and predictions back into original coordinates.
+
+import { type InstanceMask, isInMask, maskWithinBox } from '../data/instance-mask.ts';
+import type { Skeleton } from '../data/skeleton.ts';
+import { type Boxes, ignoreIndex, type Keypoint, type LabeledBox, type Mask, type Pose } from '../objectives/label.ts';
+import { type InputTransform, inverse, transformPoint } from './affine.ts';
+
+/** Minimum fraction of a box's area that must remain visible. A box with less is dropped. */
+const visibleFractionMin = 0.25;
+
+/**
+ * Transforms boxes with their keypoints or instance masks. Each new box is the axis-aligned hull of the transformed
+ * corners, clipped to the input.
+ */
+export function transformBoxes(boxes: readonly LabeledBox[], placement: InputTransform, skeleton?: Skeleton): Boxes {
+  const { map, width, height } = placement;
+  const moved = boxes.flatMap(({ edges: [left, top, right, bottom], pose, outline, ...box }): LabeledBox[] => {
+    const corners = [left, right].flatMap((x) => [top, bottom].map((y) => transformPoint(map, x, y)));
+    const [xs, ys] = [corners.map(([x]) => x), corners.map(([, y]) => y)];
+    const whole = [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)] as const;
+    const within = (value: number, size: number): number => Math.min(size, Math.max(0, value));
+    const edges = [
+      within(whole[0], width),
+      within(whole[1], height),
+      within(whole[2], width),
+      within(whole[3], height),
+    ] as const;
+    if (!(areaOf(edges) >= visibleFractionMin * areaOf(whole) && areaOf(edges) > 0)) return [];
+    if (pose) return [{ ...box, edges, pose: transformPose(pose, placement, skeleton) }];
+    return [{ ...box, edges, ...(outline && { outline: transformInstanceMask(outline, edges, placement) }) }];
+  });
+  return { kind: 'boxes', width, height, boxes: moved };
+}
+
+function areaOf([left, top, right, bottom]: readonly [number, number, number, number]): number {
+  return Math.max(0, right - left) * Math.max(0, bottom - top);
+}
+
+/** Keypoints outside the input become unlabeled. A flip swaps left and right keypoints. */
+export function transformPose(
+  { points, area }: Pose,
+  { map, width, height }: InputTransform,
+  skeleton?: Skeleton,
+): Pose {
+  const scale = map.xx * map.yy - map.xy * map.yx;
+  const ordered = scale < 0 && skeleton ? skeleton.mirrored.map((other) => points[other] as Keypoint) : points;
+  return {
+    area: area * Math.abs(scale),
+    points: ordered.map(([fromX, fromY, visibility]) => {
+      const [x, y] = transformPoint(map, fromX, fromY);
+      return [x, y, x >= 0 && y >= 0 && x <= width && y <= height ? visibility : 0];
+    }),
+  };
+}
+
+/** Resamples an instance mask within the transformed box, by nearest neighbor at pixel centers. */
+function transformInstanceMask(
+  outline: InstanceMask,
+  edges: LabeledBox['edges'],
+  { map, height }: InputTransform,
+): InstanceMask {
+  const { xx, xy, yx, yy, left, top } = inverse(map);
+  return maskWithinBox(edges, height, (x, y) =>
+    isInMask(outline, xx * (x + 0.5) + xy * (y + 0.5) + left, yx * (x + 0.5) + yy * (y + 0.5) + top),
+  );
+}
+
+/** Maps a box from model input coordinates back to the original image. */
+export function boxToOriginal(edges: LabeledBox['edges'], { map }: InputTransform): LabeledBox['edges'] {
+  const back = inverse(map);
+  const [one, other] = [transformPoint(back, edges[0], edges[1]), transformPoint(back, edges[2], edges[3])];
+  return [
+    Math.min(one[0], other[0]),
+    Math.min(one[1], other[1]),
+    Math.max(one[0], other[0]),
+    Math.max(one[1], other[1]),
+  ];
+}
+
+/** Transforms a mask by nearest neighbor at pixel centers. Pixels outside the original image get `fill`. */
+export function transformMask(
+  { classes, ...from }: Mask,
+  { map, width, height }: InputTransform,
+  fill = ignoreIndex,
+): Mask {
+  const back = inverse(map);
+  const moved = new Uint8Array(width * height).fill(fill);
+  for (let y = 0; y < height; y++) {
+    for (let x = 0; x < width; x++) {
+      const [sourceX, sourceY] = transformPoint(back, x + 0.5, y + 0.5);
+      const [column, row] = [Math.floor(sourceX), Math.floor(sourceY)];
+      if (column < 0 || row < 0 || column >= from.width || row >= from.height) continue;
+      moved[y * width + x] = classes[row * from.width + column] as number;
+    }
+  }
+  return { kind: 'mask', width, height, classes: moved };
+}

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { PredictionContext } from '../objective.ts';
+import { classPredictions } from './predictions.ts';
+
+const labels = ['cat', 'dog', 'emu'];
+
+it('puts the most probable label first, and of equal ones the first class', () => {
+  const { shown } = classPredictions.format('a.png', Float32Array.of(0.25, 0.5, 0.25), labels);
+  assert.deepEqual(shown, [['dog', '50.0 %'], ['cat', '25.0 %'], ['emu', '25.0 %']]); // biome-ignore format: one pair a label
+});
+
+it('rejects a non-finite probability, naming the file and label', () => {
+  const nan = Float32Array.of(0.5, Number.NaN, 0.5);
+  assert.throws(() => classPredictions.format('a.png', nan, labels), {
+    code: 'NonFinite',
+    message: /a\.png: .* "dog" is NaN/,
+  });
+});
+
+it('has every probability in its fields, whatever the labels are called', () => {
+  const { fields } = classPredictions.format('a.png', Float32Array.of(0.25, 0.25, 0.5), ['10', '2', '__proto__']);
+  const { label, probability, probabilities } = JSON.parse(JSON.stringify(fields)) as Record<string, unknown>;
+  assert.deepEqual([label, probability], ['__proto__', 0.5]);
+  assert.deepEqual(Object.entries(probabilities as object).sort(), [['10', 0.25], ['2', 0.25], ['__proto__', 0.5]]); // biome-ignore format: one pair a label
+});
+
+it('suggests the top class, with margin uncertainty', () => {
+  assert.deepEqual(classPredictions.suggest?.(Float32Array.of(0.25, 0.625, 0.125), labels, {} as PredictionContext), {
+    doubt: 1 - (0.625 - 0.25),
+    label: { kind: 'classes', name: 'dog', score: 0.625 },
+  });
+});

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { withUndefinedAsNaN } from './undefined-metrics.ts';
+
+const none = Number.NaN;
+const zero = { precision: 0, recall: 0, f1: 0 };
+
+for (const [what, support, predicted, figures] of [
+  ['that no sample is of', 0, 2, { precision: none, recall: none, f1: none }],
+  ['that none was taken for', 2, 0, { precision: none, recall: 0, f1: 0 }],
+  ['that was always missed', 2, 2, zero],
+] as const) {
+  it(`shows the defined metrics of a class ${what}`, () => {
+    assert.deepEqual(withUndefinedAsNaN({ ...zero, support, predicted }), figures);
+  });
+}

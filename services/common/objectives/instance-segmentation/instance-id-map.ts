@@ -1,0 +1,22 @@
+// Combines instance masks into one instance ID map, for display and for export as an image.
+
+import { forEachColumnRun } from '../../data/instance-mask.ts';
+import type { SampleSize } from '../../modalities/affine.ts';
+import { ignoreIndex, type LabeledBox, type Mask } from '../label.ts';
+
+/** Returns an object's instance ID, starting at 1. IDs wrap around after 254 objects; 0 is background. */
+export function instanceId(index: number): number {
+  return (index % (ignoreIndex - 1)) + 1;
+}
+
+/** Returns the instance ID of each pixel. Where objects overlap, the earlier one wins. */
+export function instanceIdMap({ width, height, boxes }: SampleSize & { readonly boxes: readonly LabeledBox[] }): Mask {
+  const classes = new Uint8Array(width * height);
+  for (const [index, { outline }] of [...boxes.entries()].reverse()) {
+    if (!outline) continue;
+    forEachColumnRun(outline, (x, top, bottom) => {
+      for (let y = top; y < bottom; y++) classes[y * width + x] = instanceId(index);
+    });
+  }
+  return { kind: 'mask', width, height, classes };
+}

@@ -1,0 +1,84 @@
+// Instance segmentation: detects objects and predicts a mask for each.
+
+import { encodeCocoRle } from '../../data/coco-rle.ts';
+import { type InstanceMask, maskArea, maskIntersection, rleCountsOf } from '../../data/instance-mask.ts';
+import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
+import { gridOf } from '../grid-of.ts';
+import type { Boxes } from '../label.ts';
+import { boxMetrics } from '../object-detection/average-precision.ts';
+import { detectionEvaluation } from '../object-detection/evaluation.ts';
+import {
+  type MatchMeasure,
+  matchInOriginalImage,
+  splitBatch,
+  splitTarget,
+  wholeTargetSize,
+} from '../object-detection/extra-channels.ts';
+import { addBoxTargets } from '../object-detection/fcos.ts';
+import { focalBoxes } from '../object-detection/losses.ts';
+import { detectionsMax } from '../object-detection/match-boxes.ts';
+import { defaultConfidenceThreshold, objectPredictions } from '../object-detection/predictions.ts';
+import type { Objective } from '../objective.ts';
+import { decodeInstanceMasks } from './decode-masks.ts';
+import { addMaskTargets, maskChannels, maskLosses } from './mask-targets.ts';
+import { maskPythonCode } from './python-code.ts';
+
+/** Mask IoU, as in pycocotools. For a crowd annotation, the denominator is the predicted mask's area. */
+export const maskIouMeasure: MatchMeasure = {
+  detectionsMax,
+  truthOf: ({ isIgnored }) => ({ isIgnored }),
+  similarityOf(found, truth) {
+    const [one, other] = [found.outline as InstanceMask, truth.outline as InstanceMask];
+    const common = maskIntersection(one, other);
+    return common === 0 ? 0 : common / (truth.isIgnored ? maskArea(one) : maskArea(one) + maskArea(other) - common);
+  },
+};
+
+export const instanceSegmentation: Objective<Boxes> = {
+  labels: 'outlines',
+  losses: { focalBoxes },
+  metrics: {
+    maskMap50: { title: 'mask mAP50', better: 'more', shown: 'percent' },
+    maskMap: { title: 'mask mAP', better: 'more', shown: 'percent' },
+  },
+  output: ({ names }) => [
+    { kind: 'convolution', filters: names.length + 4 + maskChannels.outputs, size: 1, activation: 'linear' },
+  ],
+  grid: { stride: 16, microBatch: 2, layers: spatialHeadLayers, head: () => threeConvolutions },
+  learning: {
+    outputActivation: () => 'linear',
+    targetSize: (model) => wholeTargetSize(model, maskChannels),
+    addTarget(row, label, { grid }) {
+      const [ofBoxes, ofCells] = splitTarget(row, gridOf(grid), maskChannels);
+      addBoxTargets(ofBoxes, label, gridOf(grid));
+      addMaskTargets(ofCells, label, gridOf(grid));
+    },
+    losses(ops, batch, { gamma = 2 }) {
+      const split = splitBatch(ops, batch, maskChannels, Number(gamma));
+      return ops.add(split.ofBoxes, maskLosses(ops, split));
+    },
+  },
+  evaluation: detectionEvaluation({
+    noun: 'object',
+    edges: 4 + maskChannels.outputs,
+    iou50Index: 0,
+    defaultConfidenceThreshold,
+    match: (evaluated, model) =>
+      matchInOriginalImage(evaluated, model, { find: decodeInstanceMasks, measure: maskIouMeasure }),
+    metrics(precisions) {
+      const { map, map50 } = boxMetrics(precisions);
+      return { maskMap50: map50, maskMap: map };
+    },
+  }),
+  predictions: {
+    output:
+      'a grid over the image. Each cell has the class logits and the distances to the four box edges, and for each ' +
+      "of its subcells a foreground logit and the distances to the edges of that subcell's object",
+    code: maskPythonCode,
+    ...objectPredictions(decodeInstanceMasks, (object, { size: { width, height } }) => {
+      const outline = object.outline as InstanceMask;
+      const counts = encodeCocoRle(rleCountsOf(outline, width));
+      return { area: maskArea(outline), segmentation: { size: [height, width], counts } };
+    }),
+  },
+};

@@ -1,0 +1,80 @@
+// Decodes bounding boxes for prediction output, in original image coordinates and after class-agnostic NMS.
+
+import { ThawError } from '../../errors/thaw-error.ts';
+import { boxToOriginal } from '../../modalities/transform-annotations.ts';
+import { gridOf } from '../grid-of.ts';
+import type { LabeledBox } from '../label.ts';
+import type { PredictionContext, PredictionFormat } from '../objective.ts';
+import { type DetectedObject, decodeObjects } from './fcos.ts';
+
+/** The default confidence threshold for predictions. Evaluation also counts lower scores. */
+export const defaultConfidenceThreshold = 0.4;
+
+export interface PredictedBox extends LabeledBox {
+  /** The confidence, from 0 to 1. */
+  readonly score: number;
+}
+
+/** Returns the detections with at least `scoreMin`, in descending confidence. */
+export function decodeBoxes(outputs: Float32Array, context: PredictionContext, scoreMin: number): PredictedBox[] {
+  return decodeObjects(outputs, gridOf(context.grid), true)
+    .filter(({ score }) => score >= scoreMin)
+    .map((object) => toOriginalImage(object, context));
+}
+
+/** Maps a detection from normalized input coordinates to original image pixels. */
+export function toOriginalImage(
+  { label, score, box: [x, y, across, down] }: DetectedObject,
+  { placement, size }: PredictionContext,
+): PredictedBox {
+  const { width, height } = placement;
+  const row = [x * width, y * height, (x + across) * width, (y + down) * height] as const;
+  const [left, top, right, bottom] = boxToOriginal(row, placement);
+  const within = (value: number, side: number): number => Math.min(side, Math.max(0, value));
+  const edges = [
+    within(left, size.width),
+    within(top, size.height),
+    within(right, size.width),
+    within(bottom, size.height),
+  ] as const;
+  return { label, score, edges, isIgnored: false };
+}
+
+/** Decodes the detections with at least `scoreMin`, in descending confidence. */
+export type ObjectDecoder = (outputs: Float32Array, context: PredictionContext, scoreMin: number) => PredictedBox[];
+
+/** Builds a detector's prediction format. `fieldsOf` adds `--json` fields to each object's class, score and box. */
+export function objectPredictions(
+  find: ObjectDecoder,
+  fieldsOf: (object: PredictedBox, context: PredictionContext) => object = () => ({}),
+): Pick<PredictionFormat, 'headings' | 'format' | 'found'> {
+  const shownIn = (outputs: Float32Array, context: PredictionContext): PredictedBox[] =>
+    find(outputs, context, context.scoreMin ?? defaultConfidenceThreshold);
+  return {
+    headings: [
+      ['object', ''],
+      ['score', ''],
+    ],
+    format(sample, outputs, names, context) {
+      if (!outputs.every(Number.isFinite))
+        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
+      const objects = shownIn(outputs, context as PredictionContext).map((one) => {
+        const [left, top, right, bottom] = one.edges;
+        const box = [left, top, right - left, bottom - top].map(hundredths);
+        return {
+          class: names[one.label] as string,
+          score: one.score,
+          box,
+          ...fieldsOf(one, context as PredictionContext),
+        };
+      });
+      return { fields: { objects }, shown: objects.map((one) => [one.class, one.score.toFixed(2)]) };
+    },
+    found: (outputs, context) => ({ kind: 'boxes', ...context.size, boxes: shownIn(outputs, context) }),
+  };
+}
+
+/** Rounds a coordinate to hundredths of a pixel; further digits are noise. */
+export function hundredths(pixels: number): number {
+  return Math.round(100 * pixels) / 100;
+}

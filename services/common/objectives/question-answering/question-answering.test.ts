@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { packAnnotations } from '../../data/annotations.ts';
+import { assertNear } from '../../testing/assert-near.ts';
+import type { AnswerSpan, ContextWindow } from '../label.ts';
+import { type PredictionContext, unscaled as scale } from '../objective.ts';
+import { evaluated } from '../testing/evaluated.ts';
+import { questionAnswering } from './question-answering.ts';
+
+/** Three one-token words, after the no-answer token. */
+function aWindow(text: string, more: Partial<ContextWindow> = {}): ContextWindow {
+  const words = Array.from(text.matchAll(/\S+/g), ({ 0: word, index }, i) => {
+    return { start: index, end: index + word.length, token: 1 + i, tokens: 1 };
+  });
+  return { question: 'Who?', text, start: 0, words, place: 0, count: 1, mayLack: true, ...more };
+}
+
+/** Logits by which an answer begins and ends at these tokens, each with a probability of 0.7. */
+const pointingAt = (first: number, last: number): number[] =>
+  [0, 1, 2, 3].flatMap((token) => [first, last].map((end) => (end === token ? Math.log(7) : 0)));
+
+function answerTo(windows: readonly ContextWindow[], ...outputs: number[][]) {
+  return questionAnswering.predictions.format('a', Float32Array.from(outputs.flat()), [], {
+    windows,
+  } as PredictionContext);
+}
+
+test('answer offsets refer to the whole context, in code points', () => {
+  const windows = [aWindow('It was not'), aWindow('🙂 Ada 🙂', { start: 100 })];
+  const { fields, shown, quote } = answerTo(windows, pointingAt(0, 0), pointingAt(2, 3));
+  const { probability: _, ...placed } = fields;
+  assert.deepEqual(placed, { question: 'Who?', answer: 'Ada 🙂', start: 102, end: 107 });
+  // Two windows share the probability.
+  assert.deepEqual([shown, quote?.found], [[['Ada 🙂', '24.5 %']], 'Ada 🙂']);
+});
+
+test('predicts no answer if the first token scores highest', () => {
+  const { fields, shown } = answerTo([aWindow('It was Ada')], pointingAt(0, 0));
+  assert.deepEqual([fields.question, fields.answer, shown], ['Who?', '', [['(no answer)', '49.0 %']]]);
+});
+
+test('wrong answers are reported with the references, worst first', () => {
+  const asked = (...right: string[]): AnswerSpan => {
+    return { kind: 'answer', width: 4, height: 1, first: 0, last: 0, right, window: aWindow('was Ada Byron') };
+  };
+  const answers = [
+    { label: asked('Ada Byron'), outputs: pointingAt(2, 3), loss: 1 },
+    { label: asked('Ada Byron'), outputs: pointingAt(2, 2), loss: 2 },
+    { label: asked(), outputs: pointingAt(1, 1), loss: 3 },
+    { label: asked('Byron'), outputs: pointingAt(0, 0), loss: 4 },
+  ];
+  const { metrics, details } = evaluated(questionAnswering, { outputs: 2, scale }, answers);
+  assertNear([metrics.exactMatch, metrics.answerF1, metrics.loss, metrics.count], [1 / 4, (1 + 2 / 3) / 4, 2.5, 4]);
+  const { worstMistakes = [] } = details([], { regions: answers.map(({ label }) => packAnnotations(label)) });
+  assert.deepEqual(
+    worstMistakes.map(({ id, truth, prediction }) => [id, truth, prediction]),
+    [
+      ['c', '(no answer)', 'was'],
+      ['d', 'Byron', '(no answer)'],
+      ['b', 'Ada Byron', 'Ada'],
+    ],
+  );
+  assertNear(
+    worstMistakes.map(({ probability }) => probability),
+    [0.49, 0.49, 0.49],
+  );
+});
+
+const [ofAda, ofHim] = ['was Ada Byron', 'not by him'];
+const undecided = pointingAt(-1, -1);
+const doubled = (logits: number[]): number[] => logits.map((logit) => 2 * logit);
+
+/** The sequences of a question with two windows. The second contains the answer. */
+function twoWindows(outputs: readonly number[][], right: string, mayLack = true) {
+  return [ofAda, ofHim].map((text, place) => {
+    const window = aWindow(text, { place, count: 2, mayLack });
+    const asked = { first: 3 * place, last: 3 * place, right: right === '' ? [] : [right], window };
+    const label: AnswerSpan = { kind: 'answer', width: 4, height: 1, ...asked };
+    return { label, outputs: outputs[place] as number[] };
+  });
+}
+
+const windowCases: readonly (readonly [what: string, outputs: number[][], answer: string, mayLack?: boolean])[] = [
+  ['the first wins if it is more confident', [doubled(pointingAt(2, 3)), pointingAt(1, 1)], 'Ada Byron'],
+  ['the second wins if it is more confident', [pointingAt(2, 3), doubled(pointingAt(1, 1))], 'not'],
+  ['the first word of the first one answers where all is as likely', [undecided, undecided], 'was'],
+  ['one answers regardless of the null score of the other', [doubled(pointingAt(0, 0)), pointingAt(3, 3)], 'him'],
+  ['neither answers if both null scores are high', [pointingAt(0, 0), pointingAt(0, 0)], ''],
+  ['one answers all the same where every question has an answer', [pointingAt(0, 0), pointingAt(0, 0)], 'was', false],
+];
+
+for (const [what, outputs, answer, mayLack] of windowCases) {
+  test(`of two windows ${what}`, () => {
+    const rows = twoWindows(outputs, answer, mayLack);
+    const windows = rows.map(({ label }) => label.window as ContextWindow);
+    assert.equal(answerTo(windows, ...outputs).fields.answer, answer);
+    const judged = (given: typeof rows) => evaluated(questionAnswering, { outputs: 2, scale }, given).metrics;
+    assert.deepEqual(judged(rows), { loss: 0, exactMatch: 1, answerF1: 1, count: 1 });
+    assert.deepEqual(judged(twoWindows(outputs, 'Babbage', mayLack)), {
+      loss: 0,
+      exactMatch: 0,
+      answerF1: 0,
+      count: 1,
+    });
+  });
+}
+
+test('of several windows only that with the answer can be a mistake, and only in the test set', () => {
+  const rows = twoWindows([pointingAt(1, 1), pointingAt(1, 1)], 'him');
+  const mistakes = (isTest: boolean) =>
+    evaluated(questionAnswering, { outputs: 2, scale, isTest }, rows)
+      .details([], { ids: [] })
+      .worstMistakes.map(({ id }) => id);
+  assert.deepEqual([mistakes(true), mistakes(false)], [['sample 1'], []]);
+});
+
+test('a set without questions has metrics of 0', () => {
+  const { metrics } = evaluated(questionAnswering, { outputs: 2, scale }, []);
+  assert.deepEqual(metrics, { loss: 0, exactMatch: 0, answerF1: 0, count: 0 });
+});
+
+test('a word begins at its first token and ends at its last', () => {
+  const words = [
+    { start: 0, end: 3, token: 1, tokens: 1 },
+    { start: 4, end: 12, token: 2, tokens: 2 },
+  ];
+  assert.deepEqual(answerTo([aWindow('Ada Lovelace', { words })], pointingAt(2, 3)).shown, [['Lovelace', '49.0 %']]);
+});
+
+test('a text without words has no answer, even where every question has one', () => {
+  const { shown } = answerTo([aWindow('', { mayLack: false })], undecided);
+  assert.deepEqual(shown, [['(no answer)', '100.0 %']]);
+});
+
+test('the last layer has a bias, as the heads of published models have', () => {
+  const layers = questionAnswering.output({ names: [], values: [] }, { kind: 'crossEntropy' });
+  assert.deepEqual(layers, [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }]);
+});

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { describePhase, isWaiting, type PhaseStatus } from './describe-phase.ts';
+
+const training = (phase: string, phaseDone = 0, phaseTotal = 0, phaseRemainingSeconds = 0): PhaseStatus => ({
+  state: 'Training',
+  reason: 'stage "head", epoch 1 of at most 5',
+  progress: { phase, phaseDone, phaseTotal, phaseRemainingSeconds },
+});
+const evaluating = (reason: string, phase: string): PhaseStatus => ({
+  state: 'Evaluating',
+  reason,
+  progress: { phase, phaseDone: 3, phaseTotal: 9, phaseRemainingSeconds: 4 },
+});
+
+const cases: readonly (readonly [PhaseStatus, string])[] = [
+  [{ state: 'Preparing', reason: '', progress: null }, 'preparing'],
+  [
+    { state: 'Gathering', reason: '1 of 2 trainers ready', progress: null },
+    'gathering trainers: 1 of 2 trainers ready',
+  ],
+  [training('features', 320, 2400), 'computing features 320/2400'],
+  // A faster trainer's count may exceed the total, which is the slowest trainer's.
+  [training('features', 2600, 2400), 'computing features 2400/2400'],
+  [training('features', 320, 2400, 2285), 'computing features 320/2400, 38:05 left'],
+  [{ state: 'Suspended', reason: 'by its user', progress: null }, 'suspended: by its user'],
+  [{ state: 'Evaluating', reason: 'validating', progress: null }, 'validating'],
+  [training('features', 1, 2, 10), 'computing features 1/2, 0:10 left'],
+  [training('features'), 'computing features'],
+  [training('compute', 16), 'training'],
+  [training('exchange'), 'training'],
+  [training('loading'), 'loading'],
+  [{ state: 'Training', reason: '', progress: null }, 'training'],
+  [training(''), 'training'],
+  [evaluating('validating', 'evaluate'), 'validating 3/9'],
+  [evaluating('validating', 'features'), 'computing features 3/9'],
+  [evaluating('testing the chosen weights', 'evaluate'), 'testing the chosen weights 3/9'],
+  [{ state: 'Storing', reason: 'a new best epoch', progress: null }, 'storing: a new best epoch'],
+  [
+    { state: 'Exporting', reason: 'writing the model and the report', progress: null },
+    'exporting: writing the model and the report',
+  ],
+  [{ state: 'Failed', reason: 'TrainerLost', progress: null }, 'failed'],
+];
+
+for (const [status, words] of cases) {
+  it(`says "${words}" while ${status.state} (${status.progress?.phase ?? 'no progress'})`, () => {
+    assert.equal(describePhase(status), words);
+  });
+}
+
+it('takes a job as waiting while it gathers trainers or is suspended', () => {
+  assert.deepEqual(['Gathering', 'Suspended', 'Training'].map(isWaiting), [true, true, false]);
+});

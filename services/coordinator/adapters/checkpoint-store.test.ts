@@ -1,0 +1,107 @@
+// Restore points on a real disk: the fallback and messages when files are corrupt or missing.
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterEach, beforeEach, it } from 'node:test';
+import { fileNameOf } from '@thaw/common/data/digest.ts';
+import { decodeCheckpoint, scheduleOf, statesIn } from '../core/state/checkpoint.ts';
+import { initialState } from '../core/state/initial-state.ts';
+import type { Checkpoint, RestorePoint } from '../core/state/state.ts';
+import { aPlan } from '../testing/builders.ts';
+import { diskBlobStore } from './blob-store.ts';
+import { checkpointStore, findCheckpoint } from './checkpoint-store.ts';
+
+let folder = '';
+
+beforeEach(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-snapshots-'));
+});
+afterEach(() => rm(folder, { recursive: true, force: true }));
+
+const seen = [{ split: 'train', id: 'a.png', reason: 'torn' }];
+
+/** Stores a checkpoint of the step and returns its restore point. */
+async function store(step: number): Promise<RestorePoint> {
+  const blobs = diskBlobStore(folder);
+  const state = { digest: await blobs.put(`state of step ${step}`), bytes: 20 };
+  const sums = { count: step, stepsSkipped: 0, learningRate: 0.1, totals: { loss: step } };
+  const schedule = scheduleOf(initialState(aPlan(), { uid: '01', runToken: 'a', reign: 'b', term: 1 }));
+  const snapshot: Checkpoint = { jobDigest: 'sha256:a', state, step, sums, schedule, pauseSeconds: 0, at: 5 };
+  const digest = await checkpointStore(blobs).keep(snapshot, seen);
+  return { digest, stage: 0, epoch: 0, step, states: statesIn(snapshot) };
+}
+
+const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest));
+
+it('finds a stored checkpoint', async () => {
+  const point = await store(7);
+  const found = await findCheckpoint(diskBlobStore(folder), [point]);
+  assert.deepEqual([found.snapshot?.step, found.snapshot?.sums.totals.loss, found.badSamples], [7, 7, seen]);
+  assert.deepEqual([found.restorePoints, found.damaged], [[point], []]);
+  assert.deepEqual(
+    Object.keys(found).sort(),
+    ['badSamples', 'damaged', 'restorePoints', 'snapshot'],
+    'nothing of the form of the file, which would spread into what is made of it',
+  );
+});
+
+it('returns no checkpoint if none was stored', async () => {
+  assert.equal((await findCheckpoint(diskBlobStore(folder), [])).snapshot, null);
+});
+
+it('rejects a checkpoint whose state is missing', async () => {
+  const point = await store(7);
+  const blobs = diskBlobStore(folder);
+  const { snapshot } = await findCheckpoint(blobs, [point]);
+  assert.ok(snapshot);
+  await blobs.remover(snapshot.state.digest)();
+  await assert.rejects(checkpointStore(blobs).keep(snapshot, []), { code: 'BlobNotFound' });
+});
+
+for (const { what, damage, said } of [
+  {
+    what: 'a torn state',
+    damage: ({ states: [state] }: RestorePoint) => writeFile(fileOf(state ?? ''), 'state'),
+    said: /step 9 .*sha256-\w+ .*sha256:\w+.*removed/,
+  },
+  {
+    what: 'a lost state',
+    damage: ({ states: [state] }: RestorePoint) => rm(fileOf(state ?? '')),
+    said: /step 9 .*sha256:\w+ is not in/,
+  },
+  {
+    what: 'a torn file',
+    damage: ({ digest }: RestorePoint) => writeFile(fileOf(digest), '{"kind":'),
+    said: /step 9 .* has digest/,
+  },
+]) {
+  it(`falls back to the previous checkpoint after ${what}, and names the file if there is none`, async () => {
+    const [older, newest] = [await store(4), await store(9)];
+    await damage(newest);
+    const found = await findCheckpoint(diskBlobStore(folder), [newest, older]);
+    assert.deepEqual([found.snapshot?.step, found.restorePoints], [4, [older]]);
+    assert.match(found.damaged.join(), said);
+    await assert.rejects(findCheckpoint(diskBlobStore(folder), [newest]), (error: Error) => {
+      assert.match(error.message, /step 9 .*--overwrite/);
+      return true;
+    });
+  });
+}
+
+it('rejects a file with another format or numerics version', () => {
+  const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 0 };
+  assert.throws(
+    () => decodeCheckpoint(JSON.stringify({ ...file, version: 3 }), 'it'),
+    /it: found thaw-snapshot version 3; expected thaw-snapshot version 1 or 2/,
+  );
+  assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
+});
+
+it('does not treat a file of another kind as corrupt and fall back to an older one', async () => {
+  const [older, blobs] = [await store(4), diskBlobStore(folder)];
+  const other = { ...older, step: 9, digest: await blobs.put('{"kind":"other","version":2}') };
+  const message = /step 9: .*other version 2.*thaw-snapshot/;
+  await assert.rejects(findCheckpoint(blobs, [other, older]), { code: 'VersionUnknown', message });
+});

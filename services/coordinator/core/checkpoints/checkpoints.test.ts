@@ -1,0 +1,430 @@
+// Restore points through the real core: who is asked, what makes a checkpoint count, what a late or different answer does,
+// and what may be removed.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Digest } from '@thaw/common/data/digest.ts';
+import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
+import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
+import {
+  aCheckpointReport,
+  aPlan,
+  aStage,
+  incarnationOf,
+  JobDriver,
+  stateAfter,
+  sumsAfter,
+} from '../../testing/builders.ts';
+import { assertIgnored, logged, training } from '../../testing/driver-actions.ts';
+import { statesAfter } from '../state/cached-stage.ts';
+import type { Effect } from '../state/events.ts';
+import { planMessage, restorePointsMax, schedulesKeptMax } from './checkpoints.ts';
+
+const longEpochs = aPlan({ stages: [aStage({ stepsPerEpoch: 100, steps: 300 }), aStage({ name: 'block' })] });
+
+function fileOf(step: number): Digest {
+  return `sha256:${step.toString(16).padStart(64, 'f')}`;
+}
+
+/** All members answer; the file is stored. Returns the effects of both. */
+function takeSnapshot(play: JobDriver, step: number, changes: Partial<SnapshotTaken__Output> = {}) {
+  const { effects, snapshot } = answerAll(play, step, changes);
+  return snapshot ? [...effects, ...play.dispatch({ kind: 'snapshotKept', digest: fileOf(step), snapshot })] : effects;
+}
+
+function digestsDropped(effects: readonly Effect[]): string[] {
+  return effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest] : []));
+}
+
+function say(play: JobDriver, taken: SnapshotTaken__Output, member: number): readonly Effect[] {
+  return play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
+}
+
+function answerAll(play: JobDriver, step: number, changes: Partial<SnapshotTaken__Output> = {}) {
+  const effects = (play.state.generation?.members ?? []).flatMap(({ incarnation }, member) =>
+    play.dispatch({
+      kind: 'snapshotTaken',
+      from: incarnation,
+      taken: aCheckpointReport(play.state, { step, member, ...changes }),
+    }),
+  );
+  const snapshot = effects.flatMap((effect) => (effect.kind === 'keepSnapshot' ? [effect.snapshot] : []))[0];
+  return { effects, snapshot };
+}
+
+describe('a checkpoint', () => {
+  it('is asked of all members by a numbered plan, one at a time, and only while they train', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), [
+      { kind: 'plan', to: [incarnationOf(0), incarnationOf(1)] },
+    ]);
+    assert.deepEqual(planMessage(play.state), { term: 1, number: 1, snapshot: { member: 0 } });
+    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), []);
+    takeSnapshot(play, 10, { plan: 1 });
+    assert.equal(planMessage(play.state), null);
+    play.dispatch({ kind: 'snapshotDue' });
+    assert.equal(planMessage(play.state)?.number, 2);
+    play.reportAll();
+    takeSnapshot(play, 100, { plan: 2 });
+    assert.equal(play.kind(), 'evaluate');
+    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), []);
+  });
+
+  it('advances the restore point only when all digests match and its file is stored', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    play.dispatch({ kind: 'snapshotDue' });
+    const [first, second] = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, plan: 1 }));
+    assert.ok(first && second);
+    assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: first }), []);
+    assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: first }), []);
+    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(1), taken: second });
+    assert.ok(keep?.kind === 'keepSnapshot');
+    assert.deepEqual(play.state.restorePoints, []);
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot: keep.snapshot });
+    const point = { digest: fileOf(10), stage: 0, epoch: 0, step: 10, states: [first.digest] };
+    assert.deepEqual(play.state.restorePoints, [point]);
+    assert.equal(play.kinds().at(-1), 'snapshotStored');
+  });
+
+  it('after stages that were reused names no state that was not fetched for them', () => {
+    const stages = ['a', 'b', 'c'].map((digit) => aStage({ name: digit, facts: `sha256:${digit.repeat(64)}` }));
+    const kept = new JobDriver(aPlan({ stages })).gather(2).runToEnd([6, 5, 7, 8, 9, 7]).cachedStages().slice(0, 2);
+    const play = new JobDriver(aPlan({ stages }), kept).gather(2);
+    takeSnapshot(play, 18);
+    const [point] = play.state.restorePoints;
+    const there = new Set<string>([
+      ...statesAfter(kept),
+      aCheckpointReport(play.state, { step: 18, member: 0 }).digest,
+    ]);
+    assert.ok(point && point.states.length > 1);
+    assert.deepEqual(
+      point.states.filter((digest) => !there.has(digest)),
+      [],
+    );
+  });
+
+  it('that is older than the restore point does not move it back', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const older = answerAll(play, 10).snapshot;
+    takeSnapshot(play, 20);
+    assert.ok(older);
+    const { restorePoints } = play.state;
+    const effects = play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot: older });
+    assert.equal(play.state.restorePoints, restorePoints);
+    assert.deepEqual(digestsDropped(effects), [fileOf(10), older.state.digest]);
+  });
+
+  it('is deduplicated if a member reports it again while its file is written', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const { snapshot } = answerAll(play, 10);
+    assert.ok(snapshot);
+    assert.deepEqual(answerAll(play, 10).effects, []);
+    assert.deepEqual(play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot }), [], 'its state stays');
+    assert.deepEqual(play.state.pending.writing, []);
+    assert.deepEqual(play.state.pending.snapshots, []);
+  });
+
+  it("of a finished epoch contains that epoch's schedule", () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 100, member }));
+    play.reportAll().reportAll().reportAll();
+    assert.equal(play.state.cursor.epoch, 1);
+    const effects = taken.flatMap((one, i) =>
+      play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken: one as SnapshotTaken__Output }),
+    );
+    const [keep] = effects;
+    assert.ok(keep?.kind === 'keepSnapshot');
+    const { cursor, stages, held } = keep.snapshot.schedule;
+    assert.deepEqual([cursor.epoch, cursor.step, stages[0]?.epochsDone, held], [0, 0, 0, null]);
+  });
+
+  it('that comes when its stage is long over is dropped, with the state that nobody names', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const late = aCheckpointReport(play.state, { step: 50, member: 0 });
+    while (play.state.cursor.stage === 0) play.reportAll();
+    play.reportAll().reportAll().reportAll();
+    assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: late }), []);
+    assert.ok(digestsDropped(takeSnapshot(play, 320)).includes(late.digest), 'with the next restore point');
+  });
+
+  it('is not asked for while members evaluate', () => {
+    assertIgnored(training(2).reportAll(), { kind: 'snapshotDue' });
+  });
+
+  it('with a diverging member fails the job, names the member and is not stored', () => {
+    const play = new JobDriver(aPlan({ replicas: 3, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(3);
+    const effects = [0, 1, 2].flatMap((member) => {
+      const changes = member === 1 ? { digest: `sha256:${'0'.repeat(64)}` } : {};
+      const taken = aCheckpointReport(play.state, { step: 10, member, ...changes });
+      return play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
+    });
+    assert.equal(play.state.failure?.code, 'StateDiverged');
+    assert.match(play.state.failure?.message ?? '', /step 10, trainer-1 differs/);
+    assert.ok(!effects.some(({ kind }) => kind === 'keepSnapshot'));
+    assert.ok(effects.some(({ kind }) => kind === 'discard'));
+  });
+
+  it('replaces older ones, and what only they name is dropped; a best state that they name stays', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const dropped: string[] = [];
+    for (const step of [10, 20, 30, 40]) {
+      const effects = takeSnapshot(play, step);
+      dropped.push(...digestsDropped(effects));
+    }
+    assert.equal(play.state.restorePoints.length, restorePointsMax);
+    const stateOf = (step: number): string => aCheckpointReport(play.state, { step, member: 0 }).digest;
+    assert.deepEqual(new Set(dropped), new Set([fileOf(10), stateOf(10), fileOf(20), stateOf(20)]));
+
+    // The best state of epoch 0 is named by the schedule of a checkpoint in epoch 1: a better one must not remove it.
+    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    const best = play.state.held?.digest ?? '';
+    takeSnapshot(play, 150);
+    const effects = play.effects.length;
+    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    assert.notEqual(play.state.held?.digest, best);
+    assert.ok(!digestsDropped(play.effects.slice(effects)).includes(best));
+  });
+});
+
+describe('a checkpoint that members report', () => {
+  it("combines the reports for its own step, and records the slowest member's pause", () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    say(play, aCheckpointReport(play.state, { step: 10, member: 0 }), 0);
+    const stored = aCheckpointReport(play.state, { step: 20, member: 0, pauseSeconds: 1 });
+    say(play, stored, 0);
+    const [keep] = say(play, aCheckpointReport(play.state, { step: 20, member: 1, pauseSeconds: 3 }), 1);
+    assert.ok(keep?.kind === 'keepSnapshot');
+    const { schedule: _, ...snapshot } = keep.snapshot;
+    assert.deepEqual(snapshot, {
+      ...{ jobDigest: longEpochs.jobDigest, state: { digest: stored.digest, bytes: 10 } },
+      ...{ step: 20, sums: sumsAfter(20), pauseSeconds: 3, at: play.now },
+    });
+  });
+
+  it('is logged with its position, size and pause, and not written twice', () => {
+    const play = new JobDriver(longEpochs).gather(2).reportAll().reportAll().reportAll();
+    takeSnapshot(play, 120, { pauseSeconds: 3 });
+    assert.deepEqual(logged(play, 'snapshotStored'), [
+      { kind: 'snapshotStored', stage: 0, epoch: 1, step: 120, digest: fileOf(120), bytes: 10, pauseSeconds: 3 },
+    ]);
+    for (const step of [110, 120]) assert.deepEqual(answerAll(play, step).effects, []);
+  });
+
+  it('stops the job where their states are equal and their sums are not', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    for (const member of [0, 1])
+      say(play, aCheckpointReport(play.state, { step: 10, member, sums: sumsAfter(member) }), member);
+    assert.equal(play.state.failure?.code, 'StateDiverged');
+  });
+
+  it('closes no plan that is newer than the one that it answers', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    play.dispatch({ kind: 'snapshotDue' });
+    takeSnapshot(play, 10, { plan: 0 });
+    assert.equal(planMessage(play.state)?.number, 1);
+  });
+
+  it('without a stored state or sums is ignored, and its plan is closed', () => {
+    for (const changes of [{ bytes: 0 }, { sums: null }]) {
+      const play = new JobDriver(longEpochs).gather(2);
+      play.dispatch({ kind: 'snapshotDue' });
+      assert.deepEqual([takeSnapshot(play, 10, { plan: 1, ...changes }), planMessage(play.state)], [[], null]);
+    }
+  });
+
+  it('counts for nothing once the job is over', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const { snapshot } = answerAll(play, 10);
+    assert.ok(snapshot);
+    const late = [0, 1].map((member) => aCheckpointReport(play.state, { step: 20, member }));
+    play.dispatch({ kind: 'cancel', reason: 'enough' });
+    assert.deepEqual(
+      late.flatMap((taken, member) => say(play, taken, member)),
+      [],
+    );
+    assertIgnored(play, { kind: 'snapshotKept', digest: fileOf(10), snapshot });
+  });
+});
+
+describe('the states that a checkpoint names', () => {
+  it('are there even if a better epoch came while it was written', () => {
+    const stages = [aStage({ stepsPerEpoch: 100, steps: 900 })];
+    const rising = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+    const play = new JobDriver(aPlan({ stages })).gather(2);
+    play.reportAll(rising).reportAll(rising).reportAll(rising);
+    const { snapshot } = answerAll(play, 200);
+    const best = play.state.held?.digest;
+    assert.ok(snapshot && best);
+    const seen = play.effects.length;
+    for (let epochs = 0; epochs <= schedulesKeptMax; epochs++)
+      play.reportAll(rising).reportAll(rising).reportAll(rising);
+    assert.notEqual(play.state.held?.digest, best);
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(200), snapshot });
+    assert.ok(play.state.restorePoints[0]?.states.includes(best));
+    assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
+  });
+
+  it('are there too where its answers come after the better epoch; when it cannot come any more, they are dropped', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    const best = play.state.held?.digest;
+    assert.ok(best);
+    const late = [0, 1].map((member) => aCheckpointReport(play.state, { step: 200, member }));
+    const seen = play.effects.length;
+    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
+    const [keep] = late.flatMap((taken, i) => play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken }));
+    assert.ok(keep?.kind === 'keepSnapshot');
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(200), snapshot: keep.snapshot });
+    assert.ok(play.state.restorePoints[0]?.states.includes(best));
+    for (const step of [210, 220]) takeSnapshot(play, step);
+    assert.ok(digestsDropped(play.effects).includes(best));
+  });
+});
+
+describe('the state of a checkpoint that is not complete', () => {
+  for (const [epochs, isAwaited] of [
+    [schedulesKeptMax - 1, true],
+    [schedulesKeptMax, false],
+  ] as const) {
+    it(`is ${isAwaited ? 'still of use' : 'dropped'} when the last answer comes ${epochs} epochs late`, () => {
+      const play = training(2, { stages: [aStage({ steps: 40 })] });
+      const first = aCheckpointReport(play.state, { step: 4, member: 0 });
+      say(play, first, 0);
+      while (play.state.cursor.epoch < epochs) play.reportAll();
+      const kept = say(play, { ...first, bytes: 0 }, 1).some(({ kind }) => kind === 'keepSnapshot');
+      const dropped = digestsDropped(takeSnapshot(play, 4 * epochs + 1)).includes(first.digest);
+      assert.deepEqual([kept, dropped, play.state.pending.snapshots], [isAwaited, !isAwaited, []]);
+    });
+  }
+
+  it('is deleted once, and not before the restore point is beyond its step, which may be trained again', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const abandoned = aCheckpointReport(play.state, { step: 30, member: 0 });
+    say(play, abandoned, 7);
+    const deleted = [20, 40, 50].map((step) => digestsDropped(takeSnapshot(play, step)).includes(abandoned.digest));
+    assert.deepEqual(deleted, [false, true, false]);
+  });
+});
+
+describe('a graceful shutdown', () => {
+  /** Both members have applied this step when they are halted. */
+  function haltAfter(play: JobDriver, step: number): void {
+    const sums = aCheckpointReport(play.state, { step, member: 0 }).sums as EpochSums;
+    for (const member of [0, 1]) play.positions.set(incarnationOf(member), { appliedStep: step, sums });
+    play.reportAll();
+  }
+
+  it('halts training, saves a checkpoint, then ends as cancelled', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    assert.equal(play.kind(), 'halt');
+    haltAfter(play, 13);
+    assert.equal(play.kind(), 'storeHalted');
+    play.reportAll();
+    const keep = play.effects.at(-1);
+    assert.ok(keep?.kind === 'keepSnapshot');
+    const { step, sums, state } = keep.snapshot;
+    assert.deepEqual([step, sums.totals.correct, state.digest], [13, 13, stateAfter(13)]);
+    assert.equal(keep.snapshot.at, play.now);
+    assert.deepEqual([play.state.phase, play.kind()], ['Training', 'storeHalted'], 'nobody trains meanwhile');
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(13), snapshot: keep.snapshot });
+    assert.equal(play.state.phase, 'Cancelled');
+    assert.equal(play.state.restorePoints[0]?.step, 13);
+    assert.deepEqual(play.kinds().slice(-2), ['snapshotStored', 'jobCancelled']);
+  });
+
+  it('continues without one that is lost meanwhile', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
+    haltAfter(play, 13);
+    assert.equal(play.work('storeHalted').member, 0);
+    play.reportAll();
+    assert.equal(play.effects.at(-1)?.kind, 'keepSnapshot');
+  });
+
+  it('waits for the checkpoint of the epoch that has just ended', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 100, member }));
+    play.reportAll();
+    assert.deepEqual(play.dispatch({ kind: 'stop', reason: 'SIGINT' }), []);
+    assert.equal(play.state.phase, 'Evaluating');
+    const effects = taken.flatMap((one, i) =>
+      play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken: one as SnapshotTaken__Output }),
+    );
+    const [keep] = effects;
+    assert.ok(keep?.kind === 'keepSnapshot');
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(100), snapshot: keep.snapshot });
+    assert.equal(play.state.phase, 'Cancelled');
+  });
+
+  it('is not brought about by an older checkpoint than that of the epoch', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const { snapshot } = answerAll(play, 10);
+    assert.ok(snapshot);
+    play.reportAll().dispatch({ kind: 'stop', reason: 'SIGINT' });
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot });
+    assert.equal(play.state.phase, 'Evaluating');
+  });
+
+  for (const [kind, phase] of [
+    ['stop', 'Cancelled'],
+    ['suspend', 'Suspended'],
+  ] as const) {
+    it(`by ${kind} comes at once while members evaluate what the newest checkpoint holds`, () => {
+      const play = new JobDriver(longEpochs).gather(2);
+      takeSnapshot(play, 100);
+      play.reportAll().dispatch({ kind, reason: 'asked' });
+      assert.equal(play.state.phase, phase);
+    });
+  }
+
+  it("completes as soon as training halts at the newest checkpoint's step", () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    takeSnapshot(play, 10);
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    haltAfter(play, 10);
+    assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
+  });
+
+  it('waits for a checkpoint of just that step that is being stored', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, plan: 1 }));
+    const [keep] = taken.flatMap((one, member) => say(play, one, member));
+    assert.ok(keep?.kind === 'keepSnapshot');
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    haltAfter(play, 10);
+    assert.equal(play.kind(), 'halt');
+    play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot: keep.snapshot });
+    assert.equal(play.state.phase, 'Cancelled');
+  });
+
+  it('does not wait for a checkpoint that a member one step behind never takes', () => {
+    const play = new JobDriver(longEpochs).gather(2);
+    const taken = aCheckpointReport(play.state, { step: 10, member: 0, plan: 1 });
+    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    for (const [member, appliedStep] of [10, 9].entries()) {
+      const { sums } = aCheckpointReport(play.state, { step: appliedStep, member });
+      play.positions.set(incarnationOf(member), { appliedStep, sums });
+    }
+    play.reportAll();
+    assert.equal(play.work('storeHalted').member, 0);
+  });
+
+  for (const { what, before } of [
+    { what: 'before training', before: (play: JobDriver) => play.dispatch({ kind: 'started' }) },
+    {
+      what: 'when asked again',
+      before: (play: JobDriver) => play.gather(2).dispatch({ kind: 'stop', reason: 'SIGINT' }),
+    },
+  ]) {
+    it(`comes at once ${what}`, () => {
+      const play = new JobDriver(longEpochs);
+      before(play);
+      play.dispatch({ kind: 'stop', reason: 'SIGTERM' });
+      assert.equal(play.state.phase, 'Cancelled');
+    });
+  }
+});

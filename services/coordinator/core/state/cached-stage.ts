@@ -1,0 +1,35 @@
+// The cache entry of a finished stage: its metrics and the digests of its states. Another job can continue from it as
+// if it had just trained the stage.
+
+import type { Digest } from '@thaw/common/data/digest.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { lastAcceptedStage } from './accepted-stages.ts';
+import type { Effect } from './events.ts';
+import type { StageResult } from './state.ts';
+import { currentStage, type JobState } from './state.ts';
+
+/** Digests of the states that a cached stage requires. */
+export function statesOf({ held, record }: StageResult): Digest[] {
+  const best = record.best?.stored?.digest ?? held.digest;
+  return best === held.digest ? [best] : [held.digest, best];
+}
+
+/** Digests of the states that a job needs to continue after these cached stages (at least one). */
+export function statesAfter(results: readonly StageResult[]): Digest[] {
+  const last = results.at(-1);
+  const best = lastAcceptedStage(results.map(({ record }) => record))?.best?.stored;
+  return [...new Set([last?.held, best].flatMap((stored) => stored?.digest ?? []))];
+}
+
+/** Caches the stage that has just ended, or after which blocks were just ranked. */
+export function cacheStage(state: JobState): Effect {
+  const { plan, uid, held } = state;
+  const record = currentStage(state);
+  invariant(record.endedAt !== null && held !== null, 'a stage has ended and its last state is stored');
+  const stageName = plan.stages[record.stage]?.name ?? '';
+  const result = { key: record.key, stageName, held };
+  // A reused stage still belongs to the job that trained it when blocks are ranked after it.
+  const { reused } = record;
+  const job = reused ? { name: reused.job, uid: reused.uid } : { name: plan.name, uid };
+  return { kind: 'keepStage', result: { ...result, job, record: { ...record, reused: null } } };
+}

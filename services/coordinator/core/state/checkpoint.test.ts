@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aPlan, JobDriver } from '../../testing/builders.ts';
+import { scheduleOf } from './checkpoint.ts';
+
+test('a schedule has what was measured before training, which a resumed run cannot measure again', () => {
+  const { state } = new JobDriver(aPlan({ prompts: [] })).gather(2).runToEnd();
+  const { cursor, stages, held, startedAt, baseline } = state;
+  const oldTask = { loss: 0.5, accuracy: 0.75, macroF1: 0.7, count: 10 };
+  assert.deepEqual(scheduleOf({ ...state, oldTask } as typeof state), {
+    cursor,
+    stages,
+    held,
+    startedAt,
+    oldTask,
+    baseline,
+  });
+});

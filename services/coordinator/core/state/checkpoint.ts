@@ -1,0 +1,51 @@
+// A checkpoint consists of the tensors after one step, stored by a trainer, and the schedule at that step. Together
+// they resume training exactly. The checkpoint file is small and references the tensors by digest; a restore point
+// references the file.
+
+import type { Digest } from '@thaw/common/data/digest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { reviveSums } from './epoch-sums.ts';
+import { referencedStates } from './references.ts';
+import type { Checkpoint, JobState, Schedule, SeenBadSamples } from './state.ts';
+
+/** Format version of a checkpoint file. Version 2 stores metrics by name. */
+const checkpointVersion = 2;
+const checkpointVersionsRead: readonly unknown[] = [1, checkpointVersion];
+const checkpointKind = 'thaw-snapshot';
+
+export function scheduleOf({ cursor, stages, held, startedAt, oldTask, baseline }: JobState): Schedule {
+  return { cursor, stages, held, startedAt, ...(oldTask && { oldTask }), ...(baseline && { baseline }) };
+}
+
+export function statesIn({ state, schedule }: Checkpoint): readonly Digest[] {
+  return [...new Set([state.digest, ...referencedStates(schedule)])];
+}
+
+/** Serializes a checkpoint file. `badSamples` lists all unreadable samples so far. */
+export function encodeCheckpoint(snapshot: Checkpoint, badSamples: SeenBadSamples): string {
+  return JSON.stringify({ kind: checkpointKind, version: checkpointVersion, numericsVersion, snapshot, badSamples });
+}
+
+/** Parses a verified checkpoint file. Throws VersionUnknown for another format or numerics version. */
+export function decodeCheckpoint(
+  text: string,
+  what: string,
+): { readonly snapshot: Checkpoint; readonly badSamples: SeenBadSamples } {
+  const file = JSON.parse(text, reviveSums) as Record<string, unknown>;
+  if (file.kind !== checkpointKind || !checkpointVersionsRead.includes(file.version)) {
+    const found = `${file.kind ?? 'no kind'} version ${file.version ?? 'none'}`;
+    throw new ThawError(
+      'VersionUnknown',
+      `${what}: found ${found}; expected ${checkpointKind} version ${checkpointVersionsRead.join(' or ')}`,
+    );
+  }
+  if (file.numericsVersion !== numericsVersion) {
+    throw new ThawError(
+      'VersionUnknown',
+      `${what}: found numerics version ${file.numericsVersion}, but this Thaw uses version ${numericsVersion}; ` +
+        'finish the run with the Thaw version that started it',
+    );
+  }
+  return file as unknown as { snapshot: Checkpoint; badSamples: SeenBadSamples };
+}

@@ -1,0 +1,226 @@
+// Chunks a job's samples once before training: texts become token sequences, and videos become shorter
+// chunks. The dataset is split first, so no sample contributes to two splits. All sequences are stored in one cache
+// file, which is reused for the same samples and settings.
+
+import path from 'node:path';
+import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { digestOfJson } from '@thaw/common/data/digest.ts';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import type { Chunker, Modality, ResolvedSamples, TokenizerFiles } from '@thaw/common/modalities/modality.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import { type HeldOutQuestion, questionsMax } from '@thaw/common/results/held-out-questions.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { IndexedDataset } from '../index-dataset.ts';
+import { type CachedChunks, cacheChunks, cutFolder, findCachedChunks } from './chunk-cache.ts';
+import { chunkVideos } from './chunk-videos.ts';
+import { type ChunkingCallback, chunkingProgress } from './chunking-progress.ts';
+import { openSequenceWriter } from './sequence-writer.ts';
+
+export interface ChunkingOptions {
+  readonly modality: Modality;
+  readonly spec: JobSpec;
+  readonly source: { readonly graph: Graph; readonly tokenizer?: TokenizerFiles };
+  readonly cacheDirectory: string;
+  readonly dataRules?: EarlierRules | undefined;
+  readonly cutting?: ChunkingCallback | undefined;
+}
+
+export interface UnchunkedData {
+  readonly data: IndexedDataset;
+  readonly samples: ResolvedSamples;
+}
+
+export interface ChunkedData extends UnchunkedData {
+  /** The first tokens of some test texts; absent unless the model continues text. */
+  readonly prompts?: readonly (readonly number[])[];
+  /** Test set questions for checking exports; absent unless the model generates text. */
+  readonly questions?: readonly HeldOutQuestion[];
+}
+
+/** Chunks the samples, or returns them unchanged if the modality needs no chunking. Throws DataInvalid. */
+export async function chunkSamples(
+  { data, samples }: UnchunkedData,
+  { modality, spec, source, cacheDirectory, dataRules, cutting }: ChunkingOptions,
+): Promise<ChunkedData> {
+  const windowing = modality.windows?.(samples.settings);
+  if (windowing) return { data: { ...data, manifest: chunkVideos(data.manifest, windowing) }, samples };
+  const chunker = await openChunkerFor({ data, samples }, { modality, spec, source, dataRules });
+  if (!chunker) return { data, samples };
+  const read = readerOf(data);
+  const { labels } = objectiveOf(spec.task);
+  const { manifest } = data;
+  const { maxBadSamples: badMax } = spec.data;
+  const keyParts = [chunker.key, manifest.digest, manifest.looksDigest ?? null, badMax];
+  // Regression has its own cache key, because older cache entries store labels as unsigned integers.
+  const digest = digestOfJson(labels === 'numbers' ? [...keyParts, 'any numbers'] : keyParts);
+  const folder = path.join(cacheDirectory, cutFolder);
+  const cached = await findCachedChunks(folder, digest);
+  const cut = cached ?? (await chunkAll(data, { modality, chunker, read, digest, folder, badMax, cutting }));
+  const { remote: _, ...here } = data;
+  const { promptOf, questionOf } = chunker;
+  const prompts = promptOf && (await sampleTestSet(manifest, { read, most: promptsMax }, promptOf));
+  return {
+    data: { ...here, root: folder, manifest: cut.manifest, warnings: [...data.warnings, ...cut.warnings] },
+    samples: { ...samples, settings: chunker.settings },
+    ...(prompts && { prompts: prompts.filter((prompt) => prompt.length > 0) }),
+    ...(questionOf && { questions: await sampleTestSet(manifest, { read, most: questionsMax }, questionOf) }),
+  };
+}
+
+/** Opens the chunker that tokenizes a job's samples; null if the modality has none. */
+export async function openChunkerFor(
+  { data, samples }: UnchunkedData,
+  { modality, spec, source, dataRules }: Pick<ChunkingOptions, 'modality' | 'spec' | 'source' | 'dataRules'>,
+): Promise<Chunker | null> {
+  const { tokenizer } = source;
+  if (!modality.openChunker || !tokenizer) return null;
+  return modality.openChunker({
+    settings: samples.settings,
+    input: spec.model.input ?? {},
+    graph: source.graph,
+    tokenizer,
+    labels: objectiveOf(spec.task).labels,
+    classes: data.manifest.classes,
+    areParts: data.areParts === true,
+    arePairs: data.arePairs,
+    encoding: spec.data.encoding,
+    dataRules,
+    some: () => sampleTrainingSet(data.manifest, readerOf(data)),
+  });
+}
+
+const promptsMax = 3;
+
+/** Applies `make` to up to `most` samples, evenly spaced over the test set for variety. */
+async function sampleTestSet<T>(
+  { sets: { test } }: DataManifest,
+  { read, most }: { readonly read: Read; readonly most: number },
+  make: (bytes: Uint8Array) => T | null,
+): Promise<T[]> {
+  const { length } = test.ids;
+  const count = Math.min(length, most);
+  const rows = Array.from({ length: count }, (_, i) => Math.floor(((i + 0.5) * length) / count));
+  const found = rows.map((row) =>
+    read('test', row)
+      .then(make)
+      .catch(ifBad(() => null)),
+  );
+  return (await Promise.all(found)).filter((output) => output !== null);
+}
+
+type Read = (set: SplitName, row: number) => Promise<Uint8Array>;
+
+function readerOf({ manifest, root, remote }: IndexedDataset): Read {
+  return (set, row) => {
+    const { paths, looks } = manifest.sets[set];
+    const sample = sampleFile(manifest, root, { set, index: row });
+    if (remote) return remote.read({ ...sample, path: paths.at(row) as string, look: looks?.at(row) });
+    return readSampleFile(sample);
+  };
+}
+
+/** Sample size that is enough to estimate the 95th percentile of the sequence length. */
+const lengthSampleSize = 1000;
+
+async function* sampleTrainingSet({ sets }: DataManifest, read: Read): AsyncGenerator<Uint8Array> {
+  const { length } = sets.train.ids;
+  const count = Math.min(length, lengthSampleSize);
+  for (let i = 0; i < count; i++) {
+    const bytes = await read('train', Math.floor((i * length) / count)).catch(ifBad(() => null));
+    if (bytes) yield bytes;
+  }
+}
+
+function ifBad<T>(instead: (bad: BadSample) => T): (thrown: unknown) => T {
+  return (thrown) => {
+    if (thrown instanceof BadSample) return instead(thrown);
+    throw thrown;
+  };
+}
+
+interface ChunkingContext extends Pick<ChunkingOptions, 'cutting'> {
+  readonly modality: Modality;
+  readonly chunker: Chunker;
+  readonly read: Read;
+  readonly digest: string;
+  readonly folder: string;
+  /** Maximum fraction of bad samples per split, from 0 to 1. */
+  readonly badMax: number;
+}
+
+async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext): Promise<CachedChunks> {
+  const { chunker, read, digest, folder, badMax, modality, cutting } = context;
+  const total = splitNames.reduce((sum, set) => sum + manifest.sets[set].ids.length, 0);
+  const done = chunkingProgress({ total, noun: modality.noun, cutting, clock: systemClock });
+  const rows = await openSequenceWriter(folder, digest);
+  const bad: string[] = [];
+  try {
+    for (const set of splitNames) {
+      const { ids, labels, regions } = manifest.sets[set];
+      const cut = chunker.begin(set);
+      const ofSet: string[] = [];
+      for (let row = 0; row < ids.length; row++) {
+        const id = ids.at(row) as string;
+        try {
+          const output = cut(id, await read(set, row), regions?.at(row));
+          for (const one of output) await rows.add(set, { ...one, label: labels[row] as number });
+        } catch (thrown) {
+          ofSet.push(ifBad(({ message }) => `${id}: ${message}`)(thrown));
+        }
+        done();
+      }
+      for (const one of cut.rest?.() ?? []) await rows.add(set, { ...one, label: 0 });
+      requireFewBadSamples(ofSet, { set, all: ids.length, badMax, noun: modality.noun });
+      for (const one of ofSet) bad.push(one);
+      if (rows.count(set) === 0) throw noSequencesError(set, chunker.emptyReason ?? tooShort(modality));
+    }
+    const sets = await rows.finish();
+    const warnings = [...skippedWarnings(bad, modality.noun), ...chunker.warnings()];
+    const classes = chunker.classesOf?.(manifest.classes) ?? manifest.classes;
+    const known = { manifest: { ...manifest, classes, sets, digest }, warnings };
+    await cacheChunks(folder, known);
+    return known;
+  } finally {
+    await rows.close();
+  }
+}
+
+const namedMax = 3;
+
+function previewList(bad: readonly string[]): string {
+  const more = bad.length > namedMax ? `; and ${bad.length - namedMax} more` : '';
+  return `${bad.slice(0, namedMax).join('; ')}${more}`;
+}
+
+interface BadSampleLimit {
+  readonly set: SplitName;
+  readonly all: number;
+  readonly badMax: number;
+  readonly noun: string;
+}
+
+function requireFewBadSamples(bad: readonly string[], { set, all, badMax, noun }: BadSampleLimit): void {
+  if (bad.length <= badSamplesAllowed(badMax, all)) return;
+  const found = `${bad.length} of ${all} ${set} ${noun}s cannot be read: ${previewList(bad)}`;
+  const expected = `data.maxBadSamples allows at most ${allowedText(badMax)}; run \`thaw data check\` to list them`;
+  throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
+}
+
+function skippedWarnings(bad: readonly string[], noun: string): string[] {
+  if (bad.length === 0) return [];
+  return [`${bad.length} ${noun}${bad.length === 1 ? ' is' : 's are'} skipped: ${previewList(bad)}`];
+}
+
+function noSequencesError(set: SplitName, why: string): ThawError {
+  return new ThawError('DataInvalid', `spec.data.source: the ${set} set yields no sequence: ${why}`);
+}
+
+function tooShort({ noun }: Modality): string {
+  return `its ${noun}s are too short to fill one; add more ${noun}s, or lower model.input.tokens`;
+}

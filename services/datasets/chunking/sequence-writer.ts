@@ -1,0 +1,123 @@
+// Appends token sequences to a file and collects their manifest rows, which take about 100 MB per gigabyte of text.
+
+import { createHash } from 'node:crypto';
+import { type FileHandle, open, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { CountList, DigestColumn, PieceList, TextList } from '@thaw/common/data/columns.ts';
+import { contentDigits, type SampleColumns, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { makeFolder, putInPlace, temporaryName } from '@thaw/common/system/write-file.ts';
+import { rowsFile } from './chunk-cache.ts';
+
+export interface SequenceWriter {
+  add(set: SplitName, row: NewSequence): Promise<void>;
+  count(set: SplitName): number;
+  /** Renames the finished file to its final name, and returns the columns of each split. */
+  finish(): Promise<Readonly<Record<SplitName, SampleColumns>>>;
+  /** Removes the file if it was not finished. */
+  close(): Promise<void>;
+}
+
+interface NewSequence {
+  readonly id: string;
+  readonly label: number;
+  readonly bytes: Uint8Array;
+  readonly regions?: Uint8Array;
+}
+
+/** Size of the write buffer. */
+const writeBufferBytes = 2 ** 20;
+const operation = 'writing token sequences';
+
+export async function openSequenceWriter(folder: string, digest: string): Promise<SequenceWriter> {
+  const name = rowsFile(digest);
+  const file = path.join(folder, name);
+  const temporary = temporaryName(file);
+  const failed = (thrown: unknown): never => {
+    throw storageFailed(thrown, file, operation);
+  };
+  await makeFolder(folder).catch(failed);
+  const handle = await open(temporary, 'wx').catch(failed);
+  const sets = Object.fromEntries(splitNames.map((set) => [set, new SplitRows(name)])) as Record<SplitName, SplitRows>;
+  let [waiting, waitingBytes, offset]: [Uint8Array[], number, number] = [[], 0, 0];
+  const flush = async (): Promise<void> => {
+    await writeAll(handle, Buffer.concat(waiting)).catch(failed);
+    [waiting, waitingBytes] = [[], 0];
+  };
+  return {
+    async add(set, row) {
+      sets[set].push(row, offset);
+      waiting.push(row.bytes);
+      offset += row.bytes.length;
+      waitingBytes += row.bytes.length;
+      if (waitingBytes >= writeBufferBytes) await flush();
+    },
+    count: (set) => sets[set].count,
+    async finish() {
+      await flush();
+      await handle.sync().catch(failed);
+      await putInPlace(temporary, file).catch(failed);
+      return { train: sets.train.columns(), validation: sets.validation.columns(), test: sets.test.columns() };
+    },
+    async close() {
+      await handle.close();
+      await rm(temporary, { force: true });
+    },
+  };
+}
+
+async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
+  for (let at = 0; at < bytes.length; ) at += (await handle.write(bytes, at)).bytesWritten;
+}
+
+class SplitRows {
+  readonly #file: string;
+  readonly #ids = new TextList();
+  readonly #paths = new TextList();
+  /** Class indices, or regression targets. */
+  readonly #labels: number[] = [];
+  readonly #lengths = new CountList();
+  /** Packed annotations of each sequence, for tasks with per-position labels. */
+  readonly #regions = new PieceList();
+  /** Content digest of each sequence, as four 32-bit integers. */
+  readonly #contents = new CountList();
+  #first = 0;
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  get count(): number {
+    return this.#ids.length;
+  }
+
+  push({ id, label, bytes, regions }: NewSequence, offset: number): void {
+    if (regions) this.#regions.push(regions);
+    if (this.count === 0) this.#first = offset;
+    this.#ids.push(id);
+    this.#paths.push(this.#file);
+    this.#labels.push(label);
+    this.#lengths.push(bytes.length);
+    const digest = createHash('sha256').update(bytes).digest();
+    for (let at = 0; at < contentDigits / 2; at += 4) this.#contents.push(digest.readUInt32LE(at));
+  }
+
+  columns(): SampleColumns {
+    const byteLengths = Float64Array.from(this.#lengths);
+    let next = this.#first;
+    const contents = Buffer.alloc((this.count * contentDigits) / 2);
+    for (const [i, part] of this.#contents.packed().entries()) contents.writeUInt32LE(part, 4 * i);
+    return {
+      ids: this.#ids.packed(),
+      paths: this.#paths.packed(),
+      labels: Float64Array.from(this.#labels),
+      byteLengths,
+      contents: new DigestColumn(contents, contentDigits),
+      offsets: byteLengths.map((length) => {
+        next += length;
+        return next - length;
+      }),
+      ...(this.#regions.length > 0 && { regions: this.#regions.packed() }),
+    };
+  }
+}

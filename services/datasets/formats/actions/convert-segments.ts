@@ -1,0 +1,91 @@
+// Converts action segments to annotations: boxes of height 1 along the time axis, with class indices. Segments that do
+// not fit their video are reported and skipped.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { LabeledBox } from '@thaw/common/objectives/label.ts';
+import { durationText, plural } from '@thaw/common/text/number-text.ts';
+import { ClassIndices } from '../annotations/classes/class-indices.ts';
+import { background, normalizeClassName } from '../annotations/classes/reserved-classes.ts';
+import { columnKey } from '../tables/column-names.ts';
+import type { FoundVideo } from './find-videos.ts';
+import type { ListedSegment, ListedVideos } from './listed-video.ts';
+
+export interface MeasuredVideo extends FoundVideo {
+  readonly file: string;
+  /** Duration of the video. */
+  readonly seconds: number;
+}
+
+/** Maximum video duration, which is limited by the width field of packed annotations. */
+const secondsMax = 2 ** 16 - 1;
+/**
+ * How far a segment may extend past the end: one second plus 0.1% of the duration, for players that round 29.97 fps to
+ * 30.
+ */
+const [toleranceSeconds, toleranceFraction] = [1, 0.001];
+
+export function lastSecond(seconds: number): number {
+  return seconds + toleranceSeconds + toleranceFraction * seconds;
+}
+
+export class SegmentConverter {
+  readonly classes = new ClassIndices();
+  readonly misplaced: ListedVideos['misplaced'][number][] = [];
+  readonly #repeated: string[] = [];
+
+  /**
+   * Returns a video's segments as boxes. A segment without a class is an ignore region for all classes. Throws
+   * DataInvalid.
+   */
+  boxesOf(video: MeasuredVideo): (Omit<LabeledBox, 'label'> & { readonly label: number | null })[] {
+    const { id, seconds } = video;
+    if (seconds > secondsMax) {
+      const found = `${video.file} lasts ${durationText(seconds)}`;
+      throw new ThawError('DataInvalid', `${found}; expected at most ${durationText(secondsMax)}: split the video`);
+    }
+    const seen = new Set<string>();
+    return video.moments.flatMap((segment) => {
+      const name = normalizeClassName(segment.name);
+      const reason = segmentProblem(segment, { id, seconds });
+      if (reason !== null) this.misplaced.push({ id: segment.location, reason });
+      if (reason !== null || name === background) return [];
+      const label = name === null ? null : this.classes.of(name);
+      const edges = [segment.start, 0, Math.min(segment.end, seconds), 1] as const;
+      const key = `${label} ${edges}`;
+      if (seen.has(key)) this.#repeated.push(segment.location);
+      if (seen.has(key)) return [];
+      seen.add(key);
+      return [{ label, edges, isIgnored: label === null || segment.isIgnored === true }];
+    });
+  }
+
+  get warnings(): string[] {
+    const [first, ...others] = this.#repeated;
+    const repeated = `skipped ${plural(this.#repeated.length, 'duplicate segment')}`;
+    const where = `(${others.length === 0 ? 'at' : 'first at'} ${first})`;
+    return [...(first === undefined ? [] : [`${repeated} ${where}`]), ...similarNameWarnings(this.classes.names)];
+  }
+}
+
+/** Warns about class names that differ only in case or punctuation, which suggests a typo. */
+function similarNameWarnings(names: readonly string[]): string[] {
+  const alike = new Map<string, string[]>();
+  for (const name of names) {
+    const key = columnKey(name);
+    if (key !== '') alike.set(key, [...(alike.get(key) ?? []), `"${name}"`]);
+  }
+  return [...alike.values()]
+    .filter(({ length }) => length > 1)
+    .map((all) => `${all.join(' and ')} count as ${all.length} classes; use one spelling if they are the same class`);
+}
+
+/** Returns why a segment does not fit its video, as a predicate to follow its location; null if it fits. */
+function segmentProblem(
+  { start, end }: ListedSegment,
+  { id, seconds }: Pick<MeasuredVideo, 'id' | 'seconds'>,
+): string | null {
+  if (start < 0) return `starts at ${start} s, before the start of ${id}`;
+  if (end <= start) return `ends at ${end} s, but starts at ${start} s`;
+  if (start < seconds && end <= lastSecond(seconds)) return null;
+  return `lasts from ${start} to ${end} s, but ${id} ends at ${Number(seconds.toFixed(2))} s`;
+}

@@ -1,0 +1,72 @@
+// Lists one sample per video, annotated with its action segments. Durations come from the video headers; no frame is
+// decoded.
+
+import path from 'node:path';
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
+import { CountList } from '@thaw/common/data/columns.ts';
+import { mapConcurrently } from '../../map-concurrently.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { type MeasuredVideo, SegmentConverter } from './convert-segments.ts';
+import { type FoundVideo, findVideos } from './find-videos.ts';
+import type { ListedVideos, SegmentSource } from './listed-video.ts';
+import { requireSeconds } from './require-seconds.ts';
+import { durationConcurrency, videoDuration } from './video-durations.ts';
+
+/** The column that supplies a video's duration if its header has none. */
+const durationColumn = 'video_duration';
+const why = 'and the file reports no duration, so it may be corrupt';
+
+/** Throws DataInvalid. */
+export async function readSegments(listed: ListedVideos, source: SegmentSource): Promise<SampleListing> {
+  const samples = new SampleList(path.dirname(source.file));
+  const videos = await measureVideos(findVideos(listed.videos, source), { samples, source });
+  requireSeconds(videos, source.file);
+  const fitted = new SegmentConverter();
+  const boxes = videos.map((video) => fitted.boxesOf(video));
+  const labels = [...fitted.classes.names.keys()];
+  const lines = new CountList();
+  for (const [i, { id, file, seconds, line, set, group, likelyGroup }] of videos.entries()) {
+    const ofVideo = (boxes[i] ?? []).flatMap((box) =>
+      (box.label === null ? labels : [box.label]).map((label) => ({ ...box, label })),
+    );
+    const regions = packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes: ofVideo });
+    const stretch = { start: 0, end: seconds };
+    samples.push({
+      ...{ id, file, label: '', regions, stretch },
+      ...(set && { set }),
+      ...(group !== undefined && { group }),
+      ...(likelyGroup !== undefined && { likelyGroup }),
+    });
+    if (line !== undefined) lines.push(line);
+  }
+  samples.annotationClasses = fitted.classes.names;
+  samples.groupColumn = listed.groupColumn;
+  if (lines.length > 0) samples.lists.push({ file: source.file, lines, separator: listed.separator });
+  for (const one of [...listed.misplaced, ...fitted.misplaced]) samples.misplaced.push(one);
+  samples.segmentCount = videos.reduce((sum, { moments }) => sum + moments.length, listed.misplaced.length);
+  return { samples, warnings: [...listed.warnings, ...fitted.warnings] };
+}
+
+interface MeasureContext {
+  /** Collects the videos that are missing or have no known duration. */
+  readonly samples: SampleList;
+  readonly source: SegmentSource;
+}
+
+async function measureVideos(
+  videos: readonly FoundVideo[],
+  { samples, source }: MeasureContext,
+): Promise<MeasuredVideo[]> {
+  const measure = async (video: FoundVideo) => {
+    const headerSeconds = video.file === null ? null : await videoDuration(video.file, source);
+    return { ...video, seconds: headerSeconds || video.seconds };
+  };
+  const found: MeasuredVideo[] = [];
+  for await (const { file, seconds, ...video } of mapConcurrently(videos, measure, durationConcurrency)) {
+    if (file === null) samples.missing.push(video.id);
+    else if (seconds === undefined)
+      samples.lacking.push({ id: video.id, column: durationColumn, line: video.line, why });
+    else found.push({ ...video, file, seconds });
+  }
+  return found;
+}

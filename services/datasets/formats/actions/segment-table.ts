@@ -1,0 +1,133 @@
+// Reads tables with one action segment per row: video path, start, end and class. A row with only a path declares a
+// video without actions.
+
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { splitNamed } from '../folders/split-aliases.ts';
+import {
+  columnKey,
+  nonSecondTimeColumns,
+  type TableColumns,
+  type TimeRangeColumns,
+  timeKey,
+} from '../tables/column-names.ts';
+import { readRows } from '../tables/csv-rows.ts';
+import { structureText } from '../tables/json-rows.ts';
+import { completeRows } from '../tables/missing.ts';
+import { whyNoValue } from '../tables/missing-values.ts';
+import { withSources } from '../tables/source-columns.ts';
+import { findColumns } from '../tables/table-columns.ts';
+import type { CsvRows, Row } from '../tables/table-rows.ts';
+import type { ListedVideo, ListedVideos, SegmentSource } from './listed-video.ts';
+import { segmentFormat } from './segment-format.ts';
+import { secondsIn } from './segment-times.ts';
+
+/** Column names for the duration of the whole video. */
+const durationColumns = new Set(['videoduration', 'videolength', 'mediaduration', 'medialength', 'fileduration']);
+
+export const segmentTable = segmentFormat('a table with the columns path, start, end and label', async (source) =>
+  segmentsOf(await readRows({ ...source, encoding: source.encoding }), source),
+);
+
+/** Returns the videos and segments of a table. Throws DataInvalid. */
+export function segmentsOf(list: CsvRows, source: SegmentSource): ListedVideos {
+  const { file, field } = source;
+  const columns = columnsOf(list, source);
+  const { header, rows, separator, warnings = [] } = list;
+  const seconds = header.findIndex((name) => durationColumns.has(timeKey(name)));
+  const reading = { columns, seconds, header, file };
+  const misplaced: ListedVideos['misplaced'][number][] = [];
+  const videos: ListedVideo[] = [];
+  for (const row of rows) {
+    const read = videoOf(row, reading);
+    if (read === null) continue;
+    if (typeof read.reason === 'string') misplaced.push({ id: locationOf(row, file), reason: read.reason });
+    if (read.video) videos.push(read.video);
+  }
+  if (videos.length === 0) throw new ThawError('DataInvalid', `${field}: ${file} has no row with a video`);
+  return {
+    ...{ videos, misplaced, separator },
+    warnings: [...warnings, ...columns.warnings],
+    groupColumn: header[columns.likelyGroup ?? -1],
+  };
+}
+
+type SegmentColumns = TableColumns & { readonly label: number; readonly stretch: TimeRangeColumns };
+
+/** Throws DataInvalid if a column is missing. */
+function columnsOf(list: CsvRows, source: SegmentSource): SegmentColumns {
+  const { file, field, of, group, columns: named, mayLackNamed, dataRules } = source;
+  const ofVideos = { ...of, hasStretches: true, standsInLists: false };
+  const found = findColumns(list, { file, field, of: ofVideos, group, named, mayLackNamed, dataRules });
+  const { label, stretch } = found;
+  if (label === undefined || !stretch) throw new ThawError('DataInvalid', `${file}: ${missingTimesMessage(list)}`);
+  const mayGroup = field === 'spec.data.source' && group === undefined && found.likelyGroup === undefined;
+  const whole = { ...list, rows: completeRows(list.rows, found) };
+  return { ...(mayGroup ? withSources(found, whole, { of, hasClasses: false }) : found), label, stretch };
+}
+
+function missingTimesMessage({ header }: CsvRows): string {
+  const other = header.filter((name) => nonSecondTimeColumns.test(columnKey(name)));
+  const remedy = 'expected "start" and "end" in seconds, or their names in data.columns: {start: NAME, end: NAME}';
+  if (other.length === 0) return `found the columns ${header.join(', ')}; ${remedy}`;
+  const found = `found times in "${other.join('" and "')}"`;
+  return `${found}; ${remedy}. Divide frame numbers by the frame rate, and milliseconds by 1000`;
+}
+
+interface RowContext {
+  readonly columns: SegmentColumns;
+  /** Index of the video duration column; -1 if there is none. */
+  readonly seconds: number;
+  readonly header: readonly string[];
+  readonly file: string;
+}
+
+interface ReadRow {
+  readonly video?: ListedVideo;
+  /** Why the row has no valid segment, as a predicate to follow its location; absent for a valid row. */
+  readonly reason?: string;
+}
+
+/** Returns null for an empty row. Throws DataInvalid for a malformed row. */
+function videoOf(row: Row, { columns, seconds: durationColumn, header, file }: RowContext): ReadRow | null {
+  const { values, line } = row;
+  const value = (index: number | undefined): string => {
+    const structure = row.structures?.get(index ?? -1);
+    if (!structure) return (values[index ?? -1] ?? '').trim();
+    const found = `column "${header[index as number]}" contains ${structureText(structure)}`;
+    throw new ThawError('DataInvalid', `${file}:${line}: ${found}; expected a single value, and one row per segment`);
+  };
+  const { path: pathColumn, label, stretch, split, group, likelyGroup } = columns;
+  const indices = [label, stretch.start, stretch.end];
+  const [name = '', first = '', last = ''] = indices.map(value);
+  const isEmpty = name === '' && first === '' && last === '';
+  if (value(pathColumn) === '') return isEmpty ? null : { reason: `has no "${header[pathColumn]}"` };
+  const set = splitNamed(value(split));
+  if (split !== undefined && !set)
+    throw new ThawError(
+      'DataInvalid',
+      `${file}:${line}: unknown split "${value(split)}"; expected train, validation or test`,
+    );
+  const seconds = secondsIn(value(durationColumn));
+  const video = {
+    ...{ name: value(pathColumn), line, moments: [] },
+    ...(set && { set }),
+    ...(group !== undefined && { group: value(group) }),
+    ...(value(likelyGroup) !== '' && { likelyGroup: value(likelyGroup) }),
+    ...(seconds > 0 && { seconds }),
+  };
+  if (isEmpty) return { video };
+  const lacking = indices.find((index) => value(index) === '');
+  if (lacking !== undefined) return { video, reason: `has no "${header[lacking]}"` };
+  const gap = whyNoValue(name);
+  if (gap !== null) return { video, reason: `has the label "${name}", ${gap}` };
+  const [start, end] = [secondsIn(first), secondsIn(last)];
+  const wrong = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
+  if (wrong !== null)
+    return { video, reason: `has the invalid time "${wrong}" (expected a form like 62.5 or 0:01:02.5)` };
+  return { video: { ...video, moments: [{ name, start, end, location: locationOf(row, file) }] } };
+}
+
+function locationOf({ place, line }: Row, file: string): string {
+  return `${path.basename(file)}:${place ?? line}`;
+}

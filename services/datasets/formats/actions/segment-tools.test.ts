@@ -1,0 +1,335 @@
+// Format-specific details of annotation tools and public datasets.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { after, test } from 'node:test';
+import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
+import { labelStudio } from './label-studio.ts';
+import { segmentDatabase } from './segment-database.ts';
+import { loadSegments } from './testing/load-segments.ts';
+
+const folder = await temporaryFolder({ after });
+const videos = ['a.mp4', 'b.mp4', 'v_c.mp4'];
+await writeFiles(folder, Object.fromEntries(videos.map((video) => [video, ''])));
+
+async function taken(name: string, content: object | string) {
+  await writeFiles(folder, { [name]: typeof content === 'string' ? content : JSON.stringify(content) });
+  const of = { ...clipModality, secondsOf: async () => 100 };
+  return loadSegments(path.join(folder, name), { of });
+}
+
+const range = (start: number, end: number, label = 'run') => {
+  return { type: 'timelinelabels', value: { ranges: [{ start, end }], timelinelabels: [label] } };
+};
+
+test('Label Studio frames default to 24 fps, with a warning', async () => {
+  const { lines, warnings, column } = await taken('export.json', [
+    {
+      id: 1,
+      data: { video: 'https://host/x/a.mp4?token=1' },
+      annotations: [{ result: [range(25, 48), range(4800, 4824)] }],
+    },
+    { id: 2, data: { video: '/data/local-files/?d=b.mp4' }, annotations: [{ result: [] }] },
+    { id: 3, data: { video: 'c.mp4' }, annotations: [] },
+  ]);
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'b.mp4']);
+  assert.match(warnings.join('\n'), /^skipped 1 unannotated task\n.* 24 fps/);
+  assert.match(column.misplaced[0]?.id ?? '', /^export\.json:1 \(24 fps\)$/);
+});
+
+test('rectangles and texts of Label Studio are not segments', async () => {
+  const rectangle = { type: 'videorectangle', value: { sequence: [], framesCount: 9, duration: 1, labels: ['hand'] } };
+  const copied = { type: 'timelinelabels', value: { ...rectangle.value, timelinelabels: ['hand'] } };
+  const task = {
+    id: 1,
+    data: { video: 'a.mp4', fps: 10 },
+    annotations: [{ result: [rectangle, copied, range(1, 10)] }],
+  };
+  assert.deepEqual((await taken('boxes.json', [task])).lines, ['a.mp4 run 0-1']);
+  const quiet = { ...task, annotations: [{ result: [rectangle] }] };
+  await assert.rejects(taken('none.json', [quiet]), /none\.json: found 1 Label Studio task /);
+});
+
+test('states of BORIS are segments, and its point events are skipped with a warning', async () => {
+  const header = 'Observation id,Media file,Behavior,Behavior type,Start (s),Stop (s)';
+  const rows = ['one,a.mp4,groom,STATE,1.800,8.125', 'one,a.mp4,blink,POINT,3.000,3.000'];
+  const { lines, warnings } = await taken('events.csv', [header, ...rows].join('\n'));
+  assert.deepEqual(lines, ['a.mp4 groom 1.8-8.125']);
+  assertMessages(warnings, [/^skipped 1 BORIS point event/]);
+  assert.deepEqual((await taken('states.csv', [header, rows[0]].join('\n'))).warnings, []);
+});
+
+const entry = (subset: string, ...labels: string[]) => {
+  return { subset, duration: 100, annotations: labels.map((label, i) => ({ label, segment: [i, i + 1] })) };
+};
+
+test("ActivityNet's unlabeled test set is skipped", async () => {
+  const database = { a: entry('training', 'run'), c: entry('validation', 'run'), b: entry('testing') };
+  const { lines, samples, warnings } = await taken('net.json', { database, version: 'VERSION 1.3' });
+  assert.deepEqual(lines, ['a.mp4 run 0-1', 'v_c.mp4 run 0-1']);
+  assert.deepEqual(
+    samples.map(({ set }) => set),
+    ['train', 'validation'],
+  );
+  assertMessages(warnings, [/^skipped 1 video: the test set/]);
+});
+
+test('THUMOS trains on its validation set, and ambiguous segments are ignored for all classes', async () => {
+  const database = { a: entry('Validation', 'run', 'jump', 'Ambiguous'), b: entry('Test', 'run') };
+  const { lines, samples, warnings } = await taken('thumos.json', { version: 'Thumos14-30fps', database });
+  assert.deepEqual(lines, ['a.mp4 run 0-1', 'a.mp4 jump 1-2', 'a.mp4 ~run 2-3', 'a.mp4 ~jump 2-3', 'b.mp4 run 0-1']);
+  assert.deepEqual(
+    samples.map(({ set }) => set),
+    ['train', 'test'],
+  );
+  assertMessages(warnings, [/no training set.*validation/]);
+  await assert.rejects(taken('torn.json', '{"database": {'), /torn\.json: invalid JSON/);
+  await assert.rejects(
+    taken('odd.json', { database: { a: { annotations: [{ label: 1 }] } } }),
+    /odd\.json\.database\.a\./,
+  );
+});
+
+test('a video that a column names in two splits is rejected with its line', async () => {
+  const rows = ['path,start,end,label,split', 'a.mp4,1,2,run,train', 'b.mp4,1,2,run,val', 'a.mp4,3,4,run,test'];
+  await assert.rejects(taken('sets.csv', rows.join('\n')), /sets\.csv:4: a\.mp4 .*split "test".*"train"/);
+});
+
+test('a row that cannot be understood, and a table without videos or times, are rejected', async () => {
+  for (const [name, content, message] of [
+    ['l.csv', 'path,start,end,label,split\na.mp4,1,2,run,dev', /l\.csv:2: unknown split "dev"/],
+    ['l.csv', 'path,start,end,label\n,1,2,run', /l\.csv has no row/],
+    ['l.csv', 'path,label\na.mp4,run', /l\.csv: found the columns path, label; expected "start" and "end" in seconds/],
+    [
+      'l.jsonl',
+      { path: 'a.mp4', start: 1, end: 2, label: [...'abcd'] },
+      /l\.jsonl:1: column "label" .* 4 values \("a", "b", "c", …\)/,
+    ],
+  ] as const)
+    await assert.rejects(taken(name, content), { code: 'DataInvalid', message });
+});
+
+test('a segment with a negative start or no end is skipped, and duplicates are counted', async () => {
+  const rows = ['a.mp4,-1,2,run', 'a.mp4,1,soon,run', ...Array(3).fill('a.mp4,0,2,run')];
+  const { lines, column, warnings } = await taken('odd.csv', ['path,start,end,label', ...rows].join('\n'));
+  assert.deepEqual(lines, ['a.mp4 run 0-2']);
+  assertMessages(warnings, [/ 2 duplicate .*\(first at odd\.csv:5\)$/]);
+  assertMessages(
+    column.misplaced.map(({ id, reason }) => `${id} ${reason}`),
+    [/^odd\.csv:3 .*time "soon"/, /^odd\.csv:2 starts at -1 s.*a\.mp4/],
+  );
+});
+
+test('a duration column is used only if the video reports no duration', async () => {
+  const rows = ['a.mp4,1,2,run,30', 'b.mp4,1,2,run,40', 'v_c.mp4,1,2,run,', 'gone.mp4,1,2,run,50'];
+  await writeFiles(folder, { 'lengths.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
+  const lasting = (seconds: number) => {
+    const secondsOf = async (file: string) => (file.endsWith('a.mp4') ? seconds : null);
+    return loadSegments(path.join(folder, 'lengths.csv'), { of: { ...clipModality, secondsOf } });
+  };
+  const { samples, column } = await lasting(65_535);
+  assert.deepEqual(
+    samples.map(({ id, stretch }) => `${id} ${stretch?.end}`),
+    ['a.mp4 65535', 'b.mp4 40'],
+  );
+  assert.deepEqual(
+    column.lacking.map(({ id, column, line }) => [id, column, line]),
+    [['v_c.mp4', 'video_duration', 4]],
+  );
+  assert.deepEqual([column.missing, [...(column.lists[0]?.lines ?? [])]], [['gone.mp4'], [2, 3]]);
+  await assert.rejects(lasting(65_536), {
+    code: 'DataInvalid',
+    message: /a\.mp4 lasts 18:12:16; .* 18:12:15/,
+  });
+});
+
+test("groups come from the job's column, or are inferred from a column named group", async () => {
+  const rows = ['path,start,end,label,group,team', 'a.mp4,1,2,run,g1,red', 'b.mp4,1,2,run,g2,blue'];
+  const likely = await taken('groups.csv', rows.join('\n'));
+  assert.deepEqual(
+    [likely.column.groupColumn, ...likely.samples.map(({ likelyGroup }) => likelyGroup)],
+    ['group', 'g1', 'g2'],
+  );
+  const of = { ...clipModality, secondsOf: async () => 100 };
+  const { samples } = await loadSegments(path.join(folder, 'groups.csv'), { of, group: 'team' });
+  assert.deepEqual(
+    samples.map(({ group, likelyGroup }) => [group, likelyGroup]),
+    [
+      ['red', undefined],
+      ['blue', undefined],
+    ],
+  );
+});
+
+test('a database in which some videos have no split has no splits', async () => {
+  const { samples } = await taken('some.json', { database: { a: entry('training', 'run'), b: entry('extra', 'run') } });
+  assert.deepEqual(
+    samples.map(({ set }) => set),
+    [undefined, undefined],
+  );
+});
+
+test('times are rejected if more than half of the segments begin after the end of their video', async () => {
+  const startingAt = (...starts: readonly number[]) =>
+    taken('late.csv', ['path,start,end,label', ...starts.map((start) => `a.mp4,${start},${start + 1},run`)].join('\n'));
+  assert.deepEqual((await startingAt(1, 200.5)).lines, ['a.mp4 run 1-2']);
+  await assert.rejects(startingAt(1, 200.5, 300), /2 of 3 segments .*each file$/);
+});
+
+test('integer times suggest frames up to 62 fps, and milliseconds beyond that', async () => {
+  for (const [start, end, remedy] of [
+    [6000, 6200, 'like frames'],
+    [6000, 6201, 'like milliseconds'],
+    [6000.5, 6200, 'each file$'],
+    [6000, 6199.5, 'each file$'],
+  ] as const) {
+    const rows = ['path,start,end,label', 'a.mp4,101,102,run', `b.mp4,${start},${end},run`, 'b.mp4,200,300,run'];
+    await assert.rejects(taken('unit.csv', rows.join('\n')), {
+      message: new RegExp(`/unit.csv: 2 of 3 .*unit.csv:3 .* ${start}, .*b.mp4 lasts 100 s.*${remedy}`),
+    });
+  }
+});
+
+test('a segment must start within its video, and may end 1 s plus 0.1% after it', async () => {
+  const rows = ['a.mp4,99,101.1,run', 'a.mp4,98,101.2,run', 'a.mp4,100,100.5,run', 'a.mp4,7,7,run'];
+  const { lines, column } = await taken('ends.csv', ['path,start,end,label', ...rows].join('\n'));
+  assert.deepEqual(lines, ['a.mp4 run 99-100']);
+  assertMessages(
+    column.misplaced.map(({ id, reason }) => `${id} ${reason}`),
+    [
+      /^ends\.csv:3 .* 98 to 101\.2 s.*a\.mp4 .* 100 s$/,
+      /^ends\.csv:4 .* 100 to 100\.5 s.*a\.mp4 .* 100 s$/,
+      /^ends\.csv:5 ends at 7 s.* 7 s$/,
+    ],
+  );
+});
+
+test('a row with only a path is a video without actions; empty rows and whitespace are ignored', async () => {
+  const row = (path: string, start = '', end = '', label = '') => ({ path, start, end, label });
+  const rows = [row(' a.mp4 ', ' 0:01 ', '2', 'run '), row(''), row('b.mp4', ' '), row('a.mp4', '', '2')];
+  const { lines, column } = await taken('rows.json', rows);
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'b.mp4']);
+  assert.deepEqual(column.misplaced, [{ id: 'rows.json:1.4', reason: 'has no "label"' }]);
+});
+
+test('a duration can come from several columns or a database, is rounded up, and must not be 0', async () => {
+  const names = ['Video length', 'Media duration (s)', 'media_length', 'fileDuration'];
+  const lists = names.map((name) => `path,start,end,label,${name}\na.mp4,1,2,run,2.25\nb.mp4,1,2,run,0`);
+  const database = { a: { ...entry('', 'run'), duration: 2.25 }, b: {} };
+  for (const list of [...lists, JSON.stringify({ database })]) {
+    const name = lists.includes(list) ? 'length.csv' : 'length.json';
+    await writeFiles(folder, { [name]: list });
+    const of = { ...clipModality, secondsOf: async () => null };
+    const { samples, column } = await loadSegments(path.join(folder, name), { of });
+    const lengths = samples.map(({ stretch, regions }) => [
+      stretch?.end,
+      unpackAnnotations(regions as Uint8Array).width,
+    ]);
+    assert.deepEqual([lengths, column.lacking.map(({ id }) => id)], [[[2.25, 3]], ['b.mp4']], list);
+  }
+});
+
+test('a video in two groups is rejected, and so is one that a database has twice, in two splits', async () => {
+  await writeFiles(folder, { 'teams.csv': 'path,start,end,label,team\na.mp4,1,2,run,red\na.mp4,3,4,run,blue' });
+  await assert.rejects(
+    loadSegments(path.join(folder, 'teams.csv'), { group: 'team' }),
+    /teams\.csv:3: a\.mp4 .*group "blue".*"red"/,
+  );
+  await assert.rejects(
+    taken('twice.json', { database: { a: entry('training', 'run'), 'a.mp4': entry('testing', 'run') } }),
+    /twice\.json: a\.mp4 .*split "test".*"train"/,
+  );
+});
+
+test('BORIS times start at the offset, and continue across the videos of the first player', async () => {
+  const header = 'Source,Media duration (s),Time offset (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
+  const observation = 'player #1:/in/a.mp4;/in/b.mp4;/in/v_c.mp4|player #2:d.mp4,10.5;20;30|7,2';
+  const events = ['a.mp4,run,STATE,3,4', 'b.mp4,run,STATE,13.5,15', 'v_c.mp4,run,STATE,33,34'];
+  const rows = [...events, 'b.mp4,run,STATE,14,', 'a.mp4,blink,POINT,3,3'].map((event) => `${observation},${event}`);
+  const ofSecond = 'player #1:b.mp4;v_c.mp4|player #2:a.mp4,10;20|30,0,a.mp4,sit,STATE,5,6';
+  const { lines, column } = await taken('players.csv', [header, ...rows, ofSecond].join('\n'));
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 sit 5-6', 'b.mp4 run 1-2.5', 'v_c.mp4 run 0.5-1.5']);
+  assert.deepEqual(column.misplaced, [{ id: 'players.csv:5', reason: 'has no "end"' }]);
+});
+
+test('a table with only some BORIS or Label Studio field names is read as a plain table', async () => {
+  const table = 'path,label,Behavior,Behavior type,Start (s),Stop (s)\na.mp4,run,blink,POINT,1,2';
+  assert.deepEqual((await taken('own.csv', table)).lines, ['a.mp4 run 1-2']);
+  const times = 'video,label,Start (s),Stop (s)\na.mp4,run,1,2';
+  assert.deepEqual((await taken('times.csv', times)).lines, ['a.mp4 run 1-2']);
+  const object = { path: 'a.mp4', start: 1, end: 2, labels: 'run' };
+  assert.deepEqual((await taken('own.jsonl', object)).lines, ['a.mp4 run 1-2']);
+});
+
+const taskOf = (data: object, ...result: readonly unknown[]) => ({ data, annotations: [{ result }] });
+const sound = { value: { start: 3, end: 4, labels: ['call'] } };
+
+test('the frame rate warning appears only for frame ranges without a rate', async () => {
+  for (const name of ['fps', 'frameRate', 'framerate', 'frame_rate']) {
+    const tasks = [taskOf({ [name]: 10, video: 'a.mp4' }, range(11, 25)), taskOf({ video: 'b.mp4' }, sound)];
+    const { lines, warnings } = await taken('rate.json', tasks);
+    assert.deepEqual([lines, warnings], [['a.mp4 run 1-2.5', 'b.mp4 call 3-4'], []], name);
+  }
+  const { lines, warnings } = await taken('rate.json', [taskOf({ fps: 0, video: 'a.mp4' }, sound, range(25, 48))]);
+  assert.deepEqual([lines, warnings.length], [['a.mp4 call 3-4', 'a.mp4 run 1-2'], 1]);
+});
+
+test('other Label Studio results are skipped, and an invalid segment is reported with its task', async () => {
+  const values = [
+    null,
+    { start: '1', end: 2, labels: ['text'] },
+    { start: 1, end: null, labels: ['text'] },
+    { start: 1, end: 2, labels: 'text' },
+    { ranges: [null], timelinelabels: ['text'] },
+    { start: 1, end: 2, labels: [7, 'run'] },
+    { start: 6, end: 5, labels: ['run'] },
+  ];
+  const { lines, column } = await taken('odd.json', [
+    { data: { video: 'b.mp4' }, annotations: [null, {}] },
+    taskOf({ video: 'a.mp4' }, null, ...values.map((value) => ({ value }))),
+  ]);
+  assert.deepEqual(lines, ['b.mp4', 'a.mp4 run 1-2']);
+  assertMessages(
+    column.misplaced.map(({ id, reason }) => `${id} ${reason}`),
+    [/^odd\.json:1\.2 ends at 5 s.* 6 s$/],
+  );
+});
+
+test('an export without segments is rejected, counting annotated and unannotated tasks', async () => {
+  const tasks = [taskOf({ video: 'a.mp4' }), taskOf({ video: 'b.mp4' }), { data: { video: 'c.mp4' }, annotations: [] }];
+  await assert.rejects(taken('quiet.json', tasks), /quiet\.json: found 3 Label Studio tasks /);
+});
+
+test('timelines and databases are detected from the first object', () => {
+  const values = [range(1, 2).value, { ranges: [] }, { timelinelabels: ['run'] }];
+  assert.deepEqual(
+    values.map((value) => labelStudio.begins?.(taskOf({}, sound, { value }))),
+    [true, false, false],
+  );
+  assert.deepEqual(
+    [{}, null, 'pets'].map((database) => segmentDatabase.begins?.({ database })),
+    [true, false, false],
+  );
+});
+
+test('two classes at the same time are two segments, and a start alone is a mistake', async () => {
+  const { lines, column } = await taken('both.csv', 'path,start,end,label\na.mp4,1,2,run\na.mp4,1,2,call\na.mp4,3,,');
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 call 1-2']);
+  assert.deepEqual(column.misplaced, [{ id: 'both.csv:4', reason: 'has no "label"' }]);
+});
+
+test('a database reports only the unlabeled splits that it has, and has no line numbers', async () => {
+  const { warnings, column } = await taken('two.json', {
+    database: { a: entry('training', 'run'), b: entry('testing') },
+  });
+  assertMessages(warnings, [/^skipped 1 video: the test set/]);
+  assert.deepEqual(column.lists, []);
+});
+
+test('JSON-MIN segments are the objects in its arrays', async () => {
+  const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
+  assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
+});

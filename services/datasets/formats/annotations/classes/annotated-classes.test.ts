@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
+import { SampleList } from '../../../sample-list.ts';
+import { annotatedClasses } from './annotated-classes.ts';
+
+/** Each sample has a box for each of its classes. */
+function listed(names: readonly string[], samples: readonly (readonly number[])[]): SampleList {
+  const list = new SampleList('/data');
+  for (const [i, labels] of samples.entries()) {
+    const boxes = labels.map((label) => ({ label, edges: [0, 0, 5, 5] as const, isIgnored: false }));
+    const regions = packAnnotations({ kind: 'boxes', width: 9, height: 9, boxes });
+    list.push({ id: `${i}.png`, file: `/data/${i}.png`, label: '', regions });
+  }
+  list.annotationClasses = names;
+  return list;
+}
+
+const asked = { labels: 'boxes', place: '/data' } as const;
+
+test('classes are the annotated ones, sorted by name with background first', () => {
+  const list = listed(['zebra', 'unused', 'ant', 'background'], [[0, 3], [2], [0]]);
+  assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], asked), ['background', 'ant', 'zebra']);
+  assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);
+});
+
+test('a class without training samples is rejected, and so is a dataset without classes', () => {
+  const list = listed(['cat', 'dog'], [[0], [1]]);
+  assert.throws(() => annotatedClasses(list, ['train', 'test'], asked), /no image with dog .*training/);
+  assert.throws(() => annotatedClasses(listed([], [[], []]), ['train', 'test'], asked), /\/data has no annotations/);
+  const one = listed(['road'], [[0], [0]]);
+  assert.deepEqual(annotatedClasses(one, ['train', 'test'], asked), ['road']);
+  assert.throws(() => annotatedClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }), /one class \("road"\)/);
+});
+
+test('the error names five classes missing from training, and the kind of sample', () => {
+  const list = listed([...'gfedcba'], [[0], [1, 2, 3, 4, 5, 6]]);
+  assert.throws(() => annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
+    message: /^spec\.data\.split: .*no video with a, b, c, d, e in /,
+  });
+  assert.deepEqual(annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'answers' }), [...'abcdefg']);
+});
+
+test('the error for a dataset without annotations names what the task needs', () => {
+  const classesOf = (labels: Objective['labels']) =>
+    annotatedClasses(listed([], [[]]), ['train'], { ...asked, labels });
+  for (const [labels, expected] of [
+    ['boxes', 'bounding boxes'],
+    ['masks', 'two classes'],
+    ['moments', 'action segments'],
+  ] as const)
+    assert.throws(() => classesOf(labels), {
+      message: new RegExp(`^spec.data.source: /data .*expected .*${expected}`),
+    });
+  for (const labels of ['numbers', 'replies', 'none'] as const) assert.deepEqual(classesOf(labels), []);
+});

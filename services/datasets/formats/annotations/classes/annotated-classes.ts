@@ -1,0 +1,53 @@
+// Collects the classes that occur in a dataset's annotations, and checks that each occurs in the training set.
+
+import { classesIn } from '@thaw/common/data/annotations.ts';
+import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { SampleList } from '../../../sample-list.ts';
+import { background } from './reserved-classes.ts';
+
+interface ClassOptions {
+  readonly labels: Objective['labels'];
+  /** Path of the dataset, for messages. */
+  readonly place: string;
+}
+
+/**
+ * Returns the classes in model output order, background first; empty for tasks without annotations. Throws DataInvalid.
+ */
+export function annotatedClasses(
+  listed: SampleList,
+  sets: readonly SplitName[],
+  { labels, place }: ClassOptions,
+): string[] {
+  if (['classes', 'numbers', 'replies', 'none'].includes(labels)) return [];
+  const [present, inTraining] = [new Set<string>(), new Set<string>()];
+  let row = 0;
+  for (const { regions } of listed) {
+    for (const label of classesIn(regions as Uint8Array)) {
+      const name = listed.annotationClasses[label] as string;
+      present.add(name);
+      if (sets[row] === 'train') inTraining.add(name);
+    }
+    row += 1;
+  }
+  requireEnoughClasses([...present], { labels, place });
+  if (labels === 'answers') return [...present].sort(compareNames);
+  const missing = [...present].filter((name) => !inTraining.has(name)).sort(compareNames);
+  if (missing.length > 0) {
+    const found = `found no ${labels === 'moments' ? 'video' : 'image'} with ${missing.slice(0, 5).join(', ')} in the training set`;
+    throw new ThawError('DataInvalid', `spec.data.split: ${found}; expected every class in the training set`);
+  }
+  const others = [...present].filter((name) => name !== background).sort(compareNames);
+  return present.has(background) ? [background, ...others] : others;
+}
+
+function requireEnoughClasses(present: readonly string[], { labels, place }: ClassOptions): void {
+  if (present.length >= (labels === 'masks' ? 2 : 1)) return;
+  const found = present.length === 0 ? 'has no annotations' : `has only one class ("${present[0]}")`;
+  const wanted = { masks: 'at least two classes', moments: 'action segments with start, end and class' };
+  const expected = `expected ${labels === 'masks' || labels === 'moments' ? wanted[labels] : 'objects with bounding boxes'}`;
+  throw new ThawError('DataInvalid', `spec.data.source: ${place} ${found}; ${expected}`);
+}

@@ -1,0 +1,62 @@
+// Converts mask images either to class index masks or to one bounding box per connected component.
+
+import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import { ignoreIndex, type Mask } from '@thaw/common/objectives/label.ts';
+import type { ClassIndices } from '../classes/class-indices.ts';
+import { background } from '../classes/reserved-classes.ts';
+import type { ListedMask, ListedObject } from '../listed-image.ts';
+
+export function classIndexMask({ width, height, values, names }: ListedMask, classes: ClassIndices): Mask {
+  // Only values that occur in the mask count as classes.
+  const numbers = new Int16Array(names.length).fill(-1);
+  const numbered = values.map((value) => {
+    if (numbers[value] === -1) {
+      const name = names[value];
+      numbers[value] = name === null || name === undefined ? ignoreIndex : classes.of(name);
+    }
+    return numbers[value] as number;
+  });
+  return { kind: 'mask', width, height, classes: numbered };
+}
+
+/**
+ * Returns the bounding box of each 8-connected component, so touching objects of one class merge. `size` is the image
+ * size.
+ */
+export function connectedComponents({ width, height, values, names }: ListedMask, size: SampleSize): ListedObject[] {
+  const [across, down] = [size.width / width, size.height / height];
+  const seen = new Uint8Array(values.length);
+  const objects: ListedObject[] = [];
+  for (let start = 0; start < values.length; start++) {
+    const value = values[start] as number;
+    const name = names[value];
+    if (seen[start] || name === null || name === undefined || name === background) continue;
+    const [left, top, right, bottom] = floodFill({ width, height, values }, start, seen);
+    objects.push({ name, edges: [left * across, top * down, right * across, bottom * down] });
+  }
+  return objects;
+}
+
+/** Flood-fills from a pixel and returns the bounds of its component. */
+function floodFill(
+  { width, height, values }: Pick<ListedMask, 'width' | 'height' | 'values'>,
+  start: number,
+  seen: Uint8Array,
+): readonly [number, number, number, number] {
+  let [left, top, right, bottom] = [width, height, 0, 0];
+  const open = [start];
+  seen[start] = 1;
+  for (let at = open.pop(); at !== undefined; at = open.pop()) {
+    const [x, y] = [at % width, Math.floor(at / width)];
+    [left, top, right, bottom] = [Math.min(left, x), Math.min(top, y), Math.max(right, x + 1), Math.max(bottom, y + 1)];
+    for (let row = Math.max(0, y - 1); row <= Math.min(height - 1, y + 1); row++) {
+      for (let column = Math.max(0, x - 1); column <= Math.min(width - 1, x + 1); column++) {
+        const next = row * width + column;
+        if (seen[next] || values[next] !== values[start]) continue;
+        seen[next] = 1;
+        open.push(next);
+      }
+    }
+  }
+  return [left, top, right, bottom];
+}

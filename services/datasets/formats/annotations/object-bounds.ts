@@ -1,0 +1,86 @@
+// Computes and transforms the bounding boxes of listed objects.
+
+import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { Edges, ListedObject, Rle } from './listed-image.ts';
+
+export type BoundedObject = ListedObject & { readonly edges: Edges };
+
+/** Returns the object with a bounding box. An empty box is replaced by the bounds of the segmentation or keypoints. */
+export function withBounds(object: ListedObject): BoundedObject {
+  const { edges, polygons, runs, points = [] } = object;
+  if (edges && areaOf(edges) > 0) return { ...object, edges };
+  const labeled = points.flatMap(([x, y, confidence]) => (confidence > 0 ? [x, y] : []));
+  const keypointBounds = labeled.length > 0 ? polygonBounds([labeled]) : edges;
+  const around = polygons ? polygonBounds(polygons) : runs ? rleBounds(runs) : keypointBounds;
+  return { ...object, edges: around ?? [0, 0, 0, 0] };
+}
+
+/** Rescales an object to another image size. RLE masks are unchanged, because they carry their own size. */
+export function scaled(object: BoundedObject, from: SampleSize, to: SampleSize): BoundedObject {
+  const [x, y] = [to.width / from.width, to.height / from.height];
+  if (x === 1 && y === 1) return object;
+  const [left, top, right, bottom] = object.edges;
+  const polygons = object.polygons?.map((points) => points.map((value, i) => value * (i % 2 === 0 ? x : y)));
+  const points = object.points?.map(([across, down, confidence]) => [across * x, down * y, confidence] as const);
+  return {
+    ...object,
+    edges: [left * x, top * y, right * x, bottom * y],
+    ...(polygons && { polygons }),
+    ...(points && { points }),
+    ...(object.area !== undefined && { area: object.area * x * y }),
+  };
+}
+
+/** Returns the axis-aligned bounds of a box rotated about its center. */
+export function rotatedBoxBounds([left, top, right, bottom]: Edges, degrees: number): Edges {
+  if (degrees === 0) return [left, top, right, bottom];
+  const angle = (degrees * Math.PI) / 180;
+  const [cos, sin] = [Math.abs(Math.cos(angle)), Math.abs(Math.sin(angle))];
+  const [x, y] = [(left + right) / 2, (top + bottom) / 2];
+  const [across, down] = [Math.abs(right - left) / 2, Math.abs(bottom - top) / 2];
+  const [wide, high] = [across * cos + down * sin, across * sin + down * cos];
+  return [x - wide, y - high, x + wide, y + high];
+}
+
+export function areaOf([left, top, right, bottom]: Edges): number {
+  return Math.max(0, right - left) * Math.max(0, bottom - top);
+}
+
+/**
+ * How far an object may extend beyond the image, as a fraction of the side. Hand-drawn shapes often overshoot slightly.
+ */
+const tolerance = 0.01;
+
+export function isWithin({ edges }: Pick<BoundedObject, 'edges'>, { width, height }: SampleSize): boolean {
+  const [left, top, right, bottom] = edges;
+  const [across, down] = [width * tolerance + 1, height * tolerance + 1];
+  return left >= -across && top >= -down && right <= width + across && bottom <= height + down;
+}
+
+function polygonBounds(polygons: readonly (readonly number[])[]): Edges {
+  let [left, top, right, bottom] = [Infinity, Infinity, -Infinity, -Infinity];
+  for (const points of polygons) {
+    for (let i = 0; i < points.length; i += 2) {
+      const [x, y] = [points[i] as number, points[i + 1] as number];
+      [left, top, right, bottom] = [Math.min(left, x), Math.min(top, y), Math.max(right, x), Math.max(bottom, y)];
+    }
+  }
+  return [left, top, right, bottom];
+}
+
+function rleBounds({ height, counts }: Rle): Edges {
+  let [left, top, right, bottom] = [Infinity, Infinity, 0, 0];
+  let start = 0;
+  for (const [i, count] of counts.entries()) {
+    if (i % 2 === 1 && count > 0) {
+      const last = start + count - 1;
+      const [first, final] = [Math.floor(start / height), Math.floor(last / height)];
+      const isOneColumn = first === final;
+      [left, right] = [Math.min(left, first), Math.max(right, final + 1)];
+      top = Math.min(top, isOneColumn ? start % height : 0);
+      bottom = Math.max(bottom, isOneColumn ? (last % height) + 1 : height);
+    }
+    start += count;
+  }
+  return right === 0 ? [0, 0, 0, 0] : [left, top, right, bottom];
+}

@@ -1,0 +1,106 @@
+// Lists annotated images as samples: reads, converts and packs the annotations of each image. Only masks are decoded.
+
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
+import type { Skeleton } from '@thaw/common/data/skeleton.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { hasKeypoints } from '@thaw/common/objectives/keypoints/targets.ts';
+import type { LabeledBox } from '@thaw/common/objectives/label.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { mapConcurrently } from '../../map-concurrently.ts';
+import { type SampleListing as ListedSamples, SampleList } from '../../sample-list.ts';
+import { ClassIndices } from './classes/class-indices.ts';
+import { background, normalizeClassName } from './classes/reserved-classes.ts';
+import { convertAnnotations } from './convert-annotations.ts';
+import { resolveSkeleton } from './keypoints/resolve-skeleton.ts';
+import { LabelMistakes } from './label-mistakes.ts';
+import type { AnnotationSource, ListedAnnotations, ListedImage, ListedImages } from './listed-image.ts';
+import { haveSplits } from './splits/predefined-splits.ts';
+
+/** Throws DataInvalid for invalid annotations, or if no image has an object to train on. */
+export async function readAnnotations(
+  listed: ListedImages,
+  { root, field, of, wanted }: AnnotationSource,
+): Promise<ListedSamples> {
+  const samples = new SampleList(root);
+  if (wanted === 'points') samples.skeleton = skeletonIn(listed, field);
+  const classes = new ClassIndices();
+  const mistakes = new LabelMistakes();
+  const hasSets = haveSplits(listed.pictures);
+  const readLabels = async (image: ListedImage) => {
+    const size = await of.sizeOf?.(image.file);
+    // An unreadable image is reported later, when it is decoded.
+    const labels: ListedAnnotations = size ? await image.read(size) : { kind: 'objects', objects: [] };
+    return { picture: image, size: size ?? { width: 1, height: 1 }, labels };
+  };
+  let hasObjects = false;
+  for await (const { picture: image, size, labels } of mapConcurrently(listed.pictures, readLabels, listed.atOnce)) {
+    const { id, file, set, group } = image;
+    const regions = convertAnnotations(image, size, { listed: labels, classes, mistakes, wanted });
+    hasObjects ||= regions.kind !== 'boxes' || regions.boxes.some(isTrainable);
+    samples.push({
+      ...{ id, file, label: '', regions: packAnnotations(regions) },
+      ...(hasSets && set && { set }),
+      ...(group !== undefined && { group }),
+    });
+  }
+  requireLabels(listed, { classes, mistakes, hasObjects, wanted }, field);
+  samples.annotationClasses = classes.names;
+  for (const id of listed.missing) samples.missing.push(id);
+  const unused = unusedWarnings(classes.unused(listed.names));
+  return { samples, warnings: [...listed.warnings, ...unused, ...mistakes.warnings] };
+}
+
+/** Throws DataInvalid if the dataset defines no keypoints. */
+function skeletonIn({ skeletons: [first, ...others] = [], pictures: images }: ListedImages, field: string): Skeleton {
+  if (first) return resolveSkeleton([first, ...others]);
+  const expected = 'expected `keypoints` in the COCO categories, or `kpt_shape` in the YOLO data.yaml';
+  const found = `found no keypoint definition for ${images[0]?.location}`;
+  throw new ThawError('DataInvalid', `${field}: ${found}; ${expected}; to train on boxes, use task: objectDetection`);
+}
+
+function isTrainable(object: LabeledBox): boolean {
+  return !object.isIgnored && (!object.pose || hasKeypoints(object));
+}
+
+interface LabelSummary {
+  readonly wanted: AnnotationSource['wanted'];
+  readonly classes: ClassIndices;
+  readonly mistakes: LabelMistakes;
+  /** Whether any image has a mask or a box to train on. */
+  readonly hasObjects: boolean;
+}
+
+/** Throws DataInvalid if no image has an object to train on. */
+function requireLabels(listed: ListedImages, found: LabelSummary, field: string): void {
+  if (found.hasObjects && found.classes.names.some((name) => name !== background)) return;
+  const { pictures: images } = listed;
+  const [what, expected] = whyNone(listed, found);
+  const where = `in ${plural(images.length, 'image')}, according to ${images[0]?.location}`;
+  throw new ThawError('DataInvalid', `${field}: found ${what} ${where}; ${expected}`);
+}
+
+/** Returns the finding and the remedy for a dataset without objects to train on. */
+function whyNone({ whyEmpty }: ListedImages, { mistakes, wanted }: LabelSummary): readonly [string, string] {
+  const [boxes, withoutKeypoints] = [mistakes.countOf('noOutline'), mistakes.countOf('noPoints')];
+  const detectionHint = 'to train on boxes, use task: objectDetection';
+  if (boxes > 0) return [`${boxes} boxes but no segmentation`, `expected polygons or masks; ${detectionHint}`];
+  if (withoutKeypoints > 0)
+    return [`${plural(withoutKeypoints, 'object')} but no labeled keypoint`, `expected keypoints; ${detectionHint}`];
+  const ignored = mistakes.countOf('ignored');
+  if (ignored === 0) return ['no object', whyEmpty ?? 'expected annotated objects'];
+  const other = wanted === 'outlines' ? 'CVAT for images' : 'Segmentation mask';
+  return [
+    `${plural(ignored, 'object')}, all marked as crowd or difficult,`,
+    `expected regular objects; CVAT's COCO export marks all masks as crowds, so use its "${other}" export`,
+  ];
+}
+
+const namedMax = 5;
+
+function unusedWarnings(names: readonly string[]): string[] {
+  const unused = names.filter((name) => normalizeClassName(name) === name && name !== background);
+  if (unused.length === 0) return [];
+  const more = unused.length > namedMax ? ` and ${unused.length - namedMax} more` : '';
+  const which = unused.length === 1 ? '1 class never occurs' : `${unused.length} classes never occur`;
+  return [`${which}: ${unused.slice(0, namedMax).join(', ')}${more}`];
+}

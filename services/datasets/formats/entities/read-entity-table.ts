@@ -1,0 +1,170 @@
+// Reads NER samples from tables: one row per word, as on Kaggle, or one row per text with lists that pandas wrote in
+// Python or NumPy notation.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { nameKey } from '@thaw/common/text/same-name.ts';
+import type { CsvRows, Row } from '../tables/table-rows.ts';
+import type { ListedText } from './listed-text.ts';
+import { parseEntityObject } from './read-entities.ts';
+import { isBioTag, type TaggedWords } from './read-tags.ts';
+
+const columns = {
+  word: ['word', 'words', 'token', 'tokens'],
+  tag: ['tag', 'tags', 'ner', 'nertag', 'nertags', 'label', 'labels'],
+  sentence: ['sentence', 'sentenceid', 'sentenceidx', 'sentenceno', 'sentencenumber', 'sentid'],
+  text: ['text'],
+  entities: ['entities', 'spans', 'label', 'labels'],
+} as const;
+
+type Column = keyof typeof columns;
+
+const expected =
+  'expected one row per word with columns such as Sentence #,Word,Tag, or the columns tokens and tags with a ' +
+  'list in each cell, or JSONL with "text" and "entities"';
+
+function columnOf(header: readonly string[], column: Column): number {
+  const keys = header.map((name) =>
+    nameKey(name)
+      .toLowerCase()
+      .replace(/[^a-z]+/g, ''),
+  );
+  return columns[column].map((name) => keys.indexOf(name)).find((index) => index >= 0) ?? -1;
+}
+
+function fits(header: readonly string[], ...wanted: readonly Column[]): boolean {
+  return wanted.every((column) => columnOf(header, column) >= 0);
+}
+
+/** Returns the column that contains whole texts, as opposed to sentence numbers. */
+function textColumn(header: readonly string[]): number {
+  return header.findIndex((name) => ['text', 'sentence'].includes(nameKey(name).toLowerCase()));
+}
+
+/**
+ * Returns the layout below a header with word and tag columns, or text and entity columns: table rows, or CoNLL-style
+ * lines with blank lines between sentences. Returns null without such a header.
+ */
+export function entityTableLayout(text: string): 'rows' | 'lines' | null {
+  const header = headerOf(text);
+  const hasTags = fits(header, 'tag');
+  const hasTexts = textColumn(header) >= 0 && (hasTags || fits(header, 'entities'));
+  if (hasTexts || fits(header, 'word', 'tag', 'sentence')) return 'rows';
+  if (!fits(header, 'word') || !hasTags) return null;
+  return /\n[^\S\n]*\n\s*\S/.test(text) ? 'lines' : 'rows';
+}
+
+/** Whether a table has word and tag columns, which only NER data has. */
+export function hasWordColumns(text: string): boolean {
+  return fits(headerOf(text), 'word', 'tag');
+}
+
+function headerOf(text: string): string[] {
+  const [, first = ''] = /^(?:sep=.\n)?\s*(.*)/i.exec(text) ?? [];
+  return first.replaceAll('"', '').split(/[,;\t|]/);
+}
+
+/** Throws DataInvalid. */
+export function* readEntityTable({ header, rows }: CsvRows, file: string): Generator<ListedText | TaggedWords | null> {
+  const [word, tag, sentence] = [columnOf(header, 'word'), columnOf(header, 'tag'), columnOf(header, 'sentence')];
+  const words = word >= 0 ? word : textColumn(header);
+  const areLists = hasLists(rows, tag);
+  if (word >= 0 && tag >= 0 && !areLists) {
+    if (sentence >= 0) return yield* sentencesOf(rows, { word, tag, sentence }, file);
+    throw new ThawError('DataInvalid', `${file}:1: found columns ${header.join(', ')}; ${expected}`);
+  }
+  for (const { values, line } of rows) {
+    const place = { file, line };
+    if (areLists) {
+      const tokens = listIn(values[words]) ?? (values[words] ?? '').split(/\s+/);
+      yield parseEntityObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, place);
+      continue;
+    }
+    const fields = header.map((name, i) => fieldOf(nameKey(name).toLowerCase(), values[i] ?? ''));
+    const read = parseEntityObject(Object.fromEntries(fields), place);
+    // The CSV reader normalizes line endings to \n, but the offsets may count \r\n. Alignment decides by word
+    // boundaries.
+    const isText = read && 'names' in read;
+    yield isText ? { ...read, text: read.text.replaceAll('\n', '\r\n'), counting: 'plainCharacters' } : read;
+  }
+}
+
+/** Number of rows checked for lists of tags. One row is not enough, because a one-word text has a single tag. */
+const sniffedRows = 100;
+
+function hasLists(rows: Iterable<Row>, column: number): boolean {
+  let count = 0;
+  for (const { values } of rows) {
+    if (listIn(values[column])) return true;
+    count += 1;
+    if (count === sniffedRows) break;
+  }
+  return false;
+}
+
+/** Groups one-word rows into sentences. Some files have the sentence id only in a sentence's first row. */
+function* sentencesOf(
+  rows: Iterable<Row>,
+  { word, tag, sentence }: Readonly<Record<'word' | 'tag' | 'sentence', number>>,
+  file: string,
+): Generator<TaggedWords> {
+  let open = { line: 0, words: [] as string[], tags: [] as string[] };
+  let name = '';
+  for (const { values, line } of rows) {
+    const own = values[sentence] ?? '';
+    if (own === '' && name === '') {
+      const remedy = 'expected a sentence id, at least in the first row of each sentence';
+      throw new ThawError('DataInvalid', `${file}:${line}: found a word without a sentence; ${remedy}`);
+    }
+    if (own !== '' && own !== name) {
+      if (open.words.length > 0) yield open;
+      [open, name] = [{ line, words: [], tags: [] }, own];
+    }
+    const [text = '', kind = ''] = [values[word], values[tag]];
+    if (text === '' || kind === '') {
+      const found = `found ${text === '' ? 'no word' : `the word "${text}" without a tag`}`;
+      throw new ThawError('DataInvalid', `${file}:${line}: ${found}; expected a word and its tag in each row`);
+    }
+    open.words.push(text);
+    open.tags.push(kind);
+  }
+  if (open.words.length > 0) yield open;
+}
+
+function fieldOf(name: string, cell: string): readonly [string, unknown] {
+  return [name, name === 'text' ? cell : cellOf(cell)];
+}
+
+/** Parses a cell as a list of words or tags, including space-separated tags; null for any other cell. */
+function listIn(cell = ''): readonly unknown[] | null {
+  const value = cellOf(cell);
+  if (Array.isArray(value)) return value.every((one) => typeof one !== 'object') ? value : null;
+  const parts = cell.trim().split(/\s+/);
+  return parts.length > 1 && parts.every(isBioTag) ? parts : null;
+}
+
+/** Tokenizes JSON and Python literals into strings, brackets, separators and other values. */
+const parts = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[[\](){}:,]|[^\s'"[\](){}:,]+/g;
+const inJson: Readonly<Record<string, string>> = { '(': '[', ')': ']', None: 'null', True: 'true', False: 'false' };
+
+/** Returns the parsed literal in a cell, or else the cell's text. */
+function cellOf(cell: string): unknown {
+  if (!/^\s*[[({]/.test(cell)) return cell;
+  let json = '';
+  for (const [part] of cell.matchAll(parts)) {
+    // NumPy separates values with only a space.
+    const needsComma = /[^[{:,]$/.test(json) && !/^[\])}:,]/.test(part);
+    const isEnd = /^[\])}]/.test(part);
+    json = `${isEnd ? json.replace(/,$/, '') : json}${needsComma ? ',' : ''}${inJson[part] ?? toJsonString(part)}`;
+  }
+  try {
+    return JSON.parse(json);
+  } catch {
+    return cell;
+  }
+}
+
+/** Converts a single-quoted string to a JSON string. */
+function toJsonString(part: string): string {
+  if (!part.startsWith("'")) return part;
+  return `"${part.slice(1, -1).replace(/\\'|"/g, (character) => (character === '"' ? '\\"' : "'"))}"`;
+}

@@ -1,0 +1,111 @@
+// Distinguishes split folders (train/cat, test/cat) from class folders. Otherwise the model would learn to classify
+// "train" versus "test".
+
+import path from 'node:path';
+import type { Column } from '@thaw/common/data/columns.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { splitNamed } from './split-aliases.ts';
+
+interface FolderLocation {
+  readonly root: string;
+  /** The job field to name in errors. */
+  readonly field: string;
+}
+
+/** Throws DataInvalid with a remedy if the would-be class `folders` are splits. `ids` are their samples. */
+export function rejectSplitFolders(folders: readonly string[], ids: Column<string>, place: FolderLocation): void {
+  const sets = findSplitFolders(folders, ids);
+  if (!sets) return;
+  const { root } = place;
+  const sourceOf = (folder: string) =>
+    root.startsWith('s3:') ? `${root}/${folder}` : `file:${path.join(root, folder)}`;
+  const paths = new Map([...sets].map(([set, folder]) => [set, sourceOf(folder)]));
+  const found = `the folders ${folders.join(', ')} are splits, not classes`;
+  throw new ThawError('DataInvalid', `${place.field}: ${place.root}: ${found}; expected ${remedy(paths, place)}`);
+}
+
+/** Returns the folder of each split; null if the folders are classes. */
+export function findSplitFolders(
+  folders: readonly string[],
+  ids: Column<string>,
+): ReadonlyMap<SplitName, string> | null {
+  const sets = new Map<SplitName, string>();
+  for (const folder of folders) {
+    const set = splitInName(folder);
+    if (set && !sets.has(set)) sets.set(set, folder);
+  }
+  const named = [...sets.values()];
+  if (named.length < 2) return null;
+  const inner = named.map((folder) => classesWithin(folder, ids));
+  const areAlike = inner.every(({ names }) => names.length > 1 && names.some((name) => inner[0]?.names.includes(name)));
+  const areWords = folders.every((folder) => splitNamed(folder)) || named.every((folder) => splitNamed(folder));
+  if (!areAlike && !areWords) return null;
+  return new Map([...sets.keys()].map((set, i) => [set, inner[i]?.folder ?? '']));
+}
+
+/** Returns the notice that names the split folders. `folders` are all top-level folders of the source. */
+export function splitFoldersNotice(sets: ReadonlyMap<SplitName, string>, folders: readonly string[]): string {
+  const taken = [...sets.values()];
+  const left = folders.filter((folder) => !taken.some((one) => one.split('/')[0] === folder));
+  return `using the folders ${taken.join(', ')} as splits${left.length > 0 ? `, and skipping ${left.join(', ')}` : ''}`;
+}
+
+/**
+ * Finds split folders that are siblings of the class folders and contain the same classes, such as test/cat next to cat
+ * and dog. Returns the splits by folder name.
+ */
+export function siblingSplits(folders: readonly string[], ids: Column<string>): ReadonlyMap<string, SplitName> {
+  const classes = new Set(folders);
+  const found = new Map<string, SplitName>();
+  for (const folder of folders) {
+    const set = heldOutSplitNamed(folder);
+    if (set) found.set(folder, set);
+  }
+  for (const id of found.size === 0 ? [] : ids) {
+    const [folder = '', name = '', ...more] = id.split('/');
+    if (more.length === 0 || !classes.has(name) || found.has(name)) found.delete(folder);
+  }
+  return found;
+}
+
+/** Warns about class folders whose names suggest an unlabeled split. */
+export function splitNameWarnings(classes: readonly string[]): string[] {
+  return classes.filter(heldOutSplitNamed).map((name) => {
+    const what = `the folder ${name} is treated as a class, but is named like a split`;
+    return `${what}; if it contains several classes, move it out of the dataset`;
+  });
+}
+
+/** Returns the held-out split that a folder is named after, as in test or test_images. "train" can be a real class. */
+function heldOutSplitNamed(folder: string): SplitName | undefined {
+  const set = splitNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''));
+  return set === 'train' ? undefined : set;
+}
+
+/** Returns the split that any word of a name refers to, as in seg_train or TestImages. */
+export function splitInName(name: string): SplitName | undefined {
+  const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').split(/[^A-Za-z]+/);
+  return words.map(splitNamed).find((set) => set !== undefined);
+}
+
+/** Returns the class folders of a split, descending through a single wrapper folder. */
+function classesWithin(
+  folder: string,
+  ids: Column<string>,
+): { readonly folder: string; readonly names: readonly string[] } {
+  const below: string[] = [];
+  for (const id of ids) if (id.startsWith(`${folder}/`)) below.push(id.slice(folder.length + 1));
+  const names = [...new Set(below.flatMap((id) => (id.includes('/') ? [id.slice(0, id.indexOf('/'))] : [])))];
+  const [only] = names;
+  const isWrapped = names.length === 1 && below.every((id) => id.startsWith(`${only}/`) && id.split('/').length > 2);
+  return isWrapped ? classesWithin(`${folder}/${only}`, ids) : { folder, names };
+}
+
+function remedy(paths: ReadonlyMap<SplitName, string>, { field }: FolderLocation): string {
+  const [first, second] = [...paths.values()];
+  if (field !== 'spec.data.source') return `the folder of one split, such as ${second}`;
+  const folders = splitNames.map((set) => `${set}: "${paths.get(set)}"`).join(', ');
+  if (paths.size === splitNames.length) return `spec.data.split: {folders: {${folders}}}`;
+  return `one of them as the source to split, such as "${paths.get('train') ?? first}"; pass the other to \`thaw evaluate\``;
+}

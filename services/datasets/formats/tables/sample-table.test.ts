@@ -1,0 +1,376 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import type { ListedSample } from '../../sample-list.ts';
+import { readSampleTable, type TableReadOptions } from './sample-table.ts';
+
+async function listed(
+  context: TestContext,
+  text: string,
+  group?: string,
+  of: SampleFiles = imageModality,
+): Promise<{ folder: string; samples: ListedSample[] }> {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'set.csv': text });
+  const list = await readSampleTable(path.join(folder, 'set.csv'), 'spec.data.source', { of, group });
+  return { folder, samples: [...list.samples] };
+}
+
+test('paths start at the CSV, absolute ones stay, and the path is the id', async (context) => {
+  const { folder, samples } = await listed(context, 'path,label\nimages/1.png,cat\n/data/2.png,dog\n');
+  assert.deepEqual(samples, [
+    { id: 'images/1.png', file: path.join(folder, 'images/1.png'), label: 'cat' },
+    { id: '/data/2.png', file: '/data/2.png', label: 'dog' },
+  ]);
+});
+
+test('columns id, split and the group', async (context) => {
+  const { samples } = await listed(
+    context,
+    'split,patient,label,id,path,other\ntest,p1,cat,one,1.png,x\ntrain,p2,dog,two,2.png,\n',
+    'patient',
+  );
+  assert.deepEqual(
+    samples.map(({ id, label, group, set }) => [id, label, group, set]),
+    [
+      ['one', 'cat', 'p1', 'test'],
+      ['two', 'dog', 'p2', 'train'],
+    ],
+  );
+});
+
+test('byte order mark, CRLF, quotes, whitespace and empty lines', async (context) => {
+  const text = '\uFEFFpath,label\r\n"a, ""b"".png",cat\r\n\r\n  c.png , dog \r\n';
+  assert.deepEqual(
+    (await listed(context, text)).samples.map(({ id, label }) => [id, label]),
+    [
+      ['a, "b".png', 'cat'],
+      ['c.png', 'dog'],
+    ],
+  );
+});
+
+test('remarks below a table do not change what its columns are for', async (context) => {
+  const remarks = ',,,,,checked\n,,,,,twice\n';
+  const sets = 'path,label,Split,a,b,note\n1.png,cat,train,,,\n2.png,dog,test,,,\n';
+  const inSets = await listed(context, sets + remarks);
+  assert.deepEqual(
+    inSets.samples.map(({ set }) => set),
+    ['train', 'test'],
+  );
+  // Times in the source video of a trimmed clip are not time ranges, unless a file is listed twice.
+  const times = 'path,label,begin_time,end_time,a,note\n1.mp4,run,5,9,,\n2.mp4,jump,2,4,,\n';
+  const cut = await listed(context, `${times},,3,4,,checked\n,,5,6,,twice\n`, undefined, clipModality);
+  assert.deepEqual(
+    cut.samples.map(({ stretch }) => stretch),
+    [undefined, undefined],
+  );
+});
+
+const refused: readonly (readonly [what: string, text: string, message: RegExp, group?: string])[] = [
+  ['an empty file', '', /set\.csv: .*is empty/],
+  ['a file of blanks', ' \r\n\n', /set\.csv: .*only whitespace/],
+  ['a header alone', 'path,label\n', /^spec\.data\.source: .*set\.csv .*no row below/],
+  ['no label', 'path,lable\n1.png,cat\n', /columns path, lable; .*"label"; .*"lable"$/],
+  ['no group', 'path,label\n1.png,cat\n', /expected a column "patient"/, 'patient'],
+  ['a column twice', 'path,label,path\n1.png,cat,2.png\n', /found the column "path" twice/],
+  [
+    'empty labels, all of them at once',
+    'path,label\n1.png,cat\n2.png,\n3.png,\n4.png,\n',
+    /set\.csv:3: column "label" is empty; .*line 4, 5\)$/,
+  ],
+  ['an empty group', 'path,label,patient\n1.png,cat,\n', /set\.csv:2: column "patient" is empty/, 'patient'],
+  ['an empty id', 'path,label,id\n1.png,cat,x\n2.png,cat,\n', /set\.csv:3: column "id" is empty/],
+  ['a split for some', 'path,label,split\n1.png,cat,train\n2.png,cat,\n', /set\.csv:3: column "split" is empty/],
+  [
+    'an unknown split',
+    'path,label,split\n1.png,cat,dev\n',
+    /set\.csv:2: split: found "dev"; expected train, validation, test/,
+  ],
+  ['one file twice', 'path,label\n1.png,cat\n./1.png,cat\n', /set\.csv:3: the file ".*1\.png" is also on line 2/],
+  ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 values; expected 2, /],
+  ['an open quote in the last row', 'path,label\n1.png,cat\n"2, b.png,cat\n', /set\.csv:3: found 3 values; expected 2/],
+  [
+    'a group in two splits',
+    'path,label,split,patient\n1.png,cat,train,p\n2.png,cat,test,p\n',
+    /set\.csv:3: group "p" .*test .*train /,
+    'patient',
+  ],
+];
+
+for (const [what, text, message, group] of refused) {
+  test(`rejected: ${what}`, async (context) => {
+    await assert.rejects(listed(context, text, group), { code: 'DataInvalid', message });
+  });
+}
+
+test('a listed name may lack its extension, if one file has it', async (context) => {
+  const folder = await temporaryFolder(context);
+  const files = { 'in/a.png': 'a', 'in/a.txt': 'notes', 'in/b.png': 'b', 'in/b.jpg': 'b', 'in/c.1.png': 'c' };
+  await writeFiles(folder, { ...files, 'set.csv': 'path,label\nin/a,cat\nin/b,dog\nin/c.1,cat\n' });
+  const { samples } = await readSampleTable(path.join(folder, 'set.csv'), 'spec.data.source', {
+    of: imageModality,
+    mayMiss: true,
+  });
+  assert.deepEqual(
+    Array.from(samples, ({ id, file }) => [id, path.relative(folder, file)]),
+    [
+      ['in/a', 'in/a.png'],
+      ['in/c.1', 'in/c.1.png'],
+    ],
+  );
+  assert.deepEqual(samples.missing, ['in/b']);
+  const before = await readSampleTable(path.join(folder, 'set.csv'), 'data', {
+    of: imageModality,
+    mayMiss: true,
+    dataRules: 3,
+  });
+  assert.deepEqual(before.samples.missing, ['in/a', 'in/b', 'in/c.1']);
+});
+
+test('a CSV that is missing is rejected', async (context) => {
+  const folder = await temporaryFolder(context);
+  await assert.rejects(readSampleTable(path.join(folder, 'no.csv'), 'spec.data.source', { of: imageModality }), {
+    code: 'SourceNotFound',
+    message: /^spec\.data\.source: .*no\.csv cannot be read$/,
+  });
+});
+
+test('a hundred thousand rows take a few seconds of a core at most', async (context) => {
+  const rows = Array.from({ length: 100_000 }, (_, i) => `images/${i}.png,class${i % 100}`);
+  const before = process.cpuUsage();
+  const { samples } = await listed(context, `path,label\n${rows.join('\n')}\n`);
+  assert.equal(samples.length, 100_000);
+  const { user, system } = process.cpuUsage(before);
+  assert.ok(user + system < 10e6, `${(user + system) / 1e6} s`);
+});
+
+test('a table of videos may name time ranges, which stay together', async (context) => {
+  const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
+  const { samples } = await listed(context, text, undefined, clipModality);
+  assert.deepEqual(
+    samples.map(({ id, group, stretch }) => [id, group, stretch]),
+    [
+      ['a b.mp4 0-2.5', 'a b.mp4', { start: 0, end: 2.5 }],
+      ['a b.mp4 2.5-4', 'a b.mp4', { start: 2.5, end: 4 }],
+      ['c.mp4 1-2', 'c.mp4', { start: 1, end: 2 }],
+    ],
+  );
+  const { samples: ofImages } = await listed(context, 'path,label,start,end\na.png,cat,monday,friday\n');
+  assert.equal(ofImages[0]?.stretch, undefined);
+});
+
+for (const [what, text, message] of [
+  [
+    'half a time range',
+    'path,label,start\na.mp4,run,1\n',
+    /found a column "start" without "end"; expected both, or none/,
+  ],
+  [
+    'a time range backwards',
+    'path,label,start,end\na.mp4,run,3,1\n',
+    /:2: invalid time range from "3" to "1"; expected seconds/,
+  ],
+  ['a time of day', 'path,label,start,end\na.mp4,run,0:01,0:02\n', /:2: invalid time range from "0:01" to "0:02"/],
+  ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: the id "a.mp4 1-2" is also on line 2/],
+] as const) {
+  test(`rejected: ${what}`, async (context) => {
+    await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });
+  });
+}
+
+for (const [what, text] of [
+  ['a path and a label in each line', 'a b.mp4 run\n\nsub/c,d.mp4 jump\n'],
+  ['the same with commas', 'a b.mp4,run\nsub/c,d.mp4, jump'],
+  ['objects of JSON', '{"label": "run", "path": "a b.mp4", "fps": 25}\n{"path": "sub/c,d.mp4", "label": "jump"}\n'],
+  [
+    'an array of such objects',
+    '[\n{"path": "a b.mp4", "label": "run", "parts": [{"at": 1}, "]}"]},\n{"path": "sub/c,d.mp4", "label": "jump"}]\n',
+  ],
+  [
+    'such objects over several lines',
+    '{\n  "path": "a b.mp4",\n  "label": "run"\n}\n{\n  "path": "sub/c,d.mp4", "label": "jump"}\n',
+  ],
+] as const) {
+  test(`reads ${what}`, async (context) => {
+    const { samples } = await listed(context, text, undefined, clipModality);
+    assert.deepEqual(
+      samples.map(({ id, label }) => [id, label]),
+      [
+        ['a b.mp4', 'run'],
+        ['sub/c,d.mp4', 'jump'],
+      ],
+    );
+  });
+}
+
+test('rejects a line without a label, and one without an object', async (context) => {
+  await assert.rejects(listed(context, 'a.mp4 1\nb.mp4\n', undefined, clipModality), {
+    message: /set\.csv:2: found "b\.mp4"; .*label$/,
+  });
+  await assert.rejects(listed(context, '{"path": "a.mp4", "label": 1}\n{"path"\n', undefined, clipModality), {
+    message: /set\.csv:2: found \{"path", .*not a sample \(.*\)/,
+  });
+});
+
+for (const [what, text, message] of [
+  ['cut off', '[\n{"path": "a.mp4", "label": 1},\n{"path": "b.mp4"', /set\.csv:3: .*truncated/],
+  ['of names', '["a.mp4", "b.mp4"]', /set\.csv:1: found "a\.mp4", .*not a sample; expected an array of objects/],
+  ['of nothing', '[]', /set\.csv: found an empty array; expected an array of objects/],
+  [
+    'that is none',
+    '{"a": {"label": "run"},\n "b": {"label": "jump"}}',
+    /found \{"a": .*…, .*not a sample; expected an array of objects/,
+  ],
+  ['without paths', '[{"id": "1", "label": "cutting a fish"}]', /found columns id, label; expected a column "path"/],
+] as const) {
+  test(`rejected: an array of JSON ${what}`, async (context) => {
+    await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });
+  });
+}
+
+test('files and time ranges that share an id are identified by their paths, with the id as their likely group', async (context) => {
+  const named = async (text: string, of: SampleFiles) =>
+    (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
+  assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', imageModality), [
+    'in/a.png of 7',
+    'b.png of 7',
+  ]);
+  assert.deepEqual(await named('id,path,label,start,end\n7,a.mp4,run,0,2\n7,a.mp4,run,2,\n', clipModality), [
+    'a.mp4 0-2 of 7',
+    'a.mp4 2- of 7',
+  ]);
+});
+
+test('a table with shared ids still names the rows that it cannot use', async (context) => {
+  const folder = await temporaryFolder(context);
+  const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
+  await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
+  const { samples } = await readSampleTable(path.join(folder, 'set.csv'), 'data', { of: imageModality, mayMiss: true });
+  assert.deepEqual(
+    [samples.groupColumn, samples.missing, samples.lacking],
+    ['id', ['8'], [{ id: '9', column: 'label', line: 5 }]],
+  );
+});
+
+test('an entirely unlabeled table is rejected, and errors list at most twenty columns', async (context) => {
+  await assert.rejects(listed(context, '{"path": "a.png", "label": []}'), /set\.csv .*no row with a label$/);
+  const names = Array.from({ length: 23 }, (_, i) => `c${i}`).join(',');
+  await assert.rejects(
+    listed(context, `${names}\n${names}x\n`),
+    /found columns c0, .*, c19 and 3 more; expected a column "path"/,
+  );
+});
+
+test('an end without a start is rejected, and a line names the mistake in an array of JSON', async (context) => {
+  await assert.rejects(
+    listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clipModality),
+    /found a column "end" without "start"/,
+  );
+  await assert.rejects(
+    listed(context, '[\n{"path": "a.png", "label": 1},\n\n7]'),
+    /set\.csv:4: found 7, .*not a sample;/,
+  );
+});
+
+test('earlier data rules read a JSON array as empty, and accept only documented column names', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
+    'a.csv': 'file,class\na.png,cat',
+  });
+  const read = (name: string, dataRules: 2 | 3) =>
+    readSampleTable(path.join(folder, name), 'data', { of: imageModality, dataRules });
+  await assert.rejects(read('a.jsonl', 3), /a\.jsonl:2: column "label" is empty/);
+  await assert.rejects(read('a.csv', 2), /found columns file, class; expected a column "path"/);
+  assert.deepEqual((await read('a.csv', 3)).samples.labels, ['cat']);
+});
+
+/** Reads a table next to these other files. */
+async function readBeside(
+  context: TestContext,
+  files: Readonly<Record<string, string | Buffer>>,
+  options: Partial<TableReadOptions> = {},
+  field = 'spec.data.source',
+) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, files);
+  return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
+}
+
+test('a table of which no row can be used is read, and a row without a path is identified by its line', async (context) => {
+  const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
+  assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
+});
+
+test('a path from Windows finds its file, and leaves the id that the table gives', async (context) => {
+  const { samples } = await readBeside(context, { 'set.csv': 'id,path,label\n7,in\\a.png,cat\n', 'in/A.png': '' });
+  assert.deepEqual(
+    Array.from(samples, ({ id, file }) => [id, file.split(path.sep).slice(-2)]),
+    [['7', ['in', 'A.png']]],
+  );
+});
+
+test('multi-label tasks are suggested only for an array of labels', async (context) => {
+  for (const [fields, message] of [
+    [{ label: ['a', 'b'] }, /one value; .*imageTagging/],
+    [{ label: { a: 1 } }, /"label" contains an object with a; expected one value$/],
+    [{ path: ['a.png', 'b.png'] }, /"path" contains a list of 2 values .*; expected one value$/],
+  ] as const)
+    await assert.rejects(listed(context, JSON.stringify({ path: 'a.png', label: 'a', ...fields })), { message });
+});
+
+test("a video's duration is read from its path on disk, and not at all for a remote table", async (context) => {
+  const list = 'path,label,time_start,time_end\na.mp4,run,1,2\n';
+  const asked: string[] = [];
+  const of = { ...clipModality, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
+  await readBeside(context, { 'set.csv': list, 'A.MP4': '' }, { of });
+  await readBeside(context, {}, { of, remote: { bytes: Buffer.from(list), root: 'there' } });
+  assert.deepEqual(asked, ['A.MP4']);
+});
+
+test("only the job's source gets group inference and the encoding hint", async (context) => {
+  const files = {
+    'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
+      '\n',
+    ),
+  };
+  const groupIn = async (field: string) => (await readBeside(context, files, {}, field)).samples.groupColumn;
+  assert.deepEqual([await groupIn('spec.data.source'), await groupIn('DATA')], ['patient', undefined]);
+  assert.equal((await readBeside(context, files, { group: 'path' })).samples.groupColumn, undefined);
+  await assert.rejects(readBeside(context, { 'set.csv': Buffer.from('path,label\né.png,cat', 'latin1') }, {}, 'DATA'), {
+    message: /set\.csv:2: .*UTF-8.*in Excel\)$/,
+  });
+});
+
+test('a note above a table is not a header, though it has the word label', async (context) => {
+  const { samples } = await readBeside(
+    context,
+    { 'set.csv': 'Pets\nlabel,what it is\ntext|label\nHi|ham' },
+    { of: textModality },
+  );
+  assert.deepEqual(
+    Array.from(samples, ({ id, label }) => [id, label]),
+    [['set.csv:4', 'ham']],
+  );
+});
+
+test('rows between two quotation marks are one text under earlier rules', async (context) => {
+  const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
+  assert.deepEqual((await readBeside(context, files, { of: textModality })).samples.labels, ['ham', 'spam']);
+  assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);
+});
+
+test('a line is rejected for several labels only if all are numbers, and is quoted without its whitespace', async (context) => {
+  for (const [line, message] of [
+    [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
+    [' run/a 60 0 ', /found "run\/a 60 0", .*folder of frames; .* a\.mp4 run/],
+    ['a.mp4 1 run', /found columns a\.mp4 1 run; expected a column "path"/],
+  ] as const)
+    await assert.rejects(listed(context, line, undefined, clipModality), { message });
+});

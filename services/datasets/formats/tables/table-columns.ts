@@ -1,0 +1,252 @@
+// Identifies a table's columns. For each role, the name in the job file wins, then the documented name, then other
+// common names. Two candidates are an error, and a recognized but unused column causes a warning.
+
+import path from 'node:path';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames, NamedColumn } from '@thaw/common/job/resolved-job.ts';
+import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { nearest } from '@thaw/common/text/nearest.ts';
+import { nameKey } from '@thaw/common/text/same-name.ts';
+import {
+  columnKey,
+  type TableColumns,
+  type TimeRangeColumns,
+  timeKey,
+  type UsualColumn,
+  usualNames,
+} from './column-names.ts';
+import { completeRows } from './missing.ts';
+import type { CsvRows, Row } from './table-rows.ts';
+import { otherTexts, type PairColumns, usualPair } from './text-pairs.ts';
+import { asSplitColumn, notSeconds, unusedSplitWarnings, unusedTimeWarnings } from './unused-columns.ts';
+
+export interface ColumnOptions {
+  readonly file: string;
+  /** The job field to name in errors. */
+  readonly field: string;
+  readonly of: SampleFiles;
+  /** Whether the table has labels. Default: true. */
+  readonly hasLabels?: boolean | undefined;
+  /** Name of the group column, from `spec.data.split.group`. */
+  readonly group?: string | undefined;
+  /** Column names from `spec.data.columns`. */
+  readonly named?: ColumnNames | undefined;
+  /** Whether those columns may be missing, because the names were specified for another table. */
+  readonly mayLackNamed?: boolean | undefined;
+  /** Whether samples are text pairs; inferred from the table if absent. */
+  readonly hasPairs?: boolean | undefined;
+  /** The data rules that a resumed run started with. */
+  readonly dataRules?: EarlierRules | undefined;
+  /** Whether the rows are conversations, which have no text column. */
+  readonly areConversations?: boolean | undefined;
+}
+
+const namesShownMax = 20;
+/** A longer header cell is probably a sample instead of a column name. */
+const nameLengthMax = 60;
+
+/** Finds the columns of a table. Throws DataInvalid. */
+export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): TableColumns {
+  const { file, field, group, dataRules } = options;
+  const hasOwnNamesOnly = isReadBy(2, dataRules);
+  const twice = header.find((name, index) => name !== '' && header.indexOf(name) !== index);
+  if (twice !== undefined)
+    throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; expected unique names`);
+  const list = { header, rows };
+  const required = (column: 'path' | 'label'): number =>
+    namedColumn(column, header, options) ??
+    columnOf(column, header) ??
+    (hasOwnNamesOnly ? undefined : aliasedColumn(column, list, options)) ??
+    refuse(column, header, options);
+  const pair = pairColumns(list, options);
+  const sample = pair?.[0] ?? inlineTextColumn(list, options);
+  const indices = {
+    path: sample ?? required('path'),
+    holdsSamples: sample !== undefined,
+    textPair: pair?.[1],
+    label: options.hasLabels === false ? undefined : required('label'),
+  };
+  const whole = { header, rows: completeRows(rows, indices) };
+  // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
+  const isLoose = !header.includes('path') || !header.includes('label');
+  const own = (column: string): number | undefined =>
+    isLoose || header.includes(column) ? columnOf(column, header) : undefined;
+  const groupColumn =
+    group === undefined ? undefined : (columnOf(group, header) ?? (group === 'path' ? indices.path : undefined));
+  if (group !== undefined && groupColumn === undefined) refuse(group, header, options);
+  const split =
+    namedColumn('split', header, options) ?? own('split') ?? asSplitColumn(whole, columnOf('split', header));
+  const likelyGroup = group === undefined && !hasOwnNamesOnly ? aliasedColumn('group', whole, options) : undefined;
+  const stretch = options.of.hasTimeRanges ? timeRangeColumns(whole, options) : undefined;
+  const isPresplit = split !== undefined || field !== 'spec.data.source';
+  const warnings = [
+    ...(isPresplit ? [] : unusedSplitWarnings(whole)),
+    ...(stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(whole)),
+    ...(indices.holdsSamples && indices.label !== undefined
+      ? textWarnings(whole, { ...indices, others: [own('id'), split, groupColumn, likelyGroup] }, options)
+      : []),
+  ];
+  return {
+    ...indices,
+    id: own('id'),
+    split,
+    group: groupColumn,
+    likelyGroup,
+    stretch,
+    warnings: hasOwnNamesOnly ? [] : warnings,
+  };
+}
+
+/**
+ * Returns the columns of a text pair; undefined for single texts or files. A job that names only `text` uses single
+ * texts.
+ */
+function pairColumns(list: CsvRows, options: ColumnOptions): PairColumns | undefined {
+  const { header, rows } = list;
+  const { of, hasLabels, dataRules, hasPairs = hasLabels !== false && !isReadBy(3, dataRules) } = options;
+  if (!hasPairs || of.canBeInline !== true) return undefined;
+  const [first, second] = [namedColumn('text', header, options), namedColumn('textPair', header, options)];
+  const usual = usualPair(header);
+  if (second !== undefined)
+    return [
+      first ??
+        (usual?.[1] === second ? usual[0] : (inlineTextColumn(list, options) ?? refuse('text', header, options))),
+      second,
+    ];
+  if (options.hasPairs) return usual ?? refuse('text_pair', header, options);
+  const hasOther = columnOf('text', header) !== undefined && columnOf('text', header) !== usual?.[0];
+  const areFiles =
+    namedColumn('path', header, options) !== undefined || header.some((_, index) => holdsFiles(rows, index, of));
+  return first !== undefined || hasOther || areFiles ? undefined : usual;
+}
+
+interface TextColumns extends Pick<TableColumns, 'path' | 'textPair' | 'label'> {
+  readonly others: readonly (number | undefined)[];
+}
+
+/** Warns about an inferred text pair, or about an ignored text column. */
+function textWarnings(
+  list: CsvRows,
+  { path: first, textPair, label, others }: TextColumns,
+  options: ColumnOptions,
+): string[] {
+  const { header } = list;
+  const { field, named } = options;
+  if (!field.startsWith('spec.')) return [];
+  const name = `"${header[first]}"`;
+  if (textPair !== undefined) {
+    if (named?.textPair !== undefined) return [];
+    return [
+      `using the columns ${name} and "${header[textPair]}" as a text pair; ` +
+        `for a single text, set data.columns: {text: ${name}}`,
+    ];
+  }
+  const [other] = otherTexts(list, new Set([first, label, ...others]));
+  if (other === undefined) return [];
+  return [
+    `ignoring the text column "${other}"; for text pairs, set data.columns: {text: ${name}, textPair: "${other}"}`,
+  ];
+}
+
+/** Returns the column of inline texts; undefined if the table lists files. */
+function inlineTextColumn(list: CsvRows, options: ColumnOptions): number | undefined {
+  const { header, rows } = list;
+  const { of } = options;
+  if (of.canBeInline !== true) return undefined;
+  const explicit = namedColumn('text', header, options);
+  if (explicit !== undefined || namedColumn('path', header, options) !== undefined) return explicit;
+  const own = columnOf('text', header);
+  if (own !== undefined) return own;
+  if (header.some((_, index) => holdsFiles(rows, index, of))) return undefined;
+  return aliasedColumn('text', list, options) ?? refuse('text', header, options);
+}
+
+function refuse(column: string, header: readonly string[], options: ColumnOptions): never {
+  const { file, field, named, of, areConversations } = options;
+  const [near] = nearest(column, header);
+  const hint = near ? `; the closest name is "${near}"` : '';
+  const shown = header.slice(0, namesShownMax).map((name) => (/[,;]/.test(name) ? `"${name}"` : name));
+  const more = header.length > namesShownMax ? ` and ${header.length - namesShownMax} more` : '';
+  const isSample = (name: string): boolean =>
+    name.length > nameLengthMax || of.extensions.has(path.extname(name).toLowerCase());
+  const remark = areConversations
+    ? ', which look like conversations (use task: chat)'
+    : header.some(isSample)
+      ? ' in the first line, which looks like a sample instead of a header'
+      : '';
+  const found = `found columns ${shown.join(', ')}${more}${remark}`;
+  const isJobField =
+    field.startsWith('spec.') && (column === 'text' || column === 'path' || column === 'label') && !near;
+  const remedy = isJobField && named?.[column] === undefined ? `, or its name in data.columns: {${column}: NAME}` : '';
+  throw new ThawError('DataInvalid', `${file}: ${found}; expected a column "${column}"${hint}${remedy}`);
+}
+
+/** Returns the column that the job names. Throws if it is required and missing. */
+function namedColumn(column: NamedColumn, header: readonly string[], options: ColumnOptions): number | undefined {
+  const name = options.named?.[column];
+  if (name === undefined) return undefined;
+  return columnOf(name, header) ?? (options.mayLackNamed ? undefined : refuse(name, header, options));
+}
+
+/** Returns the column with exactly this name, or the only case-insensitive match. */
+function columnOf(column: string, header: readonly string[]): number | undefined {
+  const exact = header.indexOf(column);
+  if (exact >= 0) return exact;
+  const key = nameKey(column).toLowerCase();
+  const indices = [...header.keys()].filter((index) => nameKey(header[index] as string).toLowerCase() === key);
+  return indices.length === 1 ? indices[0] : undefined;
+}
+
+/** Returns a column with another common name. Throws if two columns match. */
+function aliasedColumn(
+  column: UsualColumn,
+  { header, rows }: CsvRows,
+  { file, field, of }: Pick<ColumnOptions, 'file' | 'field' | 'of'>,
+  isFit: (index: number) => boolean = () => true,
+): number | undefined {
+  const keys = header.map(column === 'start' || column === 'end' ? timeKey : columnKey);
+  for (const names of usualNames(column)) {
+    const all = [...keys.keys()].filter((index) => names.includes(keys[index] as string) && isFit(index));
+    // If there are both "video" and "file", one of them may hold names without an extension.
+    const files = column === 'path' && all.length > 1 ? all.filter((index) => holdsFiles(rows, index, of)) : [];
+    const [index, other] = files.length === 1 ? files : all;
+    if (other === undefined && index === undefined) continue;
+    if (other === undefined) return index;
+    const isJobField = field.startsWith('spec.');
+    const jobField = column === 'group' ? 'spec.data.split.group' : `spec.data.columns.${column}`;
+    const remedy = isJobField ? `set ${jobField} to choose one` : `expected one column called "${column}"`;
+    const found = `found the columns "${header[index as number]}" and "${header[other]}", either of which may be the ${column}`;
+    throw new ThawError('DataInvalid', `${file}: ${found}; ${remedy}`);
+  }
+  return undefined;
+}
+
+function holdsFiles(rows: Iterable<Row>, index: number, { extensions }: SampleFiles): boolean {
+  for (const { values } of rows) return extensions.has(path.extname(values[index] ?? '').toLowerCase());
+  return false;
+}
+
+/** Returns the time range columns. Without them, each file is one sample. */
+function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColumns | undefined {
+  const { header } = list;
+  const { file, dataRules } = options;
+  const explicit = (['start', 'end'] as const).map(
+    (column) => namedColumn(column, header, options) ?? columnOf(column, header),
+  );
+  const isCertain = explicit.some((index) => index !== undefined);
+  const isInSeconds = (index: number): boolean => isCertain || notSeconds(list, index) === undefined;
+  const usual = (column: 'start' | 'end'): number | undefined =>
+    isReadBy(2, dataRules) ? undefined : aliasedColumn(column, list, options, isInSeconds);
+  const [start, end] = [explicit[0] ?? usual('start'), explicit[1] ?? usual('end')];
+  if (start !== undefined && end !== undefined) return { start, end, isCertain };
+  if (isCertain) {
+    const [found, lacking] = start === undefined ? [end, 'start'] : [start, 'end'];
+    const name = header[found as number];
+    throw new ThawError(
+      'DataInvalid',
+      `${file}: found a column "${name}" without "${lacking}"; expected both, or none`,
+    );
+  }
+  return undefined;
+}

@@ -1,0 +1,135 @@
+// Tables of texts as annotation tools, other frameworks and customers' systems write them.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { indexDataset } from '../../index-dataset.ts';
+import type { SampleListing } from '../../sample-list.ts';
+import { readSampleTable } from './sample-table.ts';
+
+async function read(context: TestContext, name: string, text: string, labels?: 'none'): Promise<SampleListing> {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { [name]: text });
+  const options = { of: modalityOf('textClassification'), labels };
+  return readSampleTable(path.join(folder, name), 'spec.data.source', options);
+}
+
+const labelsOf = ({ samples }: SampleListing): (readonly [id: string, label: string])[] =>
+  Array.from(samples, ({ id, label }) => [id, label]);
+const lines = (...objects: readonly object[]): string => objects.map((one) => `${JSON.stringify(one)}\n`).join('');
+
+test('a single-element array is a class, and unlabeled texts are skipped with a warning', async (context) => {
+  const list = lines({ text: 'Hi', label: ['ham'] }, { text: 'Win', label: ['spam'] }, { text: 'New', label: [] });
+  const found = await read(context, 'a.jsonl', list);
+  assert.deepEqual(labelsOf(found), [
+    ['a.jsonl:1', 'ham'],
+    ['a.jsonl:2', 'spam'],
+  ]);
+  assert.match(found.warnings.join(), /a\.jsonl: skipped 1 unlabeled row/);
+});
+
+test('several labels of a text are rejected and listed', async (context) => {
+  const message = /a\.jsonl:1: column "label" contains a list of 2 values \("ham", "new"\); expected one value/;
+  await assert.rejects(read(context, 'a.jsonl', lines({ text: 'Hi', label: ['ham', 'new'] })), { message });
+});
+
+test('conversations are not texts, whichever column is named', async (context) => {
+  const list = lines({
+    messages: [
+      { role: 'user', content: 'Who?' },
+      { role: 'assistant', content: 'Ada.' },
+    ],
+  });
+  const message = /columns messages, .*task: chat.*"text"/;
+  await assert.rejects(read(context, 'a.jsonl', list, 'none'), { message });
+  const named = list.replace('messages', 'text');
+  await assert.rejects(read(context, 'a.jsonl', named, 'none'), {
+    message: /"text" .* 2 objects; .*task: chat/,
+  });
+});
+
+const task = (text: string, ...answers: readonly (readonly [name: string, type: string, value: unknown])[]) => {
+  const result = answers.map(([from_name, type, value]) => ({ from_name, type, value: { [type]: value } }));
+  return { id: 7, data: { text }, annotations: [{ was_cancelled: true, result: [] }, { result }], meta: {} };
+};
+
+test('choices of Label Studio are labels, all in one line or not', async (context) => {
+  const tasks = [task('Hi', ['kind', 'choices', ['ham']]), task('Win', ['kind', 'choices', ['spam']]), task('Skipped')];
+  const found = await read(context, 'a.json', JSON.stringify(tasks));
+  assert.deepEqual(labelsOf(found), [
+    ['a.json:1', 'ham'],
+    ['a.json:1.2', 'spam'],
+  ]);
+  assert.equal(found.warnings.length, 1);
+  const two = lines(task('Hi', ['kind', 'choices', ['ham']], ['mood', 'rating', 4]));
+  const message = /column "label" contains an object with kind, mood; expected one value/;
+  await assert.rejects(read(context, 'a.jsonl', two), { message });
+});
+
+test('a shared id becomes the group, and texts are identified by line', async (context) => {
+  const { samples } = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n100,Hello,ham\n101,Win,spam\n');
+  assert.deepEqual(
+    Array.from(samples, ({ id, likelyGroup }) => [id, likelyGroup]),
+    [
+      ['a.csv:2', '100'],
+      ['a.csv:3', '100'],
+      ['a.csv:4', '101'],
+    ],
+  );
+  assert.equal(samples.alike, 'from the column "id"');
+  const unique = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n101,Win,spam\n');
+  assert.deepEqual(labelsOf(unique), [
+    ['100', 'ham'],
+    ['101', 'spam'],
+  ]);
+});
+
+test('texts with a shared id on one line keep their locations after an unlabeled one', async (context) => {
+  const tasks = [{ label: 'ham' }, { label: [] }, { label: 'ham' }, { label: 'spam' }];
+  const found = await read(context, 'a.json', JSON.stringify(tasks.map((one) => ({ id: 7, text: 'Hi', ...one }))));
+  assert.deepEqual(labelsOf(found), [
+    ['a.json:1', 'ham'],
+    ['a.json:1.3', 'ham'],
+    ['a.json:1.4', 'spam'],
+  ]);
+});
+
+test('frame folder lists and multi-label lists are recognized and rejected', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'frames.txt': 'run/v0 60 0\nrun/v1 60 1\n', 'labels.txt': 'v0.mp4 1 3\n' });
+  const of = modalityOf('videoClassification');
+  for (const [name, message] of [
+    ['frames.txt', /found "run\/v0 60 0", .*folder of frames/],
+    ['labels.txt', /found "v0\.mp4 1 3", .* 2 labels/],
+  ] as const) {
+    await assert.rejects(readSampleTable(path.join(folder, name), 'spec.data.source', { of }), { message });
+  }
+});
+
+const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
+const rows = Array.from({ length: 40 }, (_, i) => `text ${i}é\t${i % 2 ? 'ham' : 'spam'}\tgroup ${i >> 2}`);
+const table = ['text\tlabel\tgroup', ...rows].join('\n');
+
+for (const [what, list, encoding] of [
+  ['rows between two quotation marks', table.replace('text 3', '"text 3').replace('text 6é', 'text 6é"')],
+  ['groups of texts', table],
+  [
+    'rows in two encodings',
+    Buffer.concat([Buffer.from(table), Buffer.from('\ntext é\tham\tlast', 'latin1')]),
+    'latin1',
+  ],
+] as const) {
+  test(`a resumed run finds its samples by the earlier rules: ${what}`, async (context) => {
+    const folder = await temporaryFolder(context);
+    await writeFiles(folder, { 'list.tsv': list });
+    const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
+    const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
+      const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+      return (await indexDataset(spec, directories)).manifest.digest;
+    };
+    assert.notEqual(await digestBy(), await digestBy(3));
+  });
+}

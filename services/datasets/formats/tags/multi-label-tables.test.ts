@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { classesIn } from '@thaw/common/data/annotations.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import type { Modality } from '@thaw/common/modalities/modality.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { readSampleTable } from '../tables/sample-table.ts';
+
+interface Wanted {
+  readonly of?: Modality;
+  readonly columns?: ColumnNames;
+  readonly name?: string;
+}
+
+/** The labels of each sample by id, and the warnings. */
+async function read(context: TestContext, text: string, { of, columns, name = 'list.csv' }: Wanted = {}) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { [name]: text });
+  const options = { labels: 'tags', of: of ?? (imageModality as unknown as Modality), columns } as const;
+  const { samples, warnings } = await readSampleTable(path.join(folder, name), 'spec.data.source', options);
+  const { annotationClasses: regionNames } = samples;
+  const labels = Array.from(samples, ({ id, regions }) => {
+    return [
+      id,
+      [...classesIn(regions as Uint8Array)]
+        .map((label) => regionNames[label])
+        .sort()
+        .join(' '),
+    ] as const;
+  });
+  return { labels: Object.fromEntries(labels), said: warnings.join('; ') };
+}
+
+const expected = { 'a.png': 'jump run', 'b.png': 'run', 'c.png': '' };
+
+describe('several labels for a sample are read from', () => {
+  const forms: readonly (readonly [what: string, text: string, columns?: ColumnNames])[] = [
+    ['a cell with bars', 'path,label\na.png,run|jump\nb.png,run\nc.png,\n'],
+    ['a cell with semicolons', 'path,label\na.png,run; jump\nb.png,run;\nc.png,\n'],
+    ['a cell with commas', 'path,tags\na.png,"run, jump"\nb.png,run\nc.png,\n'],
+    ['lists of Python, as pandas writes them', `path,label\na.png,"['run', 'jump']"\nb.png,['run']\nc.png,[]\n`],
+    ['choices of Label Studio', 'image,label\na.png,"{""choices"":[""run"",""jump""]}"\nb.png,run\nc.png,\n'],
+    ['a column for each label', 'path,run,jump\na.png,1,1\nb.png,1,0\nc.png,0,0\n'],
+    ['crosses', 'file;run;jump;photographer\na.png;x;x;Ada\nb.png;x;;Ada\nc.png;;;Bob\n'],
+    ['columns that the job names', 'path,label,run,jump\na.png,1,yes,yes\nb.png,1,yes,no\nc.png,0,no,no\n', { labels: ['run', 'jump'] }], // biome-ignore format: a table
+    ['several rows for a file', 'path,label\na.png,run\nb.png,run\na.png,jump\nc.png,\n'],
+    ['spaces, where the job says so', 'path,label\na.png,run jump\nb.png,run\nc.png,\n', { separator: ' ' }],
+    ['lists of JSON', '{"path": "a.png", "label": ["run", "jump"]}\n{"path": "b.png", "label": ["run"]}\n{"path": "c.png", "label": []}\n'], // biome-ignore format: a table
+    ['flags of JSON', '{"path": "a.png", "run": true, "jump": true}\n{"path": "b.png", "run": true, "jump": false}\n{"path": "c.png", "run": false, "jump": false}\n'], // biome-ignore format: a table
+  ];
+  for (const [what, text, columns] of forms) {
+    it(what, async (context) => {
+      const { labels } = await read(context, text, columns ? { columns } : {});
+      assert.deepEqual(labels, expected);
+    });
+  }
+});
+
+it('rows of one time range are one sample, and those of other time ranges are others', async (context) => {
+  const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run', 'a.mp4,0,4,sit', 'a.mp4,3,4,sit'];
+  const { labels, said } = await read(context, ['path,start,end,label', ...rows].join('\n'), {
+    of: clipModality as unknown as Modality,
+  });
+  assert.deepEqual(labels, { 'a.mp4 0-2': 'jump run', 'a.mp4 2-4': 'run', 'a.mp4 0-4': 'sit', 'a.mp4 3-4': 'sit' });
+  assert.match(said, /merged .* 1 row /);
+});
+
+it('texts with flags, and an id that comes again with the same text', async (context) => {
+  const of = textModality as unknown as Modality;
+  const flags = await read(context, 'id,text,toxic,insult\n1,you fool,1,1\n2,well done,0,0\n', { of });
+  assert.deepEqual(flags.labels, { 1: 'insult toxic', 2: '' });
+  assert.match(flags.said, /columns toxic, insult as labels; .*data\.columns/);
+  const rows = await read(context, 'id,text,label\n1,so good,joy\n1,so good,love\n2,so good,joy\n', { of });
+  assert.deepEqual(rows.labels, { 1: 'joy love', 2: 'joy' });
+});
+
+it('unannotated Label Studio tasks are skipped, but tasks annotated with no label are kept', async (context) => {
+  const task = (image: string, annotations: readonly object[]) => ({ data: { image }, annotations });
+  const answer = (...choices: readonly string[]) => [{ from_name: 'does', type: 'choices', value: { choices } }];
+  const tasks = [
+    task('a.png', [{ result: answer('run', 'jump') }]),
+    task('b.png', [{ result: answer('run') }]),
+    task('c.png', [{ result: [] }]),
+    task('d.png', []),
+  ];
+  const { labels, said } = await read(context, JSON.stringify(tasks), { name: 'list.json' });
+  assert.deepEqual(labels, expected);
+  assert.match(said, /skipped 1 unlabeled row/);
+  assert.match(said, /using 1 row without a label/);
+});
+
+describe('rejects, with its location,', () => {
+  const lists: readonly (readonly [what: string, text: string, message: RegExp, columns?: ColumnNames])[] = [
+    ['two label separators', 'path,label\na.png,"run, fast|jump"\n', /list\.csv, column "label": found "\|" as in "run, fast\|jump" and ","/],
+    ['an uncertain label', 'path,run,jump\na.png,1,1\nb.png,-1,0\n', /list\.csv:3: found "-1" .*"run"/],
+    ['a file in two splits', 'path,label,split\na.png,run,train\na.png,jump,test\n', /list\.csv:3: found "test" .*"train" in line 2/],
+    ['an error of a spreadsheet', 'path,label\na.png,run|#N/A\n', /list\.csv:2: .*"#N\/A", a spreadsheet error/],
+    ['an object in place of labels', '{"path": "a.png", "label": {"a": 1}}\n', /list\.csv:1: found an object with a; expected a list of labels/],
+    ['a column that is not there', 'path,run\na.png,1\n', /columns path, run; .*"fly" .*data\.columns\.labels/, { labels: ['fly'] }],
+  ]; // biome-ignore format: a table
+  for (const [what, text, message, columns] of lists) {
+    it(what, (context) =>
+      assert.rejects(read(context, text, columns ? { columns } : {}), { code: 'DataInvalid', message }),
+    );
+  }
+});
+
+it('spaces separate numeric labels, and for words a warning explains the separator setting', async (context) => {
+  assert.deepEqual((await read(context, 'path,label\na.png,3 12\nb.png,3\n')).labels, {
+    'a.png': '12 3',
+    'b.png': '3',
+  });
+  const { said } = await read(context, 'path,label\na.png,run fast\nb.png,3\n');
+  assert.match(said, /than one label; .*\{separator: " "\}$/);
+  assert.match((await read(context, 'path,label\na.png,run\n')).said, /^no sample .*than one label$/);
+});
+
+it('labels may have escaped quotation marks, or be JSON choices', async (context) => {
+  assert.deepEqual((await read(context, `path,label\na.png,"['it\\'s', 'b']"\n`)).labels, { 'a.png': "b it's" });
+  const choices = '{"path": "a.png", "label": {"choices": ["run", 7]}}';
+  assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });
+});
+
+it('rows that name a sample again are counted, and five of the columns that are labels are reported', async (context) => {
+  const again = await read(context, 'path,label\na.png,run\na.png,jump\na.png,fly\n');
+  assert.deepEqual(again.labels, { 'a.png': 'fly jump run' });
+  assert.match(again.said, /^merged .* 2 rows [^;]*$/);
+  const { said } = await read(context, 'path,a,b,c,d,e,f,g\na.png,1,1,1,1,1,1,1\n');
+  assert.match(said, /columns a, b, c, d, e and 2 more /);
+});

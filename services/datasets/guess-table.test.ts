@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { guessJob } from './guess-job.ts';
+import { guessTable } from './guess-table.ts';
+
+async function guessed(context: TestContext, ...lines: readonly string[]) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'list.csv': `${lines.join('\n')}\n` });
+  return guessTable(path.join(folder, 'list.csv'), 'the data');
+}
+
+test('the longest column has the texts, and the one with the fewest values the classes', async (context) => {
+  const rows = [
+    ['1', 'it never arrived', 'en', 'post'],
+    ['2', 'much too large', 'en', 'size'],
+    ['3', 'it came too late', 'de', 'post'],
+    ['4', 'far too small', 'en', 'size'],
+    ['5', 'it was the wrong one', 'fr', 'post'],
+    ['6', 'it was too long', 'en', 'size'],
+  ];
+  assert.deepEqual(await guessed(context, 'no,letter,language,topic', ...rows.map((row) => row.join(','))), {
+    task: 'textClassification',
+    arePairs: false,
+    samples: 6,
+    classes: 2,
+    columns: { text: 'letter', label: 'topic' },
+  });
+});
+
+test('files of images and of videos decide the task, and a column called label the classes', async (context) => {
+  const list = (extension: string, label: string) =>
+    guessed(
+      context,
+      `side,path,${label}`,
+      ...Array.from({ length: 6 }, (_, i) => `${i % 2},${i}.${extension},${'abc'[i % 3]}`),
+    );
+  assert.deepEqual(await list('PNG', 'label'), {
+    task: 'imageClassification',
+    arePairs: false,
+    samples: 6,
+    classes: 3,
+  });
+  assert.deepEqual(await list('mp4', 'kind'), {
+    task: 'videoClassification',
+    arePairs: false,
+    samples: 6,
+    classes: 2,
+    columns: { path: 'path', label: 'side' },
+  });
+});
+
+test('several labels for a sample are found if that is certain', async (context) => {
+  const rows = (...labels: readonly string[]) => [...labels, ...labels].map((label, i) => `${i}.png,${label}`);
+  const tagged = { task: 'imageTagging', arePairs: false };
+  const several = await guessed(context, 'path,label', ...rows('run|jump', 'run', 'jump', ''));
+  assert.deepEqual(several, { ...tagged, samples: 8, classes: 2 });
+  const flags = await guessed(context, 'picture,run,jump,swim', ...rows('1,1,0', '0,1,1', '0,0,0'));
+  assert.deepEqual(flags, { ...tagged, samples: 6, classes: 3, columns: { path: 'picture' } });
+  const other = await guessed(context, 'path,findings', ...rows('mass|cyst', 'mass', 'cyst', ''));
+  assert.deepEqual(other, { ...tagged, samples: 8, classes: 2, columns: { path: 'path', label: 'findings' } });
+  const unsure = guessed(context, 'path,mass,cyst,node', ...rows('1,0,1', '-1,0,0', '0,1,1'));
+  await assert.rejects(unsure, /list\.csv:3: found "-1" .*"mass"/);
+  const places = await guessed(context, 'path,label', ...rows('"Lyon, France"', '"Rome, Italy"'));
+  assert.deepEqual([places.task, places.classes], ['imageClassification', 2]);
+  const text = await guessed(context, 'text,toxic,insult,threat', 'you fool,1,1,0', 'well done,0,0,0', 'I come,0,1,1');
+  assert.deepEqual(text, { task: 'textTagging', arePairs: false, samples: 3, classes: 3 });
+});
+
+test('a column with another value in most rows, or with one only, has no classes', async (context) => {
+  const message = /columns text, name; .*labels/;
+  await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,2', 'a last one,1'), message);
+  await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,1', 'a last one,1'), message);
+});
+
+test('a table with two texts per row becomes a text pair job', async (context) => {
+  const folder = await temporaryFolder(context);
+  const rows = Array.from({ length: 8 }, (_, i) => `${i},Is it day ${i}?,It is day ${i % 3} or so.,${i % 2}`);
+  await writeFiles(folder, { 'pairs.csv': ['id,question,sentence,entails', ...rows].join('\n') });
+  const { task, found, columns } = await guessJob(path.join(folder, 'pairs.csv'));
+  assert.deepEqual([task, found], ['textClassification', '8 text pairs in 2 classes']);
+  assert.deepEqual(columns, { text: 'question', textPair: 'sentence', label: 'entails' });
+});
+
+test('unlabeled texts do not count toward the micro-batch size', async (context) => {
+  const folder = await temporaryFolder(context);
+  const rows = Array.from({ length: 400 }, (_, i) => {
+    const label = i % 10 ? [] : [i % 20 ? 'ham' : 'spam'];
+    return JSON.stringify({ text: `This is text ${i}`, label });
+  });
+  await writeFiles(folder, { 'texts.jsonl': rows.join('\n') });
+  const { found, microBatch } = await guessJob(path.join(folder, 'texts.jsonl'));
+  assert.deepEqual([found, microBatch], ['40 texts in 2 classes', 2]);
+});
+
+test('two columns of 0 and 1, or two with several values in a cell, are not certain to be labels', async (context) => {
+  const rows = (...cells: readonly string[]) => [...cells, ...cells].map((cell, i) => `${i}.png,${cell}`);
+  const flags = await guessed(context, 'path,ill,seen', ...rows('1,1', '0,1', '1,0'));
+  const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));
+  assert.deepEqual([flags.task, cells.task], ['imageClassification', 'imageClassification']);
+});
+
+const tables: readonly (readonly [what: string, header: string, cells: readonly string[], task: string, columns?: object])[] = [
+  ['an empty column holds no files', 'text,notes,label', ['Hi #,,a', 'Buy #,,b'], 'textClassification'],
+  ['a text that ends like an image name is a text', 'text,label', ['Hi #,a', 'See #.png,b'], 'textClassification'],
+  ['two texts next to an image are not a pair', 'path,text,text_pair,label', ['#.png,Hi #,Yes #,a', '#.png,Buy #,No #,b'], 'imageClassification'],
+  ['files under another name are named', 'picture,label', ['#.png,a', '#.png,b'], 'imageClassification', { path: 'picture', label: 'label' }],
+  ['a pair has one class, and is named', 'text,text_pair,label', ['Hi #,Yes #,a|b', 'Buy #,No #,a'], 'textClassification', { text: 'text', textPair: 'text_pair', label: 'label' }],
+  ['as many labels as combinations are labels', 'path,label', ['#.png,a|b', '#.png,a'], 'imageTagging'],
+  ['videos may have several labels', 'path,label', ['#.mp4,a|b', '#.mp4,a'], 'videoTagging'],
+  ['labels in a column of classes decide', 'path,label,seen', ['#.png,a,x|y', '#.png,b,x'], 'imageClassification'],
+  ['a usual name in the plural decides', 'path,tags,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging'],
+  ['a column without a name has no labels', 'path,,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging', { path: 'path', label: 'seen' }],
+  ['two columns of flags leave it open', 'path,a,b,seen', ['#.png,1,0,x|y', '#.png,0,1,x'], 'imageClassification', { path: 'path', label: 'a' }],
+  ['texts are not their own labels', 'text,kind', ['"Hi, you",a', 'Hi,b'], 'textClassification', { text: 'text', label: 'kind' }],
+]; // biome-ignore format: a table
+
+for (const [what, header, cells, task, columns] of tables) {
+  test(`in a table, ${what}`, async (context) => {
+    const rows = [...cells, ...cells].map((row, i) => row.replaceAll('#', String(i)));
+    const found = await guessed(context, header, ...rows);
+    assert.deepEqual([found.task, found.columns, found.samples, found.classes], [task, columns, 4, 2]);
+  });
+}

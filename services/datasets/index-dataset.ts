@@ -1,0 +1,203 @@
+// Builds the manifest for a job's dataset: lists the samples, splits them, and computes each file's digest. Reports
+// problems with the dataset, but decodes no sample.
+
+import type { Column } from '@thaw/common/data/columns.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
+import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
+import { bytesText } from '@thaw/common/text/number-text.ts';
+import { digestUpTo, type FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
+import { listWithExtraction } from './extracted-samples.ts';
+import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
+import { supportsTables } from './formats/formats.ts';
+import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
+import { type DataSpec, listSamples } from './list-samples.ts';
+import { folderOf, type IndexOptions, locate } from './locate-source.ts';
+import { makeManifest } from './make-manifest.ts';
+import { readDistinctFiles } from './read-distinct-files.ts';
+import { readLabels } from './read-labels.ts';
+import { isRemoteData, listRemote } from './remote/remote-source.ts';
+import { type ListedSample, SampleList } from './sample-list.ts';
+import { type AssignedSplits, assignSplits } from './splits/assign-splits.ts';
+import { rejectSpreadsheetErrors, requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
+import { collectTags } from './splits/collect-tags.ts';
+import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
+
+export interface IndexedDataset {
+  readonly manifest: DataManifest;
+  /** Folder that the manifest's relative paths start from. */
+  readonly root: string;
+  readonly format: DataFormat;
+  /** How the splits were determined. */
+  readonly dividedBy: AssignedSplits['dividedBy'];
+  /** Warnings for the user, one sentence each. */
+  readonly warnings: readonly string[];
+  /** The subset of `warnings` about parsing and splitting. */
+  readonly listingWarnings: readonly string[];
+  /** Ids of listed samples that are skipped because their file or a value is missing. */
+  readonly missing: readonly string[];
+  /** Name of the label writer for the source's format; absent if there is none. */
+  readonly labelForm?: string | undefined;
+  /** Access to remote samples; absent for a local dataset. */
+  readonly remote?: RemoteFiles;
+  /** Set when the samples are parts of one text, each continuing the one before it. */
+  readonly areParts?: true;
+  /** Set if each sample is a text pair. */
+  readonly arePairs?: true | undefined;
+}
+
+/** Maximum size of a dataset that is hashed before training, which takes a minute or two on a fast disk. */
+const readBytesMax = 20e9;
+
+const addedInRules2 = /\.(jfif|jpe)$/i;
+/** Extensions that earlier rules did not read. */
+const addedInRules3 = new Set(['.heic', '.heif', '.hif']);
+
+/** Indexes a job's dataset. Throws SourceNotFound, DataInvalid or NotSupported. */
+export async function indexDataset(spec: DataSpec, options: IndexOptions): Promise<IndexedDataset> {
+  const found = await findSamples(spec, options);
+  requireFewMissing(found.listed, spec);
+  try {
+    return await indexFound(found, spec, options);
+  } catch (thrown) {
+    const { listed } = found;
+    const left = listed.missing.length + listed.lacking.length;
+    if (left === 0 || !(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
+    throw new ThawError('DataInvalid', `${thrown.message}; ${missingText(listed)}`, { cause: thrown });
+  }
+}
+
+/**
+ * Lists the samples of a source, before it is checked any further. Throws SourceNotFound, DataInvalid or NotSupported.
+ */
+export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+  requireLocalAnnotations(spec);
+  const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
+  const known = { ...spec, of: { ...spec.of, extensions: new Set([...spec.of.extensions].filter(isRead)) } };
+  return isRemoteData(spec.source) ? findRemoteSamples(known, options) : findLocalSamples(known, options);
+}
+
+/** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
+export async function indexFound(
+  { listed, place, format, root, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
+  spec: DataSpec,
+  { dataRules }: Pick<IndexOptions, 'dataRules'>,
+): Promise<IndexedDataset> {
+  const { split, labels = 'classes' } = spec;
+  const hasClasses = labels === 'classes';
+  const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
+  const ownClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
+  if (hasClasses && !isReadBy(2, dataRules)) rejectSpreadsheetErrors(listed);
+  if (hasClasses) requireClasses(ownClasses, listed, place);
+  const { sets, dividedBy, warnings: splitWarnings } = assignSplits(listed, { ...spec, dataRules });
+  requireSamples(listed, { sets, split, dividedBy });
+  const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
+  const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
+  const classes = hasClasses ? ownClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
+  const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
+  const files = await filesOf();
+  const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
+  const fileWarnings =
+    'looks' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
+  const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root });
+  const listingWarnings = [...warnings, ...splitWarnings, ...labelsRead.warnings, ...classWarnings];
+  return {
+    manifest,
+    root,
+    format,
+    dividedBy,
+    missing: [...listed.missing, ...listed.lacking.map(({ id }) => id)],
+    warnings: [...listingWarnings, ...skipWarnings, ...fileWarnings],
+    listingWarnings,
+    labelForm: listed.labelForm,
+    ...(remote && { remote }),
+    ...(areParts && { areParts }),
+    ...(arePairs && { arePairs }),
+  };
+}
+
+export interface FoundSamples {
+  readonly listed: SampleList;
+  /** Path or URL of the dataset, for messages. */
+  readonly place: string;
+  readonly format: DataFormat;
+  /** Folder that the manifest's relative paths start from. */
+  readonly root: string;
+  readonly warnings: readonly string[];
+  /** Returns the files' digests or stamps. Called only after the listing is validated. */
+  readonly filesOf: () => Promise<FileDigestColumn | StampedFiles>;
+  readonly remote?: RemoteFiles;
+  readonly areParts?: true;
+  readonly arePairs?: true | undefined;
+}
+
+/** Rejects remote datasets in annotation formats, because reading those requires the header of every image. */
+function requireLocalAnnotations({ source, labels }: DataSpec): void {
+  if (!isRemoteData(source) || supportsTables(labels)) return;
+  const found = `${source} is remote, but labels for this task can only be read locally`;
+  throw new ThawError('NotSupported', `spec.data.source: ${found}; download the data and use file:PATH`);
+}
+
+async function findLocalSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+  const main = await locate(spec.source, 'spec.data.source', options);
+  const { format, samples, warnings, written, areParts, arePairs } = await listLocal(spec, main, options);
+  const isByFirstRules = options.dataRules === 1;
+  const listed = isByFirstRules && format === 'imageFolder' ? withoutNewer(samples, main) : samples;
+  const root = await folderOf(main);
+  // Data rules 1 hash all files, regardless of the dataset's size.
+  const bytesMax = isByFirstRules ? Number.POSITIVE_INFINITY : (options.readBytesMax ?? readBytesMax);
+  const { offsets, lengths } = listed;
+  const pieceAt = (index: number) => [offsets[index], lengths[index]] as [number, number];
+  const pieces = offsets.length > 0 && { pieceAt };
+  const digest = (files: Column<string>) =>
+    digestUpTo(bytesMax, files, { ...options, ...pieces, source: main, now: systemClock.wall() });
+  const filesOf = async () => {
+    if (written.length > 0) return written.facts();
+    return listed.stretches ? readDistinctFiles(listed.files, digest) : digest(listed.files);
+  };
+  return { listed, place: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
+}
+
+function listLocal(spec: DataSpec, main: string, options: IndexOptions) {
+  const { columns, encoding, split, labels, endMark } = spec;
+  const source = JSON.stringify([main, columns, encoding, split, labels, endMark, options.dataRules ?? 'today']);
+  return listWithExtraction(options.cacheDirectory, source, (written) =>
+    listSamples(spec, main, { ...options, written }),
+  );
+}
+
+async function findRemoteSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+  const { samples, looked, ...found } = await listRemote(spec, options);
+  samples.useOneSpelling();
+  return { ...found, listed: samples, filesOf: async () => looked };
+}
+
+function repeatedSamples(
+  listed: SampleList,
+  sets: readonly SplitName[],
+  { digests }: FileDigestColumn,
+): HashedSample[] {
+  return Array.from(duplicateIndices(digests), (index) => {
+    const { id, label, stretch } = listed.at(index) as ListedSample;
+    return { id, label, stretch, set: sets[index] as SplitName, sha256: digests.at(index) as string };
+  });
+}
+
+function unreadWarnings({ bytes, isFromServer: isOfServer }: StampedFiles): string[] {
+  if (isOfServer) return [];
+  const all = bytes.reduce((sum, one) => sum + one, 0);
+  return [
+    `${bytes.length} files (${bytesText(all)}) are too large to hash before training: they are identified by name, ` +
+      'size and modification time, and are not checked for duplicates across splits or classes',
+  ];
+}
+
+function withoutNewer(samples: SampleList, root: string): SampleList {
+  const left = new SampleList(root);
+  for (const sample of samples) if (!addedInRules2.test(sample.file)) left.push(sample);
+  return left;
+}

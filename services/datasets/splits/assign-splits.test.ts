@@ -1,0 +1,246 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { packAnnotations } from '@thaw/common/data/annotations.ts';
+import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
+import { anySample } from '@thaw/common/tasks.ts';
+import { type ListedSample, SampleList } from '../sample-list.ts';
+import { assertMessages } from '../testing/assert-messages.ts';
+import { type AssignedSplits, assignSplits } from './assign-splits.ts';
+
+const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
+
+/** `count` samples of two classes. */
+function samples(count: number, more: (i: number) => Partial<ListedSample>): SampleList {
+  const list = new SampleList('/data');
+  for (let i = 0; i < count; i++) {
+    const label = i % 8 < 4 ? 'run' : 'jump';
+    list.push({ id: `${i}.mp4`, file: `/data/${i}.mp4`, label, ...more(i) });
+  }
+  return list;
+}
+
+function tornOf({ sets }: AssignedSplits, groupOf: (i: number) => string): number {
+  const found = new Map<string, Set<SplitName>>();
+  for (const [i, set] of sets.entries()) found.set(groupOf(i), (found.get(groupOf(i)) ?? new Set()).add(set));
+  return [...found.values()].filter((all) => all.size > 1).length;
+}
+
+const film = (i: number): string => `film ${i >> 2}`;
+
+test('a column named group is used automatically, with a warning', () => {
+  const likely = samples(64, (i) => ({ likelyGroup: film(i) }));
+  likely.groupColumn = 'Group';
+  const divided = assignSplits(likely, { split, of: anySample });
+  const named = samples(64, (i) => ({ group: film(i) }));
+  assert.deepEqual(divided.sets, assignSplits(named, { split: { ...split, group: 'x' }, of: anySample }).sets);
+  assert.equal(tornOf(divided, film), 0);
+  assert.match(divided.warnings.join(), /^keeping 16 groups .*"Group".*data\.split/);
+  const earlier = assignSplits(likely, { split, of: anySample, dataRules: 2 });
+  assert.deepEqual([earlier.warnings, tornOf(earlier, film) > 0], [[], true]);
+});
+
+test('clips that published datasets have cut out of one video stay together', () => {
+  const name = (i: number): string => `/data/v_${i % 8 < 4 ? 'Run' : 'Jump'}_g${10 + (i >> 2)}_c0${i % 4}.avi`;
+  const list = samples(64, (i) => ({ file: name(i) }));
+  const divided = assignSplits(list, { split, of: clipModality });
+  assert.equal(tornOf(divided, film), 0);
+  assert.match(divided.warnings.join(), /^keeping 16 groups of clips .*"v_Run_g10_c00\.avi"/);
+  const byItself = assignSplits(list, { split: { ...split, group: 'path' }, of: clipModality });
+  assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
+});
+
+test('time ranges of a file stay together whatever their groups are called', () => {
+  const list = samples(64, (i) => ({
+    file: `/data/${film(i)}`,
+    group: film(i),
+    likelyGroup: `scene ${i >> 1}`,
+    stretch: { start: i % 4, end: (i % 4) + 1 },
+  }));
+  list.groupColumn = 'group';
+  assert.equal(tornOf(assignSplits(list, { split, of: clipModality }), film), 0);
+});
+
+test('groups that would leave a split empty, or span predefined splits, cause a leakage warning', () => {
+  const few = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two' }));
+  few.groupColumn = 'group';
+  const divided = assignSplits(few, { split, of: anySample });
+  assert.equal(new Set(divided.sets).size, 3);
+  const torn = /^2 of 2 groups .*"group" .*several splits \("one"\)/;
+  assert.match(divided.warnings.join(), torn);
+  const sets = ['train', 'validation', 'test'] as const;
+  const listed = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two', set: sets[i % 3] as SplitName }));
+  listed.groupColumn = 'group';
+  assert.match(assignSplits(listed, { split, of: anySample }).warnings.join(), torn);
+});
+
+test('groups are broken up if a class would be missing from training, but not for regression', () => {
+  const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
+  list.groupColumn = 'film';
+  const wholeBy = (labels: 'classes' | 'numbers') => assignSplits(list, { split, of: anySample, labels }).groupColumn;
+  assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
+});
+
+test('samples without a likely group are not counted as a group', () => {
+  const sets = ['train', 'validation', 'test'] as const;
+  const warnings = (more: (i: number) => Partial<ListedSample>) => {
+    const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
+    list.groupColumn = 'group';
+    return assignSplits(list, { split, of: anySample }).warnings;
+  };
+  assert.match(warnings(() => ({})).join(), /^keeping 1 group .*"group"/);
+  assert.deepEqual(
+    warnings((i) => ({ set: sets[i % 3] as SplitName })),
+    [],
+  );
+});
+
+const countsOf = (sets: readonly SplitName[]): number[] =>
+  ['train', 'validation', 'test'].map((set) => sets.filter((one) => one === set).length);
+
+for (const [other, counts, warning] of [
+  ['validation', [80, 20, 20], /no test set: .*half.*validation/],
+  ['test', [72, 8, 40], /no validation set: .*10%.*training/],
+] as const) {
+  test(`data with splits for train and ${other} gets its third one`, () => {
+    const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
+    const { sets, warnings, dividedBy } = assignSplits(list, { split, of: anySample });
+    assert.deepEqual([countsOf(sets), dividedBy], [counts, 'column']);
+    assertMessages(warnings, [warning]);
+    assert.equal(countsOf(sets.slice(0, 40))[0], 0);
+    assert.equal(countsOf(sets.slice(40))[2], 0);
+  });
+}
+
+test('likely groups stay whole when the missing split is taken, and no training set is made', () => {
+  const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
+  list.groupColumn = 'group';
+  const divided = assignSplits(list, { split, of: anySample });
+  assert.deepEqual([tornOf(divided, film), new Set(divided.sets).size], [0, 3]);
+  const untrained = samples(8, (i) => ({ set: i < 4 ? 'validation' : 'test' }));
+  assert.deepEqual(countsOf(assignSplits(untrained, { split, of: anySample }).sets), [0, 4, 4]);
+});
+
+test('data with a training set alone gets no other', () => {
+  const { sets, warnings } = assignSplits(
+    samples(20, () => ({ set: 'train' })),
+    { split, of: anySample },
+  );
+  assert.deepEqual([countsOf(sets), warnings], [[20, 0, 0], []]);
+});
+
+test('in a stable split, a sample stays in the created split whatever is added', () => {
+  const setsOf = (count: number) => {
+    const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
+    return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;
+  };
+  for (const count of [10, 20, 40]) assert.deepEqual(setsOf(80).slice(0, count), setsOf(count));
+});
+
+test('the validation set that is made of long videos shows their rare classes', () => {
+  const list = samples(61, (i) => {
+    const boxes = [{ label: i < 6 ? 1 + (i % 3) : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
+    return {
+      label: '',
+      set: i < 60 ? 'train' : 'test',
+      regions: packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes }),
+    };
+  });
+  list.annotationClasses = ['usual', 'dive', 'fall', 'flip'];
+  const { sets } = assignSplits(list, { split, of: anySample, labels: 'moments' });
+  for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
+});
+
+test('questions about one text move into the first split that has one of them', () => {
+  const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
+    const list = samples(questions.length, (i) => ({
+      group: questions[i]?.[0] as string,
+      set: questions[i]?.[1] as SplitName,
+    }));
+    const { sets, warnings } = assignSplits(list, { split, of: anySample, labels: 'answers' });
+    return [sets.join(' '), ...warnings];
+  };
+  const apart = [
+    ['a', 'train'],
+    ['b', 'validation'],
+    ['c', 'test'],
+  ] as const;
+  assert.deepEqual(divided(...apart), ['train validation test']);
+  assertMessages(divided(['a', 'test'], ...apart), [/^train train validation test$/, /^moved 1 question /]);
+  assertMessages(divided(...apart, ['a', 'validation'], ['b', 'test']), [
+    /^train validation test train validation$/,
+    /^moved 2 questions /,
+  ]);
+});
+
+const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
+
+test('samples that have their splits are rejected for cross-validation, with what to change', () => {
+  const list = samples(8, () => ({ set: 'train' }));
+  const divide = () => assignSplits(list, { split: inFold(1, 2), of: anySample });
+  assert.throws(divide, {
+    code: 'DataInvalid',
+    message: /^spec\.data\.split\.fold: found split folders.*data\.source$/,
+  });
+  list.lists.push({ file: 'list.csv', lines: [] });
+  assert.throws(divide, /split column; .*remove/);
+});
+
+test('likely groups stay intact in folds if there are enough, or else cause a leakage warning', () => {
+  const list = samples(32, (i) => ({ likelyGroup: film(i) }));
+  list.groupColumn = 'film';
+  const whole = assignSplits(list, { split: inFold(2, 4), of: anySample });
+  assert.deepEqual([tornOf(whole, film), countsOf(whole.sets)[2], whole.groupColumn], [0, 8, 'film']);
+  const torn = assignSplits(list, { split: inFold(2, 16), of: anySample });
+  assert.deepEqual([countsOf(torn.sets)[2], torn.groupColumn], [2, undefined]);
+  assert.match(torn.warnings.join(), /of 8 groups .*"film" .*several splits/);
+});
+
+test('rare objects are spread over the folds, and only multi-label classes may be in a single fold', () => {
+  const withRare = (count: number): SampleList => {
+    const list = samples(24, (i) => {
+      const boxes = [{ label: i < count ? 1 : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
+      return { label: '', regions: packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes }) };
+    });
+    list.annotationClasses = ['usual', 'rare'];
+    return list;
+  };
+  const setsOf = (count: number, labels: Objective['labels'], number = 1) =>
+    assignSplits(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
+  for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
+  for (const labels of ['boxes', 'points', 'outlines', 'masks', 'entities', 'moments'] as const)
+    assert.throws(() => setsOf(1, labels), /"rare" .*one fold/, labels);
+  assert.equal(countsOf(setsOf(1, 'tags'))[2], 6);
+  // Without folds the objects decide nothing.
+  const plain = (count: number) => assignSplits(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
+  for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
+});
+
+test('a missing split of regression data is not stratified, except under earlier data rules', () => {
+  const counted = (other: SplitName, dataRules?: 3) => {
+    const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
+    return countsOf(assignSplits(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
+  };
+  assert.deepEqual(counted('validation'), [80, 20, 20]);
+  assert.deepEqual(counted('test'), [72, 8, 40]);
+  assert.deepEqual(counted('validation', 3), [120, 0, 0]);
+});
+
+test('half of the validation videos become the test set, even if each has a unique action', () => {
+  const list = samples(6, (i) => {
+    const boxes = [{ label: i % 2, edges: [0, 0, 1, 1], isIgnored: false }] as const;
+    const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });
+    return { label: `${i}`, set: i < 4 ? 'train' : 'validation', regions };
+  });
+  list.annotationClasses = ['dive', 'fall'];
+  for (const labels of ['moments', 'tags'] as const)
+    assert.deepEqual(countsOf(assignSplits(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
+});
+
+test('a missing split takes its share of each class', () => {
+  const list = samples(41, (i) => ({ label: `class ${i % 10}`, set: i < 40 ? 'validation' : 'train' }));
+  const { sets } = assignSplits(list, { split, of: anySample });
+  const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);
+  assert.equal(tested.sort().join(''), '00112233445566778899');
+});

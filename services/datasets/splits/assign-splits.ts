@@ -1,0 +1,209 @@
+// Assigns each sample to a split, from a split column, split folders or the job's fractions. Inferred groups stay
+// intact if that leaves samples for every split; a warning reports either outcome.
+
+import { classesIn } from '@thaw/common/data/annotations.ts';
+import { type Column, eachOf } from '@thaw/common/data/columns.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import type { DataSpec } from '../list-samples.ts';
+import type { ListedSample, SampleList } from '../sample-list.ts';
+import { emptySplit, missingClasses } from './class-checks.ts';
+import { hasFolds, splitByFold } from './folds.ts';
+import { type LikelyGroups, likelyGroups, regrouped } from './likely-groups.ts';
+import { splitSamples } from './split-samples.ts';
+import type { SplitSample } from './units.ts';
+
+export interface AssignedSplits {
+  /** The split of each sample. */
+  readonly sets: readonly SplitName[];
+  readonly dividedBy: 'fractions' | 'column' | 'folders';
+  /** The inferred group column, if the job specifies none. */
+  readonly groupColumn?: string | undefined;
+  /** Warnings for the user, one sentence each. */
+  readonly warnings: readonly string[];
+}
+
+type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels'> & { readonly dataRules?: EarlierRules | undefined };
+
+/** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
+export function assignSplits(
+  listed: SampleList,
+  { split, of, labels = 'classes', dataRules }: SplitOptions,
+): AssignedSplits {
+  const groups = inferredGroups(listed, { split, of, dataRules });
+  if (split.kind === 'explicit' || arePresplit(listed)) {
+    if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
+    const given = Array.from(listed, ({ set = 'train' }) => set);
+    const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules });
+    const { sets, warnings } = labels === 'answers' ? withIntactContexts(listed, complete) : complete;
+    return {
+      sets,
+      dividedBy: split.kind === 'explicit' ? 'folders' : 'column',
+      warnings: [...warnings, ...groupLeakageWarnings(listed, sets, groups)],
+    };
+  }
+  const hasClasses = labels === 'classes';
+  const { fold } = split;
+  const dividing = (samples: Column<ListedSample>): Column<SplitSample> =>
+    stratificationView(samples, { labels, names: listed.annotationClasses, isForFolds: fold !== undefined });
+  // In multi-label data, rare labels may be missing from the training set.
+  const mayLack = labels === 'tags';
+  const divide = (samples: Column<SplitSample>): SplitName[] =>
+    fold ? splitByFold(samples, { ...split, fold, mayLack }, dataRules) : splitSamples(samples, split, dataRules);
+  if (groups) {
+    const whole = dividing(regrouped(listed, groups));
+    // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
+    const sets = fold && !hasFolds(whole, { fold, mayLack }) ? null : divide(whole);
+    const hasAll = (given: readonly SplitName[]): boolean =>
+      emptySplit(given) === undefined && (!hasClasses || missingClasses(listed, given).train.length === 0);
+    const { column: groupColumn } = groups;
+    if (sets && (fold || hasAll(sets)))
+      return { sets, dividedBy: 'fractions', groupColumn, warnings: [intactGroupsNotice(listed, groups)] };
+  }
+  const sets = divide(dividing(listed));
+  return { sets, dividedBy: 'fractions', warnings: groupLeakageWarnings(listed, sets, groups) };
+}
+
+/** Returns the inferred groups; null if there are none, or if the job specifies a group column. */
+export function inferredGroups(listed: SampleList, { split, of, dataRules }: SplitOptions): LikelyGroups | null {
+  const mayGroup = !isReadBy(2, dataRules) && !(split.kind === 'hash' && split.group !== undefined);
+  return mayGroup ? likelyGroups(listed, of) : null;
+}
+
+function presplitFoldsError({ lists }: SampleList): ThawError {
+  const isList = lists.length > 0;
+  const found = isList ? 'a split column' : 'split folders, such as train and test';
+  const remedy = isList ? 'remove the column' : 'use one of them as data.source';
+  const expected = `cross-validation creates its own splits: ${remedy}`;
+  return new ThawError('DataInvalid', `spec.data.split.fold: found ${found}; ${expected}`);
+}
+
+/** For each missing split, the split that it is taken from and the fraction taken. */
+const takenFrom = {
+  test: { from: 'validation', share: 0.5, notice: 'using half of the validation samples for testing' },
+  validation: { from: 'train', share: 0.1, notice: 'using 10% of the training samples for validation' },
+} as const;
+
+interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules'> {
+  readonly groups: LikelyGroups | null;
+  readonly labels: Objective['labels'];
+}
+
+/** Creates the missing split of a dataset that has only two of the three, as many do. */
+function withMissingSplit(
+  listed: SampleList,
+  given: readonly SplitName[],
+  { split, groups, labels, dataRules }: MissingSplitOptions,
+): Pick<AssignedSplits, 'sets' | 'warnings'> {
+  const missing = splitNames.filter((set) => !given.includes(set));
+  const [set] = missing;
+  if (missing.length !== 1 || !set || set === 'train') return { sets: given, warnings: [] };
+  const { from, share, notice } = takenFrom[set];
+  const grouped = groups ? regrouped(listed, groups) : listed;
+  const indices = [...given.keys()].filter((index) => given[index] === from);
+  const divided = stratificationView(grouped, {
+    labels: stratifiedAs(labels, from, dataRules),
+    names: listed.annotationClasses,
+  });
+  const part = indices.map((index) => divided.at(index) as SplitSample);
+  const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
+  const taken = splitSamples(
+    part,
+    { ...shares, isStable: split.kind === 'hash' ? split.isStable : undefined },
+    dataRules,
+  );
+  const sets = [...given];
+  for (const [i, index] of indices.entries()) sets[index] = taken[i] as SplitName;
+  return { sets, warnings: [`there is no ${set} set: ${notice}`] };
+}
+
+/**
+ * Returns the label type to stratify by when creating a missing split. Multi-class validation samples are not
+ * stratified, because covering the classes would move some of them into the training set.
+ */
+function stratifiedAs(labels: Objective['labels'], from: SplitName, dataRules?: EarlierRules): Objective['labels'] {
+  if (isReadBy(3, dataRules)) return labels === 'moments' ? labels : 'classes';
+  if (labels === 'moments' || labels === 'tags') return from === 'train' ? labels : 'numbers';
+  return labels === 'numbers' ? labels : 'classes';
+}
+
+/** Prevents leakage by moving all questions about a context into the first split that contains one of them. */
+function withIntactContexts(listed: SampleList, { sets: given, warnings }: Pick<AssignedSplits, 'sets' | 'warnings'>) {
+  const first = new Map<string | undefined, number>();
+  const groups = Array.from(listed, ({ group }) => group);
+  for (const [index, group] of groups.entries()) {
+    const set = splitNames.indexOf(given[index] as SplitName);
+    first.set(group, Math.min(first.get(group) ?? set, set));
+  }
+  const sets = groups.map((group) => splitNames[first.get(group) as number] as SplitName);
+  const moved = sets.filter((set, index) => set !== given[index]).length;
+  if (moved === 0) return { sets, warnings };
+  const found = `moved ${plural(moved, 'question')} to an earlier split`;
+  return { sets, warnings: [...warnings, `${found} that contains the same context`] };
+}
+
+function intactGroupsNotice(samples: SampleList, groups: LikelyGroups): string {
+  const names = new Set(Array.from(samples, (sample) => groups.of(sample)));
+  names.delete(undefined);
+  return (
+    `keeping ${plural(names.size, 'group')} ${groups.what} intact when splitting; ` +
+    'set data.split.group to another column, or to path for no grouping'
+  );
+}
+
+/** Warns about groups that span several splits. */
+function groupLeakageWarnings(samples: SampleList, sets: readonly SplitName[], groups: LikelyGroups | null): string[] {
+  if (!groups) return [];
+  const setOf = new Map<string, SplitName>();
+  const leaking = new Set<string>();
+  let index = 0;
+  for (const sample of samples) {
+    const [group, set] = [groups.of(sample), sets[index] as SplitName];
+    index += 1;
+    if (group === undefined) continue;
+    if ((setOf.get(group) ?? set) !== set) leaking.add(group);
+    setOf.set(group, set);
+  }
+  if (leaking.size === 0) return [];
+  const [first] = leaking;
+  const found = `${leaking.size} of ${plural(setOf.size, 'group')} ${groups.what} span several splits ("${first}")`;
+  return [`${found}, which inflates validation and test metrics`];
+}
+
+/** Whether the samples have predefined splits. A table defines the split of every sample or of none. */
+function arePresplit(samples: SampleList): boolean {
+  for (const { set } of samples) if (set === undefined) return false;
+  return true;
+}
+
+const objects = ['boxes', 'points', 'outlines', 'masks', 'entities'] as const;
+
+interface Labeled {
+  readonly labels: Objective['labels'];
+  readonly names: readonly string[];
+  readonly isForFolds?: boolean;
+}
+
+/**
+ * Returns the view of the samples that stratification uses. Regression targets and spatial annotations are not
+ * stratified. A long video or a multi-label sample has several classes, which every split should cover. For
+ * cross-validation, object classes are stratified too, because every fold must train on every class.
+ */
+function stratificationView(
+  samples: Column<ListedSample>,
+  { labels, names, isForFolds = false }: Labeled,
+): Column<SplitSample> {
+  if (labels === 'classes') return samples;
+  const spread: readonly Objective['labels'][] = ['moments', 'tags', ...(isForFolds ? objects : [])];
+  const at = (index: number): SplitSample | undefined => {
+    const sample = samples.at(index);
+    if (!spread.includes(labels) || !sample) return sample && { ...sample, label: '' };
+    const shows = Array.from(classesIn(sample.regions as Uint8Array), (label) => names[label] as string);
+    return { ...sample, label: '', shows };
+  };
+  const { length } = samples;
+  return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
+}

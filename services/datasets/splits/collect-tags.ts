@@ -1,0 +1,47 @@
+// Collects the labels of a multi-label dataset, and warns about labels that are missing from a split.
+
+import { classesIn } from '@thaw/common/data/annotations.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { classNameWarnings } from '../formats/folders/class-names.ts';
+import type { SampleList } from '../sample-list.ts';
+
+const namedMax = 5;
+
+interface CollectedTags {
+  /** The labels, in model output order. */
+  readonly classes: readonly string[];
+  /** One warning for each split that lacks labels. */
+  readonly warnings: readonly string[];
+}
+
+/** The last argument is the table's path, for messages. Throws DataInvalid if no sample has a label. */
+export function collectTags(listed: SampleList, sets: readonly SplitName[], location: string): CollectedTags {
+  const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
+  for (const [row, tags] of namesOf(listed).entries()) for (const tag of tags) found[sets[row] as SplitName].add(tag);
+  const classes = [...new Set(splitNames.flatMap((set) => [...found[set]]))].sort(compareNames);
+  if (classes.length === 0) {
+    throw new ThawError('DataInvalid', `spec.data.source: ${location} has no sample with a label`);
+  }
+  const consequences = {
+    train: 'the model cannot learn such labels',
+    validation: 'such labels use the threshold tuned on all labels together',
+    test: 'test metrics do not cover such labels',
+  };
+  const warnings = splitNames.flatMap((set) => {
+    const lacked = classes.filter((name) => !found[set].has(name));
+    const more = lacked.length > namedMax ? ` and ${lacked.length - namedMax} more` : '';
+    const named = `${lacked.slice(0, namedMax).join(', ')}${more}`;
+    return lacked.length === 0
+      ? []
+      : [`no ${set === 'train' ? 'training' : set} sample has ${named}: ${consequences[set]}`];
+  });
+  return { classes, warnings: [...classNameWarnings({ locationOf: () => location }, classes), ...warnings] };
+}
+
+function namesOf(listed: SampleList): readonly string[][] {
+  return Array.from(listed, ({ regions }) => {
+    return [...classesIn(regions as Uint8Array)].map((label) => listed.annotationClasses[label] as string);
+  });
+}

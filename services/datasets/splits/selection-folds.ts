@@ -1,0 +1,83 @@
+// Assigns samples to cross-validation folds for model selection. The job's test set is excluded, so test metrics remain
+// unbiased for the selected model.
+
+import { hashOrder } from '@thaw/common/data/hash-order.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { DataSpec } from '../list-samples.ts';
+import type { SampleList } from '../sample-list.ts';
+import { assignSplits, inferredGroups } from './assign-splits.ts';
+import { foldOfEach } from './folds.ts';
+import { regrouped } from './likely-groups.ts';
+import type { SplitSample } from './units.ts';
+
+export interface SelectionFolds {
+  /** The 1-based fold of each selected sample, by sample id. */
+  readonly foldOf: ReadonlyMap<string, number>;
+  /** Number of samples outside the test set. */
+  readonly available: number;
+  /** Number of groups among the selected samples; null if they are ungrouped. */
+  readonly groups: number | null;
+}
+
+export interface FoldOptions {
+  readonly folds: number;
+  readonly samplesMax: number;
+}
+
+/** Minimum number of samples per class: one to train on and one to test. */
+const perClassMin = 2;
+
+/**
+ * Selects samples and assigns them to folds, keeping groups intact. Throws DataInvalid if there are too few for the
+ * folds.
+ */
+export function selectionFolds(
+  listed: SampleList,
+  spec: Pick<DataSpec, 'split' | 'of' | 'labels'>,
+  { folds, samplesMax }: FoldOptions,
+): SelectionFolds {
+  const { sets } = assignSplits(listed, spec);
+  const likely = inferredGroups(listed, spec);
+  const hasClasses = (spec.labels ?? 'classes') === 'classes';
+  const open = Array.from(likely ? regrouped(listed, likely) : listed)
+    .filter((_, index) => sets[index] !== 'test')
+    .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));
+  const taken = open.length > samplesMax ? stratifiedSample(open, samplesMax) : open;
+  const assigned = foldOfEach(taken, folds);
+  if (typeof assigned === 'string') {
+    const remedy = 'use a smaller --folds, or a finer data.split.group';
+    throw new ThawError('DataInvalid', `--folds: outside the test set, ${assigned}: ${remedy}`);
+  }
+  const groups = new Set(taken.map(({ id, group }) => (group === undefined ? `sample ${id}` : `group ${group}`))).size;
+  return {
+    foldOf: new Map(taken.map(({ id }, index) => [id, assigned[index] as number])),
+    available: open.length,
+    groups: groups < taken.length ? groups : null,
+  };
+}
+
+/**
+ * Returns a stratified subsample, chosen by hash, with at least two samples per class. A larger subsample contains
+ * every smaller one, so cached features are reused.
+ */
+function stratifiedSample(samples: readonly SplitSample[], count: number): SplitSample[] {
+  const totals = new Map<string, number>();
+  for (const { label } of samples) totals.set(label, (totals.get(label) ?? 0) + 1);
+  const least = perClassMin * totals.size;
+  if (count < least) {
+    const expected = `expected at least ${least}, so that each class can be trained on and tested`;
+    throw new ThawError('DataInvalid', `--samples: found ${count} for ${totals.size} classes; ${expected}`);
+  }
+  const seen = new Map<string, number>();
+  const order = hashOrder(samples.length, (index) => `taken ${samples[index]?.id}`);
+  const ranked = Array.from(order, (index) => {
+    const sample = samples[index] as SplitSample;
+    const before = seen.get(sample.label) ?? 0;
+    seen.set(sample.label, before + 1);
+    return { sample, rank: before < perClassMin ? 0 : before / (totals.get(sample.label) as number) };
+  });
+  return ranked
+    .sort((a, b) => a.rank - b.rank)
+    .slice(0, count)
+    .map(({ sample }) => sample);
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { buildOnce } from './build-once.ts';
+
+test('two that make it at once both get a whole folder, and the third makes nothing', async (context) => {
+  const parent = await temporaryFolder(context);
+  const folder = path.join(parent, 'pictures');
+  let made = 0;
+  const make = async (work: string): Promise<void> => {
+    made += 1;
+    await writeFile(path.join(work, 'one'), 'picture');
+  };
+  const places = await Promise.all([buildOnce(folder, make), buildOnce(folder, make)]);
+  assert.deepEqual(places, [folder, folder]);
+  assert.equal(made, 2);
+  await buildOnce(folder, make);
+  assert.equal(made, 2);
+  assert.equal(await readFile(path.join(folder, 'one'), 'utf8'), 'picture');
+  assert.deepEqual(await readdir(parent), ['pictures']);
+});
+
+test('one that fails leaves nothing behind', async (context) => {
+  const parent = await temporaryFolder(context);
+  const failing = buildOnce(path.join(parent, 'pictures'), async (work) => {
+    await writeFile(path.join(work, 'half'), '');
+    throw new Error('disk full');
+  });
+  await assert.rejects(failing, /disk full/);
+  assert.deepEqual(await readdir(parent), []);
+});
+
+test('a failed rename is an error', async (context) => {
+  const folder = path.join(await temporaryFolder(context), 'pictures');
+  await assert.rejects(
+    buildOnce(folder, (work) => rm(work, { recursive: true })),
+    { code: 'ENOENT' },
+  );
+});

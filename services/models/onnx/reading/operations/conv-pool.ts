@@ -1,0 +1,153 @@
+// Convolution and pooling operators. ONNX is channels-first with arbitrary padding per side. Thaw's layers are
+// channels-last with `same` or `valid` padding, so any other padding becomes a separate layer.
+
+import type { Settings } from '@thaw/common/layers/layer-kind.ts';
+import { sameSliding } from '@thaw/common/layers/window.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { product } from '../values/arithmetic.ts';
+import { arranged } from '../values/arrange.ts';
+import { floats, transposedConstant } from '../values/constants.ts';
+import type { NewLayer } from '../values/model-builder.ts';
+import { meanAlong } from '../values/reduce.ts';
+import { gathered, reshaped } from '../values/shape-ops.ts';
+import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import { viewOf } from '../values/views.ts';
+import { type Call, constantOf, inputOf, intOf, intsOf, namesOf, type Operations, optionalConstant } from './call.ts';
+import { type SlidingAxis, slidingAxes } from './window.ts';
+
+export const convPoolOperations: Operations = {
+  Conv: (call) => onImages(call, convolution),
+  MaxPool: (call) => onImages(call, maxPooling),
+  AveragePool: (call) => onImages(call, averagePooling),
+};
+
+/** The axes of [1, channels, height, width] in the order of Thaw's layers. */
+const channelsLast = [2, 3, 1];
+
+/** Runs an operator on a single image. A 1D input, such as the channels that ECA convolves, becomes one pixel row. */
+function onImages(call: Call, slide: (call: Call, x: Value) => Value): Value {
+  const { net } = call;
+  const x = inputOf(call);
+  if (x.shape[0] !== 1 || x.shape.length < 3 || x.shape.length > 4) {
+    throw unsupported(`an input of shape [${x.shape}] for one sample`, 'one image or one 1D signal');
+  }
+  if (x.shape.length === 4) return slide(call, x);
+  const row = slide(call, reshaped(net, x, x.shape.toSpliced(2, 0, 1)));
+  return reshaped(net, row, row.shape.toSpliced(2, 1));
+}
+
+function convolution(call: Call, x: Value): Value {
+  const stored = constantOf(call, 1);
+  const [filters = 0, depth = 0, ...sizes] = stored.shape;
+  const window = [1, ...sizes].slice(-2);
+  const groups = intOf(call, 'group', 1);
+  if (depth * groups !== sizeOf(x, 1)) {
+    throw malformed(`a kernel of [${stored.shape}] in ${groups} groups for [${x.shape}]`, 'matching channel counts');
+  }
+  const kernel = transposedConstant({ ...stored, shape: [filters, depth, ...window] }, [2, 3, 1, 0]);
+  const bias = optionalConstant(call, 2);
+  const axes = slidingAxes(call, x, window);
+  const isDepthwise = groups > 1 && depth === 1;
+  const name = isDepthwise ? 'depthwise_kernel' : 'kernel';
+  const layer = {
+    kind: isDepthwise ? 'DepthwiseConv2D' : 'Conv2D',
+    config: {
+      ...(isDepthwise ? { depth_multiplier: filters / groups } : { filters, ...(groups > 1 && { groups }) }),
+      kernel_size: window,
+      dilation_rate: axes.map(({ dilation }) => dilation),
+      use_bias: bias !== undefined,
+    },
+    weights: { [name]: kernel, bias },
+    names: namesOf(call, name, 'bias'),
+  };
+  const [down, across] = axes.map(({ stride }) => stride);
+  const hasStrides = axes.every(({ dilation }) => dilation === 1) && (!isDepthwise || down === across);
+  if (hasStrides) return addWindowLayer(call, x, axes, layer);
+  // TensorFlow does not support these strides, so compute all positions and subsample.
+  const everywhere = axes.map((axis) => ({ ...axis, stride: 1 }));
+  return axes.reduce(
+    (map, { stride }, i) => gathered(call.net, map, i + 2, range(Math.ceil(sizeOf(map, i + 2) / stride), 0, stride)),
+    addWindowLayer(call, x, everywhere, layer),
+  );
+}
+
+function maxPooling(call: Call, x: Value): Value {
+  const axes = poolingAxes(call, x);
+  const layer = { kind: 'MaxPooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
+  // Zero padding cannot change a maximum after a ReLU. Edge padding never changes it.
+  if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return addWindowLayer(call, x, axes, layer);
+  const framed = axes.reduce((image, { size, before, after }, i) => {
+    const positions = range(before + size + after, -before).map((position) =>
+      Math.max(0, Math.min(size - 1, position)),
+    );
+    return gathered(call.net, image, i + 2, positions);
+  }, x);
+  const inside = axes.map((axis) => ({ ...axis, size: axis.before + axis.size + axis.after, before: 0, after: 0 }));
+  return addWindowLayer(call, framed, inside, layer);
+}
+
+function averagePooling(call: Call, x: Value): Value {
+  const { net } = call;
+  const axes = poolingAxes(call, x);
+  if (isUnpadded(axes) && axes.every(({ size, extent }) => size === extent)) return meanAlong(net, x, [2, 3]);
+  const countsPadding = intOf(call, 'count_include_pad', 0) === 1;
+  const layer = { kind: 'AveragePooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
+  if (isSame(axes) && !countsPadding) return addWindowLayer(call, x, axes, layer);
+  const pooled = added(call, zeroPadded(call, x, axes), {
+    ...layer,
+    config: { ...layer.config, ...strideSettings(axes, 'valid') },
+  });
+  // The layer divides by the full window size, so correct the windows that include uncounted padding.
+  const [rows = [], columns = []] = axes.map(({ size, extent, stride, before, after, beyond }, i) => {
+    const [first, end] = countsPadding ? [-before, size + after - beyond] : [0, size];
+    const starts = range(sizeOf(pooled, i + 2), -before, stride);
+    return starts.map((start) => extent / (Math.min(end, start + extent) - Math.max(first, start)));
+  });
+  const factors = rows.flatMap((row) => columns.map((column) => row * column));
+  return factors.every((factor) => factor === 1)
+    ? pooled
+    : product(net, pooled, floats(factors, pooled.shape.slice(2)));
+}
+
+function poolingAxes(call: Call, x: Value): SlidingAxis[] {
+  const axes = slidingAxes(call, x, [1, ...(intsOf(call, 'kernel_shape') ?? [])].slice(-2));
+  if (axes.every(({ dilation }) => dilation === 1)) return axes;
+  throw unsupported('dilated pooling', 'dilations of 1');
+}
+
+function isUnpadded(axes: readonly SlidingAxis[]): boolean {
+  return axes.every(({ before, after }) => before === 0 && after === 0);
+}
+
+/** Whether the padding equals TensorFlow's `same` padding. */
+function isSame(axes: readonly SlidingAxis[]): boolean {
+  return axes.every(
+    ({ size, extent, stride, before, after }) => sameSliding(size, extent, stride).pad.join() === `${before},${after}`,
+  );
+}
+
+function strideSettings(axes: readonly SlidingAxis[], padding: 'same' | 'valid'): Settings {
+  return { strides: axes.map(({ stride }) => stride), padding };
+}
+
+/** Adds a convolution or pooling layer with the padding of `axes`. */
+function addWindowLayer(call: Call, x: Value, axes: readonly SlidingAxis[], layer: Omit<NewLayer, 'inputs'>): Value {
+  const padsItself = isSame(axes) && !isUnpadded(axes);
+  const input = padsItself ? arranged(call.net, x, channelsLast) : zeroPadded(call, x, axes);
+  return added(call, input, {
+    ...layer,
+    config: { ...layer.config, ...strideSettings(axes, padsItself ? 'same' : 'valid') },
+  });
+}
+
+function zeroPadded({ net }: Call, x: Value, axes: readonly SlidingAxis[]): Layer {
+  const image = arranged(net, x, channelsLast);
+  if (isUnpadded(axes)) return image;
+  return net.shared('ZeroPadding2D', { padding: axes.map(({ before, after }) => [before, after]) }, image);
+}
+
+function added({ net }: Call, input: Layer, layer: Omit<NewLayer, 'inputs'>): Value {
+  const output = net.add({ ...layer, inputs: [input] });
+  const [height = 0, width = 0, channels = 0] = output.outputShape;
+  return viewOf(output, [1, channels, height, width], channelsLast);
+}

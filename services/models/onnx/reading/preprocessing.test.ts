@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import type { OnnxModel } from './onnx-model.ts';
+import { readOnnxPreprocessing } from './preprocessing.ts';
+
+const settings = { height: 8, width: 6, resize: 'squash', scale: 1, mean: [1, 2, 3], std: [4, 5, 6] };
+const notes = { preprocessing: JSON.stringify({ ...settings, channelOrder: 'bgr' }) };
+
+function factsOf(producer: string, metadata: Readonly<Record<string, string>>, processor: string | null = null) {
+  const model = { producer, metadata: new Map(Object.entries(metadata)) } as Partial<OnnxModel> as OnnxModel;
+  return readOnnxPreprocessing(model, { what: 'net.onnx', processor: async () => processor });
+}
+
+test('Thaw’s metadata needs no labels, and mean and std are reordered with the channels', async () => {
+  const preprocessing = { ...settings, channelOrder: 'rgb', mean: [3, 2, 1], std: [6, 5, 4] };
+  assert.deepEqual(await factsOf('thaw', notes), { preprocessing, warnings: [] });
+});
+
+test('a Thaw file without metadata, or another producer’s metadata, gives no preprocessing', async () => {
+  assert.deepEqual(await factsOf('thaw', {}), { warnings: [] });
+  assert.deepEqual(await factsOf('pytorch', notes), { warnings: [] });
+});
+
+test('a processor with another interpolation causes a warning, and a corrupt one is rejected', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
+  const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));
+  assert.match(warnings.join(), /^the model .*bilinear/);
+  await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
+});

@@ -1,0 +1,53 @@
+// Reads an ONNX model's image preprocessing, which is not part of its graph, from Thaw's export metadata or from a
+// preprocessor_config.json. Without either, the job must specify the preprocessing.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
+import { interpolationWarnings, readImageProcessor } from '../../hub/image-processor.ts';
+import { parseModelJson, readModelJson } from '../../sources/model-file.ts';
+import { thawMetadata } from '../../sources/thaw-metadata.ts';
+import type { OnnxModel } from './onnx-model.ts';
+
+export interface OnnxPreprocessing {
+  readonly preprocessing?: object;
+  readonly labels?: readonly string[];
+  /** Input image height and width. */
+  readonly size?: number;
+  readonly warnings: readonly string[];
+}
+
+interface ProcessorLocation {
+  readonly what: string;
+  processor(): Promise<string | null>;
+}
+
+export async function readOnnxPreprocessing(
+  model: OnnxModel,
+  { what, processor }: ProcessorLocation,
+): Promise<OnnxPreprocessing> {
+  if (model.producer === 'thaw' && model.metadata.has('preprocessing')) return fromThawMetadata(model, what);
+  const file = await processor();
+  if (file === null) return { warnings: [] };
+  try {
+    const { interpolation, ...stated } = readImageProcessor(await readModelJson(file), 'preprocessor_config.json');
+    return { ...stated, warnings: interpolationWarnings('the model', interpolation) };
+  } catch (thrown) {
+    if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;
+    return { warnings: [`set the image preprocessing in model.input, because Thaw cannot use ${thrown.message}`] };
+  }
+}
+
+function fromThawMetadata({ metadata }: OnnxModel, what: string): OnnxPreprocessing {
+  const noted = ['preprocessing', 'labels'].flatMap((key) => {
+    const text = metadata.get(key);
+    return text === undefined ? [] : [[key, parseModelJson(text, `${what}: metadata.${key}`)]];
+  });
+  const { preprocessing, labels } = thawMetadata(Object.fromEntries(noted), `${what}: metadata`);
+  return { preprocessing: inRgb(preprocessing as DeclaredSettings), ...(labels && { labels }), warnings: [] };
+}
+
+/** An exported file takes RGB input and reorders the channels itself if its model needs BGR. */
+function inRgb(settings: DeclaredSettings): object {
+  if (settings.channelOrder !== 'bgr') return settings;
+  return { ...settings, channelOrder: 'rgb', mean: settings.mean.toReversed(), std: settings.std.toReversed() };
+}

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { replaceHead } from '@thaw/common/model/head.ts';
+import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
+import { tinyModelCut, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
+import { inflateForClips } from './inflate-for-clips.ts';
+import type { ModelSource } from './model-source.ts';
+import { openModelSource } from './open-model-source.ts';
+
+let folder = '';
+let source: ModelSource;
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-for-samples-'));
+  await writeTinyModel(folder);
+  source = await openModelSource('file:.', { baseDirectory: folder });
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+test('an image model is unchanged for image samples', () => {
+  assert.equal(inflateForClips(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
+});
+
+test('for clips the model is inflated, keeps its names and weights, and gets a new digest', () => {
+  const sampleShape = [16, 24, 24, 3];
+  const clips = inflateForClips(source, { cut: tinyModelCut, sampleShape });
+  assert.deepEqual(inputShapeOf(clips.graph), sampleShape);
+  assert.notEqual(clips.digest, source.digest);
+  assert.notEqual(
+    inflateForClips({ ...source, digest: 'sha256:0' }, { cut: tinyModelCut, sampleShape }).digest,
+    clips.digest,
+  );
+  const trunk = replaceHead(source.graph, { cut: tinyModelCut, head: [], inputShape: [24, 24, 3] });
+  assert.deepEqual(blocksOf(clips.graph), blocksOf(trunk));
+  for (const { name, shape } of clips.graph.layers.flatMap(({ weights }) => weights)) {
+    assert.deepEqual(clips.weights.get(name)?.shape, shape, name);
+  }
+  assert.equal(inflateForClips(clips, { cut: tinyModelCut, sampleShape }), clips);
+});
+
+test('a head’s pooling layers also pool over frames', () => {
+  const sampleShape = [16, 24, 24, 3];
+  const { graph } = inflateForClips(source, { cut: tinyModelCut, sampleShape });
+  for (const kind of ['globalAveragePooling', 'globalMaxPooling'] as const) {
+    const { layers } = replaceHead(graph, { cut: tinyModelCut, head: [{ kind }, tinyOutput], inputShape: sampleShape });
+    const [pooling] = layers.filter(({ path: layer }) => layer.startsWith('head/'));
+    assert.equal(pooling?.kind.toLowerCase(), `${kind}3d`.toLowerCase());
+    assert.deepEqual(pooling?.outputShape, [16]);
+  }
+});

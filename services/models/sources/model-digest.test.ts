@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { digestOfModel } from './model-digest.ts';
+
+test('the digest depends on settings and values, but not on the order of the weights', () => {
+  const graphOf = (activation: string) => layerChain([3], ['dense', 'Dense', { units: 2, activation }]);
+  const graph = graphOf('relu');
+  const weights = randomWeights(graph);
+  const digest = digestOfModel(graph, weights);
+  assert.equal(digestOfModel(graph, new Map([...weights].reverse())), digest);
+  assert.notEqual(digestOfModel(graphOf('tanh'), weights), digest);
+  assert.notEqual(digestOfModel(graph, randomWeights(graph, 1)), digest);
+});

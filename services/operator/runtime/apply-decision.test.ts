@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import { keyOf } from '../adapters/mirror.ts';
+import { reconcile } from '../core/reconcile.ts';
+import type { Deployment } from '../objects/kubernetes.ts';
+import { settingsOf } from '../objects/settings.ts';
+import { ApiServer } from '../testing/api-server.ts';
+import { someKey } from '../testing/scripted-coordinator.ts';
+import { aJob, annotated, someFacts } from '../testing/some-facts.ts';
+import { applyDecision } from './apply-decision.ts';
+import { makeObjects } from './job-objects.ts';
+
+const pause = '{"stage":0,"epochs":2,"comparedBy":"loss"}';
+
+/** The coordinator and trainer pods after reconciling a trial that Kueue assigns to the pool `spot`. */
+async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
+  const api = new ApiServer();
+  await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
+  const objects = new Map(api.all<Deployment>('Deployment').map((one) => [keyOf(one), one]));
+  const workloads = { template: async () => ({ spec: { nodeSelector: { pool: 'spot' } } }) };
+  const trainerNeeds = { processors: 3, memoryBytes: 1, scratchBytes: 1, featureBytes: 0 };
+  const facts = someFacts({ job: annotated({ [annotations.pause]: pause }), replicas, says: { trainerNeeds } });
+  await applyDecision(facts, reconcile(facts), {
+    api,
+    deployments: { objects, put: () => undefined },
+    workloads,
+  } as never);
+  const [, coordinator, trainer] = api.all<Deployment>('Deployment').map(({ spec }) => spec.template?.spec);
+  return {
+    pools: [coordinator?.nodeSelector?.pool, trainer?.nodeSelector?.pool],
+    overrides: coordinator?.containers[0]?.env?.find(({ name }) => name === 'THAW_JOB_OVERRIDES')?.value,
+    processors: trainer?.containers[0]?.resources?.requests?.cpu,
+  };
+}
+
+it('the first pods of a role get their placement together with their size or pause point', async () => {
+  const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3 };
+  assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
+});
+
+it('the template of a role that has pods stays, because a change would replace them', async () => {
+  const expected = { pools: [undefined, undefined], overrides: '', processors: aJob().spec.trainers.threads };
+  assert.deepEqual(await podsAfterLook({ trainer: 1 }), expected);
+});
+
+it('nothing is written for a job that has the pods it should', async () => {
+  const api = new ApiServer();
+  await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
+  api.writes.length = 0;
+  await applyDecision(someFacts(), reconcile(someFacts()), { api } as never);
+  assert.deepEqual(api.writes, []);
+});

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { contentDigits } from '@thaw/common/data/manifest.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
+import { openPreviousTask } from './previous-task.ts';
+
+const graph = tinyGraph();
+const weights = tinyWeights(graph);
+
+/** The previous task of a classifier for cats, dogs and emus. Its files are listed but never decoded. */
+async function opened(context: TestContext, list: string, changes: Partial<ModelSource> = {}) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'old.csv': list, 'a.png': 'a', 'b.png': 'bb' });
+  const job = resolvedTinyJob({ spec: { retention: { source: 'file:old.csv' } } });
+  const source = { graph, weights, labels: ['cat', 'dog', 'emu'], ...changes } as ModelSource;
+  return openPreviousTask(job, source, { baseDirectory: folder, cacheDirectory: folder, keepsDigests: false });
+}
+
+const list = 'path,label\nb.png,cat\na.png,emu\n';
+
+test('samples of the previous task come in the order of their names, labelled as the source names its classes', async (context) => {
+  const { columns } = (await opened(context, list)) ?? {};
+  assert.deepEqual([columns?.ids, columns?.labels, columns?.byteLengths], [['a.png', 'b.png'], [2, 0], [1, 2]]); // biome-ignore format: a table
+});
+
+const withoutBias = new Map([...weights].filter(([name]) => name !== 'head/output/bias'));
+
+for (const [what, given, changes, code, message] of [
+  ['too few names of classes', list, { labels: ['cat', 'emu'] }, 'ModelInvalid', /found 2 labels for an output of 3/],
+  ['a classifier without values', list, { weights: withoutBias }, 'NotSupported', /no values for head\/output\/bias/],
+  ['samples in sets', 'path,label,split\na.png,cat,test\n', {}, 'DataInvalid', /found a column "split"; expected none/],
+] as const) {
+  test(`the previous task is refused with ${what}`, (context) =>
+    assert.rejects(opened(context, given, changes), { code, message }));
+}
+
+test('of labels that the classifier does not know the first five are named', async (context) => {
+  const labels = [...'gfedcba'];
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, Object.fromEntries(labels.map((_, i) => [`${i}.png`, 'a'])));
+  const rows = labels.map((label, i) => `${path.join(folder, `${i}.png`)},${label}`);
+  await assert.rejects(opened(context, ['path,label', ...rows].join('\n')), {
+    message: /found the labels a, b, c, d, e and 2 more; expected classes of the source's classifier: cat, dog, emu$/,
+  });
+});
+
+test('the previous task is known by the contents of its files, and has all classes of the classifier', async (context) => {
+  const { columns, plan } = (await opened(context, list)) ?? {};
+  const contents = ['a', 'bb'].map((text) => hash('sha256', text).slice(0, contentDigits));
+  assert.deepEqual([columns?.contents, plan?.classes], [contents, 3]);
+});

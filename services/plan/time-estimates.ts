@@ -1,0 +1,93 @@
+// Estimates how long each part of a job takes on one typical trainer. The remaining time is these estimates scaled by
+// the observed speed, because later stages may be much slower than the current one. Pure.
+
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import type { EstimatedTimes, JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
+import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
+import { forwardMacs, stepMacs, typicalFlopsPerSecond } from '@thaw/models/mac-count.ts';
+import { mixesInput } from './mixing.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { totalTestViews } from './total-test-views.ts';
+import { cachedSamples, viewsUsed } from './trainer-needs.ts';
+
+type JobModel = Pick<PreparedJob, 'job' | 'graph'>;
+/** `weights`: those that never change. */
+type FrozenModel = JobModel & Partial<Pick<PreparedJob, 'weights'>>;
+type Named = readonly { readonly name: string }[];
+
+interface Planned extends JobModel, Pick<PreparedJob, 'weights'>, Pick<JobPlan, 'samples' | 'windows'> {
+  readonly stages: readonly PreparedStage[];
+}
+
+/** Number of blocks that the determinism check computes, to verify that features do not depend on batch position. */
+const probedBlocks = 3;
+
+/** The plan's time estimates; absent for GPUs and for engines other than TensorFlow, whose speed is unknown. */
+export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
+  const { job, graph, weights, stages, samples, windows } = planned;
+  if (!hasTypicalSpeed(job)) return {};
+  const forward = (paths: readonly string[]): number => estimateForwardSeconds({ job, graph, weights }, paths);
+  const cuts = stageCuts(
+    graph,
+    job.stages.map((stage) => withEveryBlock(stage, graph)),
+  );
+  // The full forward pass already counts one window per sample.
+  const otherWindows = windows ? windows.test - samples.test : 0;
+  const ofOtherWindows = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
+  const tested = job.data.testViews ? totalTestViews(job, samples) : samples.test;
+  const times: EstimatedTimes = {
+    testSeconds: tested * forward(graph.layers.map(({ path }) => path)) + ofOtherWindows,
+    probeSeconds:
+      probedBlocks * blockSizeOf(graph) * Math.max(...stages.map(({ partition }) => forward(partition.prefix))),
+    stages: stages.map((prepared, index) => {
+      const { stage, plan, partition } = prepared;
+      const prefix = forward(partition.prefix);
+      const passed = isCachedEarlier(cuts, index) ? 0 : cachedSamples({ job, plan: planned }, viewsUsed({ job }, plan));
+      // Inputs mixed with other samples have no cacheable features.
+      const again = mixesInput(job) ? stage.microBatch * prefix : 0;
+      return {
+        passSeconds: passed * (windows?.ofSample ?? 1) * prefix,
+        shardSeconds: estimateShardSeconds({ job, graph }, prepared) + again,
+      };
+    }),
+  };
+  return { usualTimes: times };
+}
+
+/** Whether the typical CPU speed applies. It does not for GPUs or other engines. */
+export function hasTypicalSpeed({ trainers }: ResolvedJob): boolean {
+  return trainers.gpus === 0 && trainers.engine === 'tensorflow';
+}
+
+/** Seconds for one sample's forward pass through these frozen layers. */
+export function estimateForwardSeconds({ job, graph, weights }: FrozenModel, paths: readonly string[]): number {
+  const wanted = new Set(paths);
+  const computed = graph.layers.filter(({ path }) => wanted.has(path));
+  return computed.reduce((sum, layer) => sum + forwardMacs(graph, layer, weights), 0) / typicalMacsPerSecond(job);
+}
+
+/** Seconds of one shard in one step, from its features to the gradients. */
+export function estimateShardSeconds(
+  { job, graph }: JobModel,
+  { stage, partition, trainable }: Pick<PreparedStage, 'stage' | 'partition'> & { readonly trainable: Named },
+): number {
+  const macs = stepMacs(graph, partition, new Set(trainable.map(({ name }) => name)));
+  return (stage.microBatch * macs) / typicalMacsPerSecond(job);
+}
+
+/** A machine's speed relative to a typical one, from its measured times for the last stage. */
+export function relativeSpeedOf(prepared: PreparedJob, { stages }: Pick<MeasuredTimes, 'stages'>): number | undefined {
+  const [stage, times] = [prepared.stages.at(-1), stages.at(-1)];
+  if (!stage || !times) return undefined;
+  // Include the frozen layers, because a head-only step is dominated by overhead rather than MACs.
+  const usual = estimateForwardSeconds(prepared, stage.partition.prefix) + estimateShardSeconds(prepared, stage);
+  return usual / (times.frozenSeconds + times.shardSeconds);
+}
+
+/** Multiply-accumulates (MACs) per second of a typical trainer. */
+export function typicalMacsPerSecond({ trainers }: ResolvedJob): number {
+  return typicalFlopsPerSecond * trainers.threads;
+}

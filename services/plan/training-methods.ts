@@ -1,0 +1,127 @@
+// Compares fine-tuning methods (last blocks, LoRA, all layers) by network traffic, memory and time. Time is estimated
+// from MACs at a typical CPU's speed, or at the speed from `thaw plan --measure`. Pure.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { epochsOf } from '@thaw/common/job/job-plan.ts';
+import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import { adaptersFor, defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
+import { withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import { partitionFor } from '@thaw/common/model/stages/partition.ts';
+import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
+import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { exchangeSeconds, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';
+import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
+
+export interface TrainingMethod {
+  readonly name: string;
+  readonly trainableParameters: number;
+  /** Total network traffic of all trainers per step. */
+  readonly brokerBytesPerStep: number;
+  /** Memory of one trainer when there are trainers.min of them. */
+  readonly memoryBytes: number;
+  /** Seconds per epoch, including amortized feature extraction; null if the speed is unknown. */
+  readonly epochSeconds: number | null;
+}
+
+const defaultLoraSettings = { rank: 8, alpha: 16 };
+const lastBlocks = 2;
+
+/**
+ * Alternatives for the last stage that trains backbone layers; empty if there is no such stage. `measuredPace`: the
+ * machine's speed relative to a typical one.
+ */
+export function trainingMethods(prepared: PreparedJob, measuredPace?: number): TrainingMethod[] {
+  const planned = prepared.stages.findLast(({ layers }) => layers.some((path) => path.startsWith('backbone/')));
+  if (!planned) return [];
+  const pace = measuredPace ?? (hasTypicalSpeed(prepared.job) ? 1 : null);
+  const plain = withoutAdapters(prepared.graph);
+  const head = plain.layers.some((layer) => layer.path.startsWith('head/') && layer.weights.length > 0);
+  const others = head ? ['head/**'] : [];
+  const blocks = Math.min(lastBlocks, rankableBlocks(plain).length);
+  const adapted = prepared.graph.adapters
+    ? prepared.graph
+    : unlessRefused(() =>
+        withAdapters(plain, adaptersFor(plain, { ...defaultLoraSettings, layers: defaultAdaptedLayers(plain) })),
+      );
+  const methods: readonly [name: string, graph: Graph | null, pattern: string][] = [
+    [blocks === 1 ? 'the last block' : `the last ${blocks} blocks`, plain, `last(${blocks})`],
+    ['adapters', adapted, allAdapters],
+    ['all layers', plain, 'backbone/**'],
+  ];
+  return methods.flatMap(([name, graph, pattern]) =>
+    graph
+      ? (unlessRefused(() =>
+          estimateMethod({ ...prepared, graph }, { planned, name, select: [...others, pattern], pace }),
+        ) ?? [])
+      : [],
+  );
+}
+
+/**
+ * Returns null if the model does not support a method: it is narrower than the LoRA rank, or a layer has no gradient.
+ */
+function unlessRefused<T>(make: () => T): T | null {
+  try {
+    return make();
+  } catch (thrown) {
+    if (thrown instanceof ThawError && thrown.code !== 'Internal') return null;
+    throw thrown;
+  }
+}
+
+interface MethodOptions {
+  readonly planned: PreparedStage;
+  readonly name: string;
+  readonly select: readonly string[];
+  readonly pace: number | null;
+}
+
+/** Bytes per gradient element on the network. */
+export function sentBytes({ train }: Pick<ResolvedJob, 'train'>): number {
+  return train.gradientPrecision === 'int16' ? 2 : 4;
+}
+
+function estimateMethod(prepared: PreparedJob, { planned, name, select, pace }: MethodOptions): TrainingMethod {
+  const { graph, job } = prepared;
+  const stage: ResolvedStage = { ...planned.stage, select, batchNorm: 'frozen' };
+  const { tensors } = selectTrainable(graph, select);
+  const partition = partitionFor(graph, tensors.map((tensor) => tensor.name)); // biome-ignore format: one call
+  const trainableParameters = tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const trainers = job.trainers.replicas;
+  return {
+    name,
+    trainableParameters,
+    brokerBytesPerStep: trainers === 1 ? 0 : sentGradients(trainers) * sentBytes(job) * trainableParameters,
+    memoryBytes: stageBytes(prepared, { ...planned, stage, partition }).memoryBytes,
+    epochSeconds: pace && epochSeconds(prepared, { planned, partition, tensors, pace }),
+  };
+}
+
+interface Timed extends Pick<MethodOptions, 'planned'> {
+  readonly pace: number;
+  readonly partition: Partition;
+  readonly tensors: readonly { readonly name: string; readonly shape: readonly number[] }[];
+}
+
+function epochSeconds(prepared: PreparedJob, { planned: { plan, stage }, partition, tensors, pace }: Timed): number {
+  const { job } = prepared;
+  const { replicas } = job.trainers;
+  const shard = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
+  const gradientBytes = 4 * tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const step = Math.ceil(job.data.shards / replicas) * shard + exchangeSeconds(replicas, gradientBytes);
+  const pass = estimateForwardSeconds(prepared, partition.prefix) / pace;
+  const firstPass = (cachedSamples(prepared, viewsUsed(prepared, plan)) * pass) / replicas;
+  return plan.stepsPerEpoch * step + firstPass / epochsOf(plan);
+}
+
+/** The method with the least memory among those within 10% of the fastest; null if no times are known. */
+export function recommendedMethod(methods: readonly TrainingMethod[]): TrainingMethod | null {
+  const fastest = Math.min(...methods.map(({ epochSeconds }) => epochSeconds ?? Number.POSITIVE_INFINITY));
+  if (!Number.isFinite(fastest)) return null;
+  const near = methods.filter(({ epochSeconds }) => (epochSeconds ?? Number.POSITIVE_INFINITY) <= 1.1 * fastest);
+  return near.reduce((best, one) => (one.memoryBytes < best.memoryBytes ? one : best));
+}

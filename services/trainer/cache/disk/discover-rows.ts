@@ -1,0 +1,47 @@
+// Discovers rows cached by other processes before a fill, and verifies them before use.
+
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { FeatureSourceOptions } from '../feature-options.ts';
+import type { DiskRows } from '../feature-store.ts';
+import type { Level, SampleRef } from '../level.ts';
+import type { StoredNumbers } from '../storage-dtype.ts';
+import { identity, verifyInput, verifyLevel } from './verify-rows.ts';
+
+/** Rescans the cache folders and verifies rows from other processes, starting with the nearest folder. */
+export async function discoverRows(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
+  await rescan(refs, options);
+  for (const folder of options.store.folders) await verifyFolder(folder, refs, options);
+}
+
+async function verifyFolder(
+  folder: DiskRows,
+  refs: readonly SampleRef[],
+  options: FeatureSourceOptions,
+): Promise<void> {
+  const { level, inputLevel, routes, store } = options;
+  const report = options.onChoice ?? (() => {});
+  const missing = (): readonly SampleRef[] => refs.filter((ref) => !level || store.tierOf(level, ref) === null);
+  const last = routes.at(-1);
+  if (level && last) {
+    const verifying = { ...options, folder, boundary: level, fromInput: last.run, passes: last.passes, report };
+    await verifyLevel(level, missing(), { ...verifying, fromLevel: identity });
+    for (const { from, run } of routes) {
+      if (from === null) continue;
+      const fromLevel = (rows: Uint8Array) => viewBytes(run(rows)[0] as StoredNumbers);
+      await verifyLevel(from, missing(), { ...verifying, fromLevel });
+    }
+  }
+  if (inputLevel) await verifyInput(inputLevel, missing(), { ...options, folder, report });
+}
+
+/** Rescans the folders: a trainer that takes over another trainer's samples may find them already cached. */
+async function rescan(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
+  const { level, inputLevel, routes, store } = options;
+  const hasMissing = (wanted: Level): boolean => refs.some((ref) => store.tierOf(wanted, ref) === null);
+  const filled = level ?? inputLevel;
+  if (!filled || !hasMissing(filled)) return;
+  const levels = [level, inputLevel, ...routes.map(({ from }) => from), ...(routes.at(-1)?.passes ?? [])];
+  for (const one of levels.filter((wanted) => wanted !== null)) {
+    for (const folder of store.folders) await folder.rescan(one);
+  }
+}

@@ -1,0 +1,58 @@
+// A chat model runs its LM head only at the loss positions, even if the head has an adapter.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
+import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
+import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
+import type { Mask } from '@thaw/common/objectives/label.ts';
+import { withTargets } from '@thaw/common/tasks.ts';
+import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
+import { llama } from '@thaw/models/transformers/families/llama.ts';
+import { textGraph } from '@thaw/models/transformers/text-graph.ts';
+import { randomWeights } from '../testing/small-model.ts';
+import { createEngine } from './create-engine.ts';
+
+const [places, tokens] = [8, 40];
+const facts: DecoderFacts = {
+  ...{
+    family: llama,
+    blocks: 1,
+    heads: 2,
+    width: 8,
+    inner: 16,
+    tokens,
+    places,
+    epsilon: 1e-5,
+    labels: [],
+    dropout: {},
+  },
+  ...{ keyHeads: 2, headWidth: 4, hasBiasedMlp: false, hasHeadNorms: false, isTied: false },
+  ...{ biases: 'none', rotary: { base: 100 } },
+};
+const labels: Mask[] = [[3, 4], [6]].map((learned) => {
+  const classes = Uint8Array.from({ length: places }, (_, place) => Number(learned.includes(place)));
+  return { kind: 'mask', width: places, height: 1, classes };
+});
+
+test('an adapter on the LM head learns, and each text gets one metric value', async () => {
+  const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
+  const plain = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'chat');
+  const layers = ['backbone/vocabulary'];
+  const graph = withAdapters(plain, adaptersFor(plain, { rank: 2, alpha: 2, layers }));
+  const trainable = selectTrainable(graph, [allAdapters]).tensors.map(({ name }) => name);
+  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
+  const program = model.stageProgram({
+    ...{ trainable, seed: 1, blockSize: 2, microBatch: 2, askedMax: 2 },
+    ...{ task: 'chat', loss: { kind: 'nextToken' } },
+  });
+  const rows = Int32Array.from({ length: 2 * places }, (_, i) => (7 * i) % tokens);
+  const features = program.features(Buffer.from(rows.buffer));
+  const weights = Float32Array.of(1, 1);
+  const { gradient } = program.gradients({ features, labels, weights, sampleIds: ['a', 'b'], epoch: 0 });
+  assert.ok(Math.max(...gradient.map(Math.abs)) > 1e-3);
+  assert.equal(program.evaluate(features, labels).answers.length, 2);
+  program.dispose();
+  model.dispose();
+});

@@ -1,0 +1,59 @@
+// Computes a very wide matmul and its consumers, such as the loss over a vocabulary, in chunks of rows. All chunks have
+// the same shape, with enough rows to be bitwise identical to the unchunked matmul.
+
+import * as tf from '@tensorflow/tfjs-core';
+import type { RowByRow } from '../tensor-function.ts';
+import type { TensorflowBackend } from './backend.ts';
+import { columnChunks } from './chunked-matmul.ts';
+import type { GraphBuilder } from './graph.ts';
+
+/**
+ * oneDNN has a separate kernel for narrow matmuls, which sums in a different order. It is selected when 1 / rows + 1 /
+ * columns reaches this limit with AVX-512, or a higher one with AVX2. Chunks must stay below the limit.
+ */
+const narrowFrom = 0.00196;
+/** Chunk heights are multiples of this, to fill the CPU's SIMD registers exactly. */
+const rowsStep = 16;
+/** Minimum rows per chunk: with one step fewer, every matmul would be narrow. */
+const rowsMin = 528;
+/** Matmuls with fewer columns use little memory and are not chunked. */
+const columnsMin = 2 ** 14;
+
+export function chunkedRows(backend: TensorflowBackend, graph: GraphBuilder): RowByRow {
+  return (inputs, columns, compute) => {
+    const [rows = 0, depth = 0] = (inputs[0] as tf.Tensor).shape;
+    const height = rowsPerChunk({ rows, columns, depth });
+    if (height === rows) return compute(inputs);
+    const results: tf.Tensor[] = [];
+    for (let done = 0; done < rows; done += height) {
+      // The last chunk overlaps the previous one.
+      const first = Math.min(done, rows - height);
+      const chunkOf = (input: tf.Tensor): tf.Tensor => {
+        const part = { begin: input.shape.map(() => 0).with(0, first), size: input.shape.with(0, height) };
+        const after = backend.nodeOf((results.at(-1) ?? input).dataId);
+        const chunk = graph.slice(backend.nodeOf(input.dataId), part, after);
+        return tf.engine().makeTensorFromTensorInfo(backend.tensorOf(chunk));
+      };
+      results.push(tf.slice(compute(inputs.map(chunkOf)), done - first));
+    }
+    return tf.concat(results);
+  };
+}
+
+interface MatmulShape {
+  readonly rows: number;
+  readonly columns: number;
+  readonly depth: number;
+}
+
+/** Returns the rows per chunk: the fewest that give bitwise identical results, with little overlap. */
+export function rowsPerChunk({ rows, columns, depth }: MatmulShape): number {
+  if (columns < columnsMin) return rows;
+  // A 16-bit matrix is also chunked by columns, and its last chunk may be narrow.
+  const width = Math.min(columns, ...columnChunks({ columns, depth }));
+  for (let chunks = Math.floor(rows / (rowsMin - rowsStep)); chunks > 1; chunks--) {
+    const height = Math.max(rowsMin, rowsStep * Math.ceil(rows / chunks / rowsStep));
+    if (1 / height + 1 / width < narrowFrom) return height;
+  }
+  return rows;
+}

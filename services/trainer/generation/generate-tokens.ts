@@ -1,0 +1,49 @@
+// The token-by-token generation loop of a language model.
+
+import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
+import type { RandomStream } from '@thaw/common/random/stream.ts';
+import type { EngineModel, Generator as Reader } from '../engine/engine.ts';
+import { type SamplingParams, sampleToken } from './sample-token.ts';
+
+export interface GenerationOptions extends SamplingParams {
+  /** Number of tokens to generate. */
+  readonly tokens: number;
+  readonly stream: RandomStream;
+}
+
+/**
+ * Generates tokens with the current weights. `prompt` is the prompt: at least one token, and shorter than the context
+ * length. The caller stops generation by ending the iteration. Throws ModelInvalid if the model is not a language
+ * model.
+ */
+export function* generateTokens(
+  model: EngineModel,
+  prompt: readonly number[],
+  options: GenerationOptions,
+): Generator<number> {
+  const sequenceLength = Math.min(contextLengthOf(model.graph), prompt.length + options.tokens);
+  const generator = model.generator({ places: sequenceLength });
+  try {
+    const read = withContextShift(generator, sequenceLength);
+    let logits = read(prompt);
+    for (let left = options.tokens; left > 0; left--) {
+      const token = sampleToken(logits, options, options.stream);
+      yield token;
+      if (left > 1) logits = read([token]);
+    }
+  } finally {
+    generator.dispose();
+  }
+}
+
+/** Feeds tokens to the generator. When the context is full, it restarts with the last half of the tokens. */
+function withContextShift(generator: Reader, sequenceLength: number): (tokens: readonly number[]) => Float32Array {
+  let known: readonly number[] = [];
+  return (tokens) => {
+    const isFull = known.length + tokens.length > sequenceLength;
+    if (isFull) generator.restart();
+    const reading = isFull ? [...known.slice(-Math.floor(sequenceLength / 2)), ...tokens] : tokens;
+    known = isFull ? reading : [...known, ...tokens];
+    return generator.read(reading);
+  };
+}

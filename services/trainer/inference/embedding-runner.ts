@@ -1,0 +1,175 @@
+// Computes embeddings with the decoding and block sizes of a job. Blocks are always padded to full size, so an
+// embedding is bitwise identical regardless of the other samples in its block. If the embedding is also the cache
+// boundary of a job's first stage, both use the same feature cache key and share their results.
+
+import { stat } from 'node:fs/promises';
+import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
+import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import {
+  type EmbeddingSpec,
+  embeddingDimension,
+  l2Normalize,
+  pooled,
+  wholePrefix,
+} from '@thaw/common/model/embedding-output.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { type EmbeddingCache, embeddingCache } from '../cache/embedding-cache.ts';
+import type { Level } from '../cache/level.ts';
+import { prefixKey } from '../cache/prefix-key.ts';
+import { plainSampleKey } from '../cache/sample-key.ts';
+import { createEngine } from '../engine/create-engine.ts';
+import type { EngineClass, PrefixProgram } from '../engine/engine.ts';
+import type { Embedded, EmbeddingModel, SampleInput } from './messages.ts';
+import { withContent } from './read-sample-input.ts';
+import { openSizedModels, type SizedModels } from './sized-models.ts';
+
+export interface EmbeddingRunner {
+  readonly engineClass: EngineClass;
+  /** Returns embeddings in order. Invalid samples are marked as unreadable instead of throwing. */
+  embed(samples: readonly SampleInput[]): Promise<Embedded[]>;
+}
+
+interface Runner {
+  readonly models: SizedModels;
+  readonly place: EmbeddingSpec;
+  readonly width: number;
+  readonly areTexts: boolean;
+  /** The embedding cache; null if samples are computed individually. */
+  readonly cache: EmbeddingCache | null;
+  /** The program for rows of each length in bytes. */
+  readonly programs: Map<number, PrefixProgram>;
+}
+
+/** The result of a lookup: the cached embedding, or else the decoded sample. */
+interface Found {
+  readonly key: string | null;
+  readonly vector?: Float32Array | undefined;
+  readonly row?: FullLengthRow | undefined;
+}
+
+/** Opens a model that ends at the embedding layer, once per process. Throws SetupMissing or EngineUnavailable. */
+export async function openEmbedder(model: EmbeddingModel): Promise<EmbeddingRunner> {
+  const { graph, weights, place, cacheDirectory } = model;
+  const modality = modalityOf(model.task);
+  const engine = await createEngine({ kind: model.engine, threads: 1, gpus: 0 });
+  const { engineClass } = engine;
+  const models = await openSizedModels(engine.loadModel(graph, weights, modality.toInput(model.preprocessing)), model);
+  const { blockSize } = models.usual;
+  const runner: Runner = {
+    models,
+    place,
+    width: embeddingDimension(graph, place),
+    areTexts: modality.canBeInline === true,
+    cache: cacheDirectory === null ? null : embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
+    programs: new Map(),
+  };
+  let first: Promise<Embedded[]> | undefined;
+  return {
+    engineClass,
+    embed(samples) {
+      // Later calls wait for the first, which verifies the cache, so that they do not repeat the verification.
+      if (first) return first.then(() => embed(runner, samples));
+      first = embed(runner, samples);
+      return first;
+    },
+  };
+}
+
+/** The cache level of the pooled embeddings, before normalization. */
+export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSize: number): Level {
+  const { graph, weights, place, cacheDirectory } = model;
+  const { rules, canBeInline: standsInLists } = modalityOf(model.task);
+  const partition = wholePrefix(graph);
+  const width = embeddingDimension(graph, place);
+  const isPooled = partition.boundaryFloats > width;
+  // Texts are keyed by their tokens, so the tokenizer is not part of the level key.
+  const settings = standsInLists ? { known: 'by tokens' } : model.preprocessing;
+  const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
+  const findings = weightDigestCache(cacheDirectory === null ? {} : { cacheDirectory });
+  const key = prefixKey({ graph, preprocessing, engineClass, blockSize, rules }, partition, (name) => {
+    const tensor = weights.get(name);
+    return tensor ? tensorDigest(tensor, findings) : '';
+  });
+  const name = isPooled ? `${place.layer} (${place.pooling})` : place.layer;
+  return { key, name, rowBytes: width * Float32Array.BYTES_PER_ELEMENT };
+}
+
+async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<Embedded[]> {
+  const { models, place, cache } = runner;
+  const found = await Promise.all(samples.map((one) => withContent(models, one, (content) => find(runner, content))));
+  const missing = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
+  const computed = compute(
+    runner,
+    missing.flatMap(({ row }) => row ?? []),
+  );
+  const computedOf = ({ row }: Found): Float32Array => computed.get(row as FullLengthRow) as Float32Array;
+  const toCache = missing.flatMap((one) => (one.key === null ? [] : [[one.key, computedOf(one)] as const]));
+  if (toCache.length > 0) await cache?.keep(new Map(toCache));
+  return found.map((one): Embedded => {
+    if (typeof one === 'string') return { kind: 'unreadable', reason: one };
+    const vector = one.vector ?? computedOf(one);
+    if (!vector.every(Number.isFinite)) return { kind: 'unreadable', reason: 'has NaN or infinity in its embedding' };
+    const { cut } = one.row ?? {};
+    const isCached = one.vector !== undefined;
+    return {
+      kind: 'embedded',
+      vector: place.isNormalised ? l2Normalize(vector) : vector,
+      isKept: isCached,
+      ...(cut && { cut }),
+    };
+  });
+}
+
+/** Looks a sample up in the cache, and reads it if it is not there. Throws BadSample. */
+async function find({ models, place, areTexts, cache }: Runner, content: Content): Promise<Found> {
+  const tokens = areTexts ? await models.read({ bytes: normalizedText(content as Uint8Array, place) }) : undefined;
+  const key = cache && (await keyOf(tokens?.bytes ?? content));
+  const vector = cache?.has(key) ? await cache.read(key) : undefined;
+  return { key, vector, row: tokens ?? (vector ? undefined : await models.read({ bytes: content })) };
+}
+
+function normalizedText(bytes: Uint8Array, { texts }: EmbeddingSpec): Uint8Array {
+  if (texts === undefined) return bytes;
+  const text = readText(bytes).trim();
+  return Buffer.from(texts === 'lowered' ? text.toLowerCase() : text);
+}
+
+/** The sample's cache key; null for a video that is too large to hash. */
+export async function keyOf(content: Content): Promise<string | null> {
+  if (content instanceof Uint8Array) return plainSampleKey(contentOf(content));
+  const piece = typeof content === 'string' ? { file: content, bytes: (await stat(content)).size } : content;
+  return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));
+}
+
+/** Computes each sample's pooled embedding, batching samples of equal length. */
+function compute(runner: Runner, rows: readonly FullLengthRow[]): Map<FullLengthRow, Float32Array> {
+  const { models, programs, cache } = runner;
+  const vectors = new Map<FullLengthRow, Float32Array>();
+  for (const rowBytes of new Set(rows.map(({ bytes }) => bytes.length))) {
+    const { model, blockSize: usualSize } = models.sized(rowBytes);
+    const blockSize = cache ? usualSize : 1;
+    const program =
+      programs.get(rowBytes) ?? model.prefixProgram({ from: null, targets: [wholePrefix(model.graph)], blockSize });
+    programs.set(rowBytes, program);
+    const alike = rows.filter(({ bytes }) => bytes.length === rowBytes);
+    while (alike.length > 0) {
+      const block = alike.splice(0, blockSize);
+      const input = new Uint8Array(blockSize * rowBytes);
+      for (const [i, { bytes }] of block.entries()) input.set(bytes, i * rowBytes);
+      const outputs = program.run(input)[0] as Float32Array;
+      const floats = outputs.length / blockSize;
+      for (const [i, row] of block.entries()) {
+        vectors.set(row, embeddingOf(runner, row, outputs.subarray(i * floats, (i + 1) * floats)));
+      }
+    }
+  }
+  return vectors;
+}
+
+/** Pools one sample's output. For a text, padding positions are excluded. */
+function embeddingOf({ place, width, areTexts }: Runner, { bytes }: FullLengthRow, output: Float32Array): Float32Array {
+  const padding = areTexts ? new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4).indexOf(-1) : -1;
+  return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, place.pooling);
+}

@@ -1,0 +1,111 @@
+// Generates a completion or a chat reply, and streams each piece of text as soon as it is final.
+
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { chatPromptTokens } from '@thaw/common/modalities/texts/chat-prompt.ts';
+import { promptTurns, withSystemPrompt } from '@thaw/common/modalities/texts/conversation.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { openChatTokenizer, openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
+import { keyedStream } from '@thaw/common/random/stream.ts';
+import type { EngineModel } from '../engine/engine.ts';
+import { generateTokens } from '../generation/generate-tokens.ts';
+import { withKvCache } from '../generation/kv-cache.ts';
+import { streamableText } from '../generation/streamable-text.ts';
+import type { GeneratedText, Notice, TextRequest } from './messages.ts';
+
+type Notify = (notice: Notice) => void;
+
+/**
+ * Generates one text at a time. `isStopped` is checked after each token. Throws DataInvalid, or ModelInvalid if the
+ * model is not a language model.
+ */
+export type GenerateText = (request: TextRequest, notify: Notify, isStopped: () => boolean) => Promise<GeneratedText>;
+
+/** `settings` are the trained model's text settings. The tokenizer is loaded on first use. */
+export function textGenerator(loaded: EngineModel, settings: Partial<TextSettings>): GenerateText {
+  const model = withKvCache(loaded, { isChat: settings.chat !== undefined });
+  let codec: TextCodec | undefined;
+  return async (request, notify, isStopped) => {
+    codec ??= await openCodec(settings, contextLengthOf(model.graph));
+    const { decode, ends } = codec;
+    const { given, tokens } = codec.begin(request, notify);
+    const stream = keyedStream(request.seed, 'generate');
+    const generated: number[] = [];
+    let streamed = '';
+    const show = (text: string): void => {
+      if (text.length <= streamed.length) return;
+      notify({ kind: 'written', text: text.slice(streamed.length) });
+      streamed = text;
+    };
+    let [isEnded, isAtStop] = [false, false];
+    const began = performance.now();
+    for (const token of generateTokens(model, given, { ...request, tokens, stream })) {
+      isEnded = ends.includes(token);
+      if (isEnded) break;
+      generated.push(token);
+      const streamable = streamableText(decode(generated), request.stops ?? []);
+      show(streamable.text);
+      isAtStop = streamable.isAtStop;
+      await new Promise((resolve) => setImmediate(resolve)); // flush notices and receive a stop message
+      if (isAtStop || isStopped()) break;
+    }
+    const text = isAtStop ? streamed : decode(generated);
+    show(text);
+    return {
+      text,
+      tokens: generated.length,
+      givenTokens: given.length,
+      sparedTokens: model.cachedTokens(),
+      isEnded: isEnded || isAtStop,
+      seconds: (performance.now() - began) / 1000,
+    };
+  };
+}
+
+/** Encodes requests as tokens and decodes generated tokens. */
+interface TextCodec {
+  /** Returns the prompt tokens and the maximum number of tokens to generate. */
+  begin(request: TextRequest, notify: Notify): { readonly given: readonly number[]; readonly tokens: number };
+  decode(tokens: readonly number[]): string;
+  /** The end-of-sequence tokens. */
+  readonly ends: readonly number[];
+}
+
+async function openCodec({ tokenizer: files, chat }: Partial<TextSettings>, contextLength: number): Promise<TextCodec> {
+  invariant(files !== undefined, 'a text model has a tokenizer');
+  if (chat) {
+    const { template, encodePart, decode, end, otherEnds } = await openChatTokenizer(files);
+    return {
+      decode,
+      ends: [...stopTokensOf(chat), ...stopTokensOf({ end: end ?? null, otherEnds })],
+      begin({ text, tokens, mayForget }, notify) {
+        const turns = withSystemPrompt(typeof text === 'string' ? promptTurns(text) : text, chat);
+        const { ids, forgotten } = chatPromptTokens(turns, {
+          template,
+          encodePart,
+          places: contextLength,
+          tokens,
+          mayForget,
+        });
+        if (forgotten > 0) notify({ kind: 'turnsForgotten', turns: forgotten, places: contextLength });
+        // A reply stops at the context length, because dropping the start of the chat template would produce nonsense.
+        return { given: ids, tokens: Math.min(tokens, contextLength - ids.length) };
+      },
+    };
+  }
+  const { encode, decode, end } = await openTokenizer(files);
+  const ends = end === undefined ? [] : [end];
+  return {
+    decode,
+    ends,
+    begin({ text, tokens }, notify) {
+      invariant(typeof text === 'string', 'only a chat model is given turns');
+      // In training, an end token precedes each text, so it serves as the prompt for unconditional generation.
+      const all = text === '' && end !== undefined ? ends : encode(text);
+      if (all.length === 0) throw new ThawError('DataInvalid', 'the prompt is empty; expected some text to continue');
+      const given = all.length >= contextLength ? all.slice(-Math.floor(contextLength / 2)) : all;
+      if (given.length < all.length) notify({ kind: 'textCut', tokens: all.length, kept: given.length });
+      return { given, tokens };
+    },
+  };
+}

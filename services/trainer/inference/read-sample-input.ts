@@ -1,0 +1,61 @@
+// Reads the input samples of an inference request, and returns a reason for each unreadable one.
+
+import { open, readFile, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import type { Content, FullLengthRow, RowReader } from '@thaw/common/modalities/modality.ts';
+import type { Framing } from '@thaw/common/modalities/test-views.ts';
+import type { SampleInput } from './messages.ts';
+import type { SizedModels } from './sized-models.ts';
+
+/** Returns the decoded sample, or the reason why it cannot be read. */
+export function readSampleInput(
+  models: SizedModels,
+  sample: SampleInput,
+  framing?: Framing,
+): Promise<FullLengthRow | string> {
+  return withContent(models, sample, (bytes) => models.read({ bytes, framing }));
+}
+
+/** Applies `work` to the sample's content, or returns the reason why it cannot be read. */
+export async function withContent<T>(
+  { usual }: Pick<SizedModels, 'usual'>,
+  sample: SampleInput,
+  work: (content: Content) => Promise<T>,
+): Promise<T | string> {
+  try {
+    return await work(await contentOf(sample, usual.reader));
+  } catch (thrown) {
+    return reasonOf(thrown);
+  }
+}
+
+/** Returns the sample's bytes, or its location if the reader opens files itself. Throws on I/O errors. */
+async function contentOf(sample: SampleInput, { opensFiles }: RowReader): Promise<Content> {
+  if (sample instanceof Uint8Array) return sample;
+  if (typeof sample !== 'string') return opensFiles ? sample : readSampleFile({ ...sample, content: undefined });
+  return opensFiles ? openable(sample) : readFile(sample);
+}
+
+/** Checks that a file can be opened, and returns its absolute path. Throws on I/O errors. */
+async function openable(file: string): Promise<string> {
+  await (await open(file)).close();
+  if ((await stat(file)).isDirectory())
+    throw Object.assign(new Error('is a folder'), { code: 'EISDIR', syscall: 'read' });
+  return path.resolve(file);
+}
+
+const fileReasons: Readonly<Record<string, string>> = {
+  ENOENT: 'does not exist',
+  EACCES: 'cannot be read (permission denied)',
+  EISDIR: 'is a folder',
+};
+
+/** Converts a decoding or file system error to a reason. Any other error is a bug and is rethrown. */
+function reasonOf(thrown: unknown): string {
+  if (thrown instanceof BadSample) return `cannot be decoded: ${thrown.message}`;
+  const { code, syscall, message } = thrown as NodeJS.ErrnoException;
+  if (code === undefined || (syscall === undefined && !code.startsWith('ERR_FS'))) throw thrown;
+  return fileReasons[code] ?? `cannot be read: ${message}`;
+}

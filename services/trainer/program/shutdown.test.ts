@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { createLogger } from '@thaw/common/system/logger.ts';
+import { fakeTrainerProcess } from '../testing/fake-trainer-process.ts';
+import { type ShutdownOptions, shutDownAfter } from './shutdown.ts';
+
+const log = createLogger({ name: 'test', level: 'silent' });
+
+function ended(context: TestContext, outcome: string | Error, given: Partial<ShutdownOptions> = {}) {
+  const played = fakeTrainerProcess(context);
+  const { own, link, note } = played;
+  const training = typeof outcome === 'string' ? Promise.resolve(outcome) : Promise.reject(outcome);
+  const ending = { link, log, isReplaced: false, wasAsked: () => false, yieldProcessor: () => note('yield'), ...given };
+  void shutDownAfter(own, training, ending).then(own.exit);
+  return played;
+}
+
+test('a finished trainer closes its link, and lowers its priority if it was released', async (context) => {
+  assert.deepEqual(await ended(context, 'Succeeded').happened(), [['closed'], ['exit', 0]]);
+  assert.deepEqual(await ended(context, 'Released').happened(), [['yield'], ['closed'], ['exit', 0]]);
+});
+
+test('on a cluster, it waits for pod deletion: a minute if released, else a day', async (context) => {
+  for (const [outcome, milliseconds] of [
+    ['Released', 60_000],
+    ['Succeeded', 24 * 3_600_000],
+  ] as const) {
+    const { happened, within } = ended(context, outcome, { isReplaced: true });
+    assert.deepEqual((await happened()).at(-1), ['closed']);
+    assert.deepEqual([await within(milliseconds - 1), await within(1)], [[], [['exit', 0]]]);
+  }
+});
+
+test('a signal ends that wait, also one that has come before', async (context) => {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    const { own, happened } = ended(context, 'Succeeded', { isReplaced: true });
+    await happened();
+    own.emit(signal);
+    assert.deepEqual(await happened(), [['exit', 0]]);
+  }
+  const { happened } = ended(context, 'Succeeded', { isReplaced: true, wasAsked: () => true });
+  assert.deepEqual(await happened(), [['closed'], ['exit', 0]]);
+});
+
+test('a failure is reported to the user and the coordinator, with stage, step and tensor if known', async (context) => {
+  const moment = { stage: 0, step: 12, tensor: 'head/kernel' };
+  for (const [thrown, code, known] of [
+    [new ThawError('DataInvalid', 'why', { data: { ...moment, other: 1 } }), 'DataInvalid', moment],
+    [new ThawError('DataInvalid', 'why', { data: { stage: 'head', step: 'last', tensor: 3 } }), 'DataInvalid', {}],
+    [new TypeError('why'), 'Internal', {}],
+  ] as const) {
+    assert.deepEqual(await ended(context, thrown, { isReplaced: true }).happened(), [
+      ['stderr', `error [${code}] why\n`],
+      ['send', { failure: { code, message: 'why', ...known } }],
+      ['closed'],
+      ['exit', 1],
+    ]);
+  }
+});

@@ -1,0 +1,47 @@
+// Loads a job's model into its engine, together with a loader for the job's samples.
+
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import type { RowReader } from '@thaw/common/modalities/modality.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import type { LoadBlock } from '../../cache/input-level.ts';
+import { createRowSource, type RowSourceOptions } from '../../data/row-source.ts';
+import { threadedRowSource } from '../../data/threaded-row-source.ts';
+import { createEngine } from '../../engine/create-engine.ts';
+import type { Engine, EngineModel } from '../../engine/engine.ts';
+import type { JobContext } from './job-context.ts';
+
+export interface LoadedModel {
+  readonly engine: Engine;
+  readonly model: EngineModel;
+  readonly reader: RowReader;
+  /** Reads a block of samples in the model's input layout. */
+  readonly loadBlock: LoadBlock;
+}
+
+export interface SampleOptions extends Pick<RowSourceOptions, 'samples' | 'lengths' | 'onBad'> {
+  /** The cache folder for a data loader thread. Set only if all samples are local, which that thread requires. */
+  readonly loaderCacheDirectory?: string;
+}
+
+/** Opens the engine and loads the job's model, once per process. Throws SetupMissing or EngineUnavailable. */
+export async function loadJobModel(
+  { job, graph, source, manifest, dataRoot }: JobContext,
+  { loaderCacheDirectory, ...samples }: SampleOptions,
+): Promise<LoadedModel> {
+  const { engine: kind, threads, gpus, products } = job.trainers;
+  const engine = await createEngine({ kind, threads, gpus, products });
+  const modality = modalityOf(job.task);
+  const settings = job.model.preprocessing;
+  const model = engine.loadModel(graph, source, modality.toInput(settings));
+  const reader = await modality.open({ settings, augment: job.data.augment });
+  const { augment } = job.data;
+  const reading = { manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
+  const rows =
+    loaderCacheDirectory !== undefined && reader.opensFiles
+      ? threadedRowSource({
+          ...{ ...reading, task: job.task, settings, augment, cacheDirectory: loaderCacheDirectory },
+          onBad: samples.onBad,
+        })
+      : createRowSource({ ...reading, ...samples, reader });
+  return { engine, model, reader, loadBlock: rows.loadBlock };
+}

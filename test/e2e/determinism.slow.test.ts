@@ -1,0 +1,78 @@
+// The same bits as in same-bits.test.ts, for more trainers, smaller gradients, and everything that fights overfitting.
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import type { Report } from '@thaw/common/results/report.ts';
+import { assertBitwiseIdentical, trainedBy } from '../support/determinism.ts';
+import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { skipWithoutEngine } from '../support/needed-parts.ts';
+
+/** Everything that draws random numbers is on: augmentation over two views, and dropout in the head. */
+const augmented = {
+  spec: {
+    data: {
+      augment: [{ flip: { axis: 'horizontal' } }, { crop: { area: [0.7, 1] } }, { brightness: { amount: 0.2 } }],
+      views: 2,
+    },
+    output: { calibrate: 'temperature' },
+  },
+};
+
+/** Losses, weights, mixing at either place, averages, drawn augmentation. */
+const regularised = {
+  spec: {
+    data: { augment: [{ randAugment: {} }], views: 2 },
+    train: {
+      loss: { focal: { gamma: 1.5, labelSmoothing: 0.1 } },
+      classWeights: { perClass: { circle: 0.5, square: 1, stripes: 2 } },
+      mixup: { alpha: 0.4, at: 'boundary' },
+      cutmix: { at: 'pixels' },
+      ema: { decay: 0.7 },
+      schedule: {
+        stages: [
+          { name: 'head', trainable: ['head/**'], epochs: 2 },
+          { name: 'last-block', trainable: ['head/**', 'last(1)'], epochs: 1, learningRate: 0.002 },
+        ],
+      },
+    },
+  },
+};
+
+describe('the same bits', { skip: await skipWithoutEngine() }, () => {
+  let folder = '';
+  let plain: Report;
+
+  before(async () => {
+    folder = await mkdtemp(path.join(tmpdir(), 'thaw-more-bits-'));
+    await writeTinyJob(folder, { changes: augmented });
+    await writeTinyJob(path.join(folder, 'regularised'), { changes: regularised });
+  });
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  it('with 1 to 4 trainers, every time', async () => {
+    plain = await trainedBy([1, 2, 3, 4], folder);
+    assert.ok((plain.test.calibrated?.temperature ?? 1) !== 1, 'a temperature was fitted');
+    assertBitwiseIdentical(await trainedBy([1, 2, 3, 4], folder, { out: 'again' }), plain);
+  });
+
+  it('with gradients that are added up in 16 bits, for one trainer and for three', async () => {
+    const args = ['--set', 'train.gradientPrecision=int16'];
+    const { weightsDigest, test } = await trainedBy([1, 3], folder, { out: 'int16', args });
+    assert.notEqual(weightsDigest, plain.weightsDigest);
+    assert.ok(Math.abs(test.loss - plain.test.loss) < 0.1, `${test.loss} and ${plain.test.loss}`);
+  });
+
+  it('with another seed, other bits', async () => {
+    const args = ['--set', 'train.seed=8'];
+    const { weightsDigest } = await trainedBy([1], folder, { out: 'seed', args });
+    assert.notEqual(weightsDigest, plain.weightsDigest);
+  });
+
+  it('with everything that fights overfitting', async () => {
+    const { loss } = await trainedBy([1, 3], path.join(folder, 'regularised'));
+    assert.equal(loss.kind, 'focal');
+  });
+});

@@ -1,0 +1,117 @@
+// The promise that everything rests on: the final weights are the same bits for any number of trainers, through every
+// turn that a schedule can take. same-bits.slow.test.ts has more trainers, and more of what a job may ask for.
+
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import type { Report } from '@thaw/common/results/report.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { assertBitwiseIdentical, reportIn, trainedBy } from '../support/determinism.ts';
+import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { eventsOf, startThaw } from '../support/thaw-process.ts';
+
+/**
+ * What draws random numbers, a thawed block that is frozen again, the best state put back, another micro-batch, an
+ * epoch that ends early.
+ */
+const turning = {
+  spec: {
+    data: {
+      augment: [{ flip: { axis: 'horizontal' } }, { crop: { area: [0.7, 1] } }, { brightness: { amount: 0.2 } }],
+      views: 2,
+      maxBadSamples: 0.2,
+    },
+    // What does not fit in memory is computed again.
+    trainers: { cache: { disk: '0' } },
+    train: {
+      schedule: {
+        stages: [
+          { name: 'head', trainable: ['head/**'], epochs: 2 },
+          { name: 'last-block', trainable: ['head/**', 'last(1)'], epochs: 1, microBatch: 2, learningRate: 0.002 },
+          { name: 'head-again', trainable: ['head/**'], steps: 5, onEnter: 'restoreBest', optimizerState: 'reset' },
+          { name: 'two-blocks', trainable: ['head/**', 'last(2)'], epochs: 1, learningRate: 0.001 },
+        ],
+      },
+    },
+    output: { calibrate: 'temperature' },
+  },
+};
+
+/** A head that moves its statistics, a backbone that adapts them, then both, from a state that holds them. */
+const normalising = {
+  spec: {
+    model: {
+      head: [{ globalAveragePooling: {} }, { batchNormalization: { momentum: 0.9 } }, { dropout: { rate: 0.1 } }],
+    },
+    train: {
+      schedule: {
+        stages: [
+          { name: 'adapt', trainable: ['head/**'], epochs: 2, batchNorm: 'adapt' },
+          { name: 'head', trainable: ['head/**'], epochs: 2, batchNorm: 'train' },
+          { name: 'blocks', trainable: ['head/**', 'last(2)'], epochs: 2, batchNorm: 'train', onEnter: 'restoreBest' },
+          { name: 'frozen', trainable: ['head/**', 'last(1)'], epochs: 1 },
+        ],
+      },
+    },
+  },
+};
+
+describe('the same bits whoever trains', { skip: await skipWithoutEngine() }, () => {
+  let folder = '';
+  let first: Report | null = null;
+
+  before(async () => {
+    folder = await mkdtemp(path.join(tmpdir(), 'thaw-bits-'));
+    await writeTinyJob(folder, { changes: turning });
+    // No pictures; which set a sample belongs to follows from its id.
+    for (const name of ['007', '019', '031'])
+      await writeFile(path.join(folder, 'images', 'square', `${name}.png`), 'bad');
+    await writeTinyJob(path.join(folder, 'normalising'), { changes: normalising });
+  });
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  for (const [trainers, memory, bytes] of [
+    [1, 'all features', undefined],
+    [3, 'a few features', '6000'],
+  ] as const) {
+    it(`with ${trainers} trainers and memory for ${memory}`, async () => {
+      const out = path.join(folder, `out-${trainers}`);
+      const thaw = await startThaw(['run', 'job.yaml', '--trainers', `${trainers}`, '--out', out, '--json'], {
+        cwd: folder,
+        env: bytes === undefined ? {} : { THAW_FEATURE_BYTES: bytes },
+      });
+      const { status, stdout, said } = await thaw.ended;
+      assert.equal(status, 0, said);
+      const report = await reportIn(out);
+      first ??= report;
+      assertBitwiseIdentical(report, first);
+      assert.equal(report.jobDigest, first.jobDigest);
+      assert.equal(report.trainers.length, trainers);
+      assert.ok((report.test.calibrated?.temperature ?? 1) !== 1, 'a temperature was fitted');
+      assert.ok(report.badSamples.counts.train > 0, JSON.stringify(report.badSamples));
+      assert.deepEqual(report.badSamples.counts, first.badSamples.counts);
+      assert.deepEqual(
+        report.stages.map(({ history }) => history.map(({ steps }) => steps)),
+        [[3, 3], [6], [3, 2], [3]],
+      );
+      assert.equal(await overflowed(out), bytes !== undefined);
+      assert.equal(eventsOf(stdout).at(-1)?.weightsDigest, report.weightsDigest);
+      assert.deepEqual(await thaw.family(), []);
+      assert.deepEqual(await thaw.temporaryFiles(), []);
+    });
+  }
+
+  it('with statistics of batch normalisation that move', async () => {
+    await trainedBy([1, 3], path.join(folder, 'normalising'));
+  });
+});
+
+/** True when some trainer wrote that its features do not fit in memory. */
+async function overflowed(out: string): Promise<boolean> {
+  const { logs } = resultFiles(out);
+  const texts = await Promise.all((await readdir(logs)).map((name) => readFile(path.join(logs, name), 'utf8')));
+  return texts.some((text) => /features of \d+ of \d+ samples fit in memory/.test(text));
+}

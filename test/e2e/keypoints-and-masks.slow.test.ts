@@ -1,0 +1,103 @@
+// Networks that tell the points or the pixels of each object, as a user trains and asks them.
+
+import assert from 'node:assert/strict';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
+import sharp from 'sharp';
+import { reportIn } from '../support/determinism.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
+import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
+import { shapeChanges, shapeHeight, shapeWidth, writeShapes } from '../support/fixtures/tiny-shapes.ts';
+import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { runThaw } from '../support/thaw-process.ts';
+import { trainedTwice } from '../support/trained-twice.ts';
+
+describe('more of an object than its box', { skip: await skipWithoutEngine() }, () => {
+  const endings: (() => Promise<void>)[] = [];
+  let folder = '';
+  const thaw = async (...args: string[]): Promise<string> => {
+    const { status, stdout, said } = await runThaw(args, { cwd: folder });
+    assert.equal(status, 0, said);
+    return stdout;
+  };
+  const objectsOf = async (out: string, ...more: string[]) =>
+    JSON.parse(await thaw('predict', out, 'shapes/000.png', '--json', '--score', '0.2', ...more)).objects;
+  const writeJob = (task: 'keypointDetection' | 'instanceSegmentation'): Promise<void> => {
+    const changes = shapeChanges(task);
+    const data = { ...(changes.data as Fields), augment: [{ flip: {} }] };
+    return writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: { ...changes, data } }));
+  };
+
+  before(async () => {
+    folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+    await writeTinyModel(path.join(folder, 'model'));
+    await writeShapes(folder);
+  });
+  after(async () => {
+    for (const ending of endings) await ending();
+  });
+
+  it('learns points of pictures that are flipped, to the same bits when a trainer is killed', async () => {
+    await writeJob('keypointDetection');
+    await trainedTwice(folder, 'keypointDetection.yaml', 'points');
+    const { keypointMap50 } = JSON.parse(await thaw('evaluate', 'points', 'shapes', '--json'));
+    assert.ok(keypointMap50 > 0.3, `keypoint mAP50 ${keypointMap50}`);
+    const [{ points }] = await objectsOf('points', '--draw', 'drawn');
+    const [left, right, top] = points;
+    assert.deepEqual([left.name, right.name, top.name], ['left', 'right', 'top']);
+    assert.ok(left.x < top.x && top.x < right.x && top.y < left.y, JSON.stringify(points));
+    assert.equal((await readdir(path.join(folder, 'drawn'))).length, 1);
+  });
+
+  it('refuses to evaluate on other points', async () => {
+    const list = await readFile(path.join(folder, 'shapes', '_annotations.coco.json'), 'utf8');
+    await writeShapes(path.join(folder, 'other'));
+    await writeFile(path.join(folder, 'other', 'shapes', '_annotations.coco.json'), list.replaceAll('"top"', '"tip"'));
+    const { stderr } = await runThaw(['evaluate', 'points', 'other/shapes'], { cwd: folder });
+    assert.match(stderr, /found "tip" as point 3; expected "top" as in the model/);
+  });
+
+  it('learns outlines to the same bits when a trainer is killed, and writes them as runs and as a mask', async () => {
+    await writeJob('instanceSegmentation');
+    await trainedTwice(folder, 'instanceSegmentation.yaml', 'outlines');
+    const { maskMap50 } = JSON.parse(await thaw('evaluate', 'outlines', 'shapes', '--json'));
+    assert.ok(maskMap50 > 0.3, `mask mAP50 ${maskMap50}`);
+    const [{ area, segmentation }] = await objectsOf('outlines', '--masks', 'masks');
+    assert.deepEqual(segmentation.size, [shapeHeight, shapeWidth]);
+    assert.equal(
+      decodeCocoRle(segmentation.counts).reduce((sum, count, i) => sum + (i % 2) * count, 0),
+      area,
+    );
+    const [file = ''] = await readdir(path.join(folder, 'masks'));
+    const pixels = await sharp(path.join(folder, 'masks', file))
+      .extractChannel(0)
+      .raw()
+      .toBuffer();
+    assert.ok(area > 50);
+    assert.equal(pixels.filter((number) => number === 1).length, area);
+  });
+
+  it('has the same losses on WebAssembly', async () => {
+    for (const task of ['keypointDetection', 'instanceSegmentation']) {
+      const losses: number[] = [];
+      for (const engine of ['tensorflow', 'wasm']) {
+        const out = `${task}-${engine}`;
+        await thaw(
+          'run',
+          `${task}.yaml`,
+          '--set',
+          'train.schedule.stages[0].epochs=1',
+          '--set',
+          `trainers.engine=${engine}`,
+          '--out',
+          out,
+        );
+        losses.push((await reportIn(path.join(folder, out))).stages[0]?.history[0]?.validation?.loss as number);
+      }
+      assert.ok(Math.abs((losses[0] as number) / (losses[1] as number) - 1) < 1e-2, `${task}: ${losses}`);
+    }
+  });
+});

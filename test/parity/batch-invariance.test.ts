@@ -1,0 +1,53 @@
+// Cached features must be bitwise identical at any position in a block, although TensorFlow's matmul does not treat the
+// block's 32 rows alike.
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { blockSize } from '@thaw/common/data/block-size.ts';
+import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { bert } from '@thaw/models/transformers/families/bert.ts';
+import type { TextFacts } from '@thaw/models/transformers/family.ts';
+import { textGraph } from '@thaw/models/transformers/text-graph.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { skipWithoutTensorflow } from '../support/tensorflow.ts';
+
+const [places, tokens] = [16, 50];
+const facts: TextFacts = {
+  family: bert,
+  blocks: 1,
+  heads: 2,
+  width: 24,
+  inner: 32,
+  tokens,
+  places,
+  epsilon: 1e-5,
+  labels: ['calm', 'loud'],
+  dropout: {},
+};
+
+it("gives a text the same features at each position, after BERT's frozen dense layer too", {
+  skip: await skipWithoutTensorflow(),
+}, async () => {
+  const graph = textGraph(facts, { sequenceLength: places, isPooled: true });
+  const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
+  const program = model.stageProgram({
+    trainable: [`${graph.output}/kernel`],
+    seed: 1,
+    blockSize,
+    microBatch: blockSize,
+    task: 'textClassification',
+    loss: plainCrossEntropy,
+  });
+  assert.deepEqual(program.partition.boundary, ['backbone/pooler']);
+  const samples = Array.from({ length: blockSize }, (_, i) =>
+    Int32Array.from({ length: places }, (_, place) => (7 * i + place * place) % tokens),
+  );
+  const featuresOf = (rows: readonly Int32Array[]): Float32Array[] => {
+    const features = program.features(Buffer.concat(rows.map(({ buffer }) => new Uint8Array(buffer))));
+    return rows.map((_, row) => features.slice(row * facts.width, (row + 1) * facts.width));
+  };
+  assert.deepEqual(featuresOf(samples.toReversed()), featuresOf(samples).toReversed());
+});

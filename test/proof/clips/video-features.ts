@@ -1,0 +1,109 @@
+// Extracts a job's frozen features of long videos exactly as its trainers read them, so that baselines can train on the
+// same values, and runs the trained model on them. Cached features are reused.
+
+import path from 'node:path';
+import { openTrainedModel } from '@thaw/cli/inference/open-trained-model.ts';
+import { timeContext } from '@thaw/cli/inference/time-context.ts';
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { shardTrainSet } from '@thaw/common/data/shards.ts';
+import type { Windowing } from '@thaw/common/modalities/modality.ts';
+import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
+import { decodeSegments } from '@thaw/common/objectives/action-detection/targets.ts';
+import { gridOf } from '@thaw/common/objectives/grid-of.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
+import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
+import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
+import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
+import { predictWindows } from '@thaw/trainer/inference/long-samples.ts';
+import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
+import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
+import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
+
+export interface FilmFeatures {
+  readonly windowing: Windowing;
+  /** The features of each window, [positions, channels], by the absolute path of the video. */
+  readonly films: ReadonlyMap<string, readonly Float32Array[]>;
+  /** Detects action segments with the trained model in a folder, without decoding the video again. */
+  finder(out: string): Promise<(file: string) => Promise<FoundInFilm>>;
+}
+
+export interface FoundInFilm {
+  /** Per-class detections, as in a run's test and in ActionFormer. */
+  readonly byClass: readonly PredictedSegment[];
+  /** The output of `thaw predict OUT FILE --score 0`: one action at a time. */
+  readonly predicted: readonly PredictedSegment[];
+}
+
+/** Call once per process. */
+export async function filmFeatures(prepared: PreparedJob, cacheDirectory: string): Promise<FilmFeatures> {
+  const { job, manifest, dataRoot } = prepared;
+  const modality = modalityOf(job.task);
+  const windowing = modality.windows?.(job.model.preprocessing) as Windowing;
+  const windows = windowsIn(manifest, windowing);
+  const { source, engine, options } = await openFeatures(prepared, cacheDirectory);
+  const films = new Map<string, Float32Array[]>();
+  for (const set of splitNames) {
+    const parts = [...manifest.sets[set].paths].map((file, index) => {
+      return { file: path.resolve(dataRoot, file), part: { set, index, view: 0 } };
+    });
+    await source.fill(parts.map(({ part }) => part));
+    for (const { file, part } of parts) {
+      await source.prepare([part]);
+      const { features } = source.rows([part], 1);
+      const floats = features.length / windowing.count;
+      const film = films.get(file) ?? [];
+      films.set(file, film);
+      for (const [i, { window }] of windows.of(part).entries()) {
+        film[window?.number ?? 0] = features.slice(i * floats, (i + 1) * floats);
+      }
+    }
+  }
+  const finder: FilmFeatures['finder'] = async (out) => {
+    const result = await openTrainedModel(out);
+    const { graph, weights, preprocessing, labels } = result;
+    const program = engine.loadModel(graph, weights, modality.toInput(preprocessing)).stageProgram(options);
+    return async (file) => {
+      const features = films.get(file) ?? [];
+      const outputs = predictWindows(program, { features, blockSize: blockSizeOf(graph), count: windowing.count });
+      const seen = await timeContext({ ...result, windowing }, { file, outputs, scoreMin: 0 });
+      const seconds = seen.placement.width;
+      const byClass = decodeSegments(outputs, gridOf(seen.grid)).map(({ label, score, box: [start, , length] }) => {
+        return { class: labels[label] as string, score, start: start * seconds, end: (start + length) * seconds };
+      });
+      return {
+        byClass,
+        predicted: objectiveOf(job.task).predictions.format(file, outputs, labels, seen).moments ?? [],
+      };
+    };
+  };
+  return { windowing, films, finder };
+}
+
+async function openFeatures(prepared: PreparedJob, cacheDirectory: string) {
+  const { job, graph, weights, manifest, dataRoot, stages } = prepared;
+  const shards = shardTrainSet(manifest, job.data.shards);
+  const context = { job, graph, source: weights, manifest, dataRoot, shards };
+  const network = await loadJobModel(context, {
+    onBad(samples) {
+      throw new Error(JSON.stringify(samples));
+    },
+  });
+  const counts = noFeatureCounts();
+  const log = { info: () => undefined, warn: console.error };
+  const store = openFeatureStore({ context, memoryBytes: 2 ** 30, cacheDirectory, counts, log });
+  const board = progressBoard(newBoardBuffer());
+  const trainable = (stages[0] as PreparedStage).trainable.map(({ name }) => name);
+  const options = programOptions(context, { trainable, microBatch: 1 });
+  const program = network.model.stageProgram(options);
+  const { engine } = network;
+  const { engineClass } = engine;
+  const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
+    { index: 0, stages: job.stages },
+    { program, oldTask: null },
+    { checkCanceled: async () => undefined, onFull: () => undefined },
+  );
+  return { source, engine, options };
+}
