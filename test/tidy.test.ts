@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { repositoryRoot } from '../services/setup/locations.mjs';
-import { circularImports } from './tidy/circles.ts';
 import { fragmentComments } from './tidy/comment-rules.ts';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
+import { circularImports } from './tidy/import-cycles.ts';
 import { filesWithoutPurpose, forbiddenSyntax, importsWithoutExtension } from './tidy/language-rules.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
 import {
@@ -18,6 +18,7 @@ import {
 } from './tidy/seam-rules.ts';
 import { longFiles, longFunctions, wideFunctions } from './tidy/size-rules.ts';
 import { pathsOfOneMachine, textFiles, unfinishedWork } from './tidy/text-files.ts';
+import { nonstandardDocs, nonstandardMessages } from './tidy/wording-rules.ts';
 
 const sources = parseRepository(repositoryRoot);
 const files = await textFiles(repositoryRoot);
@@ -26,9 +27,9 @@ const read = (name: string): Promise<string> => readFile(path.join(repositoryRoo
 interface Rule {
   readonly name: string;
   readonly check: (sources: readonly Source[]) => readonly string[];
-  /** A source that breaks it, and what is said. */
+  /** Sources that violate the rule, and the expected findings. */
   readonly broken: Readonly<Record<string, string>>;
-  readonly said: RegExp;
+  readonly expected: RegExp;
 }
 
 const lines = (count: number): string => '\n'.repeat(count);
@@ -38,7 +39,7 @@ const rules: readonly Rule[] = [
     name: 'files have at most 500 lines',
     check: longFiles,
     broken: { 'a.ts': `${lines(500)}x;` },
-    said: /^a\.ts: 501 lines/,
+    expected: /^a\.ts: 501 lines/,
   },
   {
     name: 'functions have at most 70 lines',
@@ -48,34 +49,35 @@ const rules: readonly Rule[] = [
       'b.ts': `function holder() {${`const f = () => {${lines(38)}};\n`.repeat(4)}}`,
       'c.ts': `function holder() {${`const f = () => {${lines(38)}};\n`.repeat(2)}}`,
     },
-    said: /^a\.ts:3: 71 lines, at most 70\nb\.ts:1: 157 lines .*nested.* at most 150$/,
+    expected: /^a\.ts:3: 71 lines, at most 70\nb\.ts:1: 157 lines .*nested.* at most 150$/,
   },
   {
     name: 'functions have at most 4 parameters',
     check: wideFunctions,
     broken: { 'a.ts': 'class A { m(a, b, c, d, e) {} }' },
-    said: /^a\.ts:1: 5 parameters/,
+    expected: /^a\.ts:1: 5 parameters/,
   },
   {
-    name: 'only what types can be stripped from, and named exports',
+    name: 'only erasable TypeScript syntax and named exports are used',
     check: forbiddenSyntax,
     broken: {
       'a.ts':
         'enum A {}\nnamespace B {}\nexport default 1;\nclass C { constructor(private x: 1) {} }\nexport default class {}',
     },
-    said: /^a\.ts:1: an enum.*\na\.ts:2: a namespace.*\na\.ts:3: a default.*\na\.ts:4: a parameter property\na\.ts:5: a default/,
+    expected:
+      /^a\.ts:1: an enum.*\na\.ts:2: a namespace.*\na\.ts:3: a default.*\na\.ts:4: a parameter property\na\.ts:5: a default/,
   },
   {
     name: 'imports end in .ts',
     check: importsWithoutExtension,
     broken: { 'a.ts': "import './b';\nexport * from '@thaw/common/c';\nimport 'node:fs';\nimport './d.ts';" },
-    said: /^a\.ts:1: \.\/b has no extension\na\.ts:2: @thaw\/common\/c has no extension$/,
+    expected: /^a\.ts:1: \.\/b has no extension\na\.ts:2: @thaw\/common\/c has no extension$/,
   },
   {
-    name: 'files open with what they are for',
+    name: 'files start with a comment on their purpose',
     check: filesWithoutPurpose,
     broken: { 'a.ts': 'x;', 'b.ts': '// For b.', 'c.test.ts': 'x;', 'd.ts': '//\nx;' },
-    said: /^a\.ts: .*purpose\nd\.ts: .*purpose$/,
+    expected: /^a\.ts: .*purpose\nd\.ts: .*purpose$/,
   },
   {
     name: 'comments can be read alone',
@@ -84,10 +86,19 @@ const rules: readonly Rule[] = [
       'services/a.ts':
         '/** The samples of one shard. */\nlet a;\n/** Of one shard. */\nlet b;\n/**\n * By name.\n */\nlet c;',
     },
-    said: /^services\/a\.ts:3: a comment begins with "Of"\nservices\/a\.ts:5: a comment begins with "By"$/,
+    expected: /^services\/a\.ts:3: a comment begins with "Of"\nservices\/a\.ts:5: a comment begins with "By"$/,
   },
   {
-    name: 'packages import those below them',
+    name: 'messages use standard terms',
+    check: nonstandardMessages,
+    broken: {
+      'services/a.ts': "f('no card was found');\nf('the model card', 'picture', 'set `figure` first');\nf(`to go on`);",
+      'services/a.test.ts': "f('no card was found');",
+    },
+    expected: /^services\/a\.ts:1: "card"; write GPU\nservices\/a\.ts:3: "go on"[^\n]*$/,
+  },
+  {
+    name: 'packages import only lower layers',
     check: upwardImports,
     broken: {
       'proto/a.ts': "import '@thaw/common/b.ts';",
@@ -95,10 +106,11 @@ const rules: readonly Rule[] = [
       'services/common/a.test.ts': "import '@thaw/trainer/b.ts';",
       'services/cli/a.ts': "import '@thaw/trainer/b.ts';",
     },
-    said: /^proto\/a\.ts:1: proto imports services\/common\nservices\/common\/a\.ts:1: services\/common imports services\/trainer$/,
+    expected:
+      /^proto\/a\.ts:1: proto imports services\/common\nservices\/common\/a\.ts:1: services\/common imports services\/trainer$/,
   },
   {
-    name: 'imports lead in no circle',
+    name: 'there are no import cycles',
     check: circularImports,
     broken: {
       'proto/a.ts': "import type { B } from './b.ts';",
@@ -106,7 +118,7 @@ const rules: readonly Rule[] = [
       'proto/c.ts': "import './a.ts';",
       'proto/d.ts': 'x;',
     },
-    said: /^proto\/a\.ts → proto\/b\.ts → proto\/c\.ts → proto\/a\.ts$/,
+    expected: /^proto\/a\.ts → proto\/b\.ts → proto\/c\.ts → proto\/a\.ts$/,
   },
   {
     name: 'cores import cores, common and types',
@@ -116,10 +128,11 @@ const rules: readonly Rule[] = [
         "import fs from 'node:fs';\nimport type { B } from '../b.ts';\nimport { c } from '../c.ts';",
       'services/x/core/d.ts': "import './a.ts';\nimport '@thaw/common/e.ts';",
     },
-    said: /^services\/x\/core\/a\.ts:1: a core imports node:fs\nservices\/x\/core\/a\.ts:3: a core imports \.\.\/c\.ts$/,
+    expected:
+      /^services\/x\/core\/a\.ts:1: a core imports node:fs\nservices\/x\/core\/a\.ts:3: a core imports \.\.\/c\.ts$/,
   },
   {
-    name: 'cores have no clock, chance, waiting, input or output',
+    name: 'cores use no clock, randomness, await or I/O',
     check: impureCode,
     broken: {
       'services/x/core/a.ts':
@@ -127,7 +140,8 @@ const rules: readonly Rule[] = [
       'services/x/core/b.ts': 'const x: Date = y; z.Date; ({ process: 1 }); new Date(at);',
       'services/x/runtime/c.ts': 'Date.now();',
     },
-    said: /a\.ts:1: a core uses Date\n.*2: .*Math\.random\n.*3: .*setTimeout\n.*4: .*process\n.*5: .*console\n.*6: .*Date\n.*7: .*await$/,
+    expected:
+      /a\.ts:1: a core uses Date\n.*2: .*Math\.random\n.*3: .*setTimeout\n.*4: .*process\n.*5: .*console\n.*6: .*Date\n.*7: .*await$/,
   },
   {
     name: 'only main.ts reads the environment',
@@ -137,7 +151,7 @@ const rules: readonly Rule[] = [
       'services/x/main.ts': 'process.env.A;',
       'services/x/a.test.ts': 'process.env;',
     },
-    said: /^services\/x\/a\.ts:1: reads process\.env; only main\.ts does$/,
+    expected: /^services\/x\/a\.ts:1: reads process\.env; only main\.ts does$/,
   },
   {
     name: 'commands write names to the terminal as text',
@@ -146,16 +160,16 @@ const rules: readonly Rule[] = [
       'services/cli/commands/a.ts': "world.stdout.write('');\nstderr.write('');\nfile.write('');",
       'services/cli/view/b.ts': "stdout.write('');",
     },
-    said: /^services\/cli\/commands\/a\.ts:1: writes.*\nservices\/cli\/commands\/a\.ts:2: writes[^\n]*$/,
+    expected: /^services\/cli\/commands\/a\.ts:1: writes.*\nservices\/cli\/commands\/a\.ts:2: writes[^\n]*$/,
   },
   {
-    name: 'tests beside the code are quick',
+    name: 'slow tests are in test/',
     check: (all) => all.map(({ name }) => name).filter((name) => /^(?!test\/).*\.slow\.test\.ts$/.test(name)),
     broken: { 'services/x/a.slow.test.ts': 'x;', 'services/x/a.test.ts': 'x;', 'test/e2e/a.slow.test.ts': 'x;' },
-    said: /^services\/x\/a\.slow\.test\.ts$/,
+    expected: /^services\/x\/a\.slow\.test\.ts$/,
   },
   {
-    name: 'something leads to every file',
+    name: 'every file is reachable',
     check: deadFiles,
     broken: {
       'services/x/main.ts': "import './a.ts'; start('./thread.ts');",
@@ -168,7 +182,8 @@ const rules: readonly Rule[] = [
       'services/x/tested.ts': 'export {};',
       'services/x/testing/builders.ts': 'export {};',
     },
-    said: /^services\/x\/dead\.ts: unreachable\nservices\/x\/deader\.ts: unreachable\nservices\/x\/tested\.ts: .*only from tests$/,
+    expected:
+      /^services\/x\/dead\.ts: unreachable\nservices\/x\/deader\.ts: unreachable\nservices\/x\/tested\.ts: .*only from tests$/,
   },
 ];
 
@@ -176,14 +191,14 @@ test('there are sources to check', () => {
   assert.ok(sources.length > 100 && files.length > sources.length, `${sources.length} sources, ${files.length} files`);
 });
 
-for (const { name, check, broken, said } of rules) {
+for (const { name, check, broken, expected } of rules) {
   test(name, () => {
-    assert.match([...check(parseTexts(broken))].sort().join('\n'), said, 'the rule finds what breaks it');
+    assert.match([...check(parseTexts(broken))].sort().join('\n'), expected, 'the rule detects the violations');
     assert.deepEqual(check(sources), []);
   });
 }
 
-test('nothing unfinished is left, and no path of one machine', () => {
+test('there are no unfinished-work markers or machine-specific paths', () => {
   const text = [`// ${'TO'}DO: later`, `cd ${'/wo'}rk/main`, `see ${'sha'}red/notes`, 'a workroot/'].join('\n');
   const broken = [{ name: 'a.ts', text }];
   assert.equal(unfinishedWork(broken).length, 1);
@@ -192,7 +207,13 @@ test('nothing unfinished is left, and no path of one machine', () => {
   assert.deepEqual(pathsOfOneMachine(files), []);
 });
 
-test('docs/environment.md names variables that there are', async () => {
+test('docs use standard terms', () => {
+  const text = 'Open examples/pictures/seven.png.\nEach picture has a `figure`.';
+  assert.deepEqual(nonstandardDocs([{ name: 'a.md', text }]), ['a.md:2: "picture"; write image or frame']);
+  assert.deepEqual(nonstandardDocs(files), []);
+});
+
+test('docs/environment.md lists only existing variables', async () => {
   const inCode = variablesInCode(files);
   assert.ok(inCode.includes('THAW_CACHE'));
   const named = variablesInDocs(await read('docs/environment.md'));
@@ -203,7 +224,7 @@ test('docs/environment.md names variables that there are', async () => {
   );
 });
 
-test('links between pages lead to what is there', () => {
+test('links between pages resolve', () => {
   const text = '[a](b.md) [b](#two-words) [c](#three) [d](https://example.com/x)\n\n## Two words\n';
   assert.deepEqual(brokenLinks([{ name: 'docs/a.md', text }]), [
     'docs/a.md: b.md is a broken link',
@@ -212,7 +233,7 @@ test('links between pages lead to what is there', () => {
   assert.deepEqual(brokenLinks(files), []);
 });
 
-test('records of decisions have numbers of their own', () => {
+test('ADR numbers are unique', () => {
   const broken = [
     { name: 'docs/adr/0001-a.md', text: '# 1. A' },
     { name: 'docs/adr/0001-b.md', text: '# 1. B' },

@@ -1,4 +1,4 @@
-// Every text file that is committed or would be: for rules about words, not about syntax.
+// Reads the repository's text files for the rules that need no syntax tree.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -24,7 +24,7 @@ export async function textFiles(root: string, folder = '.'): Promise<TextFile[]>
   return files;
 }
 
-/** The rules' own words are put together here, so that this file does not break them. */
+/** The patterns are assembled from parts, so that this file does not match them. */
 const unfinished = new RegExp(`\\b(${['TO', 'FIX'].map((start, i) => start + ['DO', 'ME'][i]).join('|')})\\b`);
 const machinePaths = new RegExp(
   `(^|[\\s'"\`(=:])(/(${['wo' + 'rk', 'ro' + 'ot'].join('|')})\\b|${'sha' + 'red'}/)`,
