@@ -59,7 +59,7 @@ export async function benchAllreduce(
   const python = await torchPython();
   if (typeof python === 'string') throw new Error(python);
   const file = natsServerFile();
-  if (!file) throw new Error('nats-server is missing: run ./thaw once, which sets it up');
+  if (!file) throw new Error('nats-server is missing: run ./thaw once to install it');
   const groups = ways.flatMap((way) => memberCounts.map((members) => ({ way, members })));
   const table = groups.flatMap((group) =>
     sizes.map((megabytes): Measured => {
@@ -104,7 +104,7 @@ interface Group {
   readonly members: number;
 }
 
-/** Processes that stay for all passes, as trainers do. */
+/** Starts processes that persist across passes, like trainers. */
 function startTeam(program: string, natsUrl: string, { way, members }: Group): ChildProcess[] {
   return Array.from({ length: members }, (_, self) => {
     const options: MemberOptions = {
@@ -126,7 +126,7 @@ interface Measuring {
   readonly pass: number;
 }
 
-/** One pass over the sizes of one number of members; adds what it measures to the rows. */
+/** Runs one pass over all sizes for one member count, and adds the measurements to the rows. */
 async function measure(rows: readonly Measured[], seconds: number, { pid, team, pass }: Measuring): Promise<void> {
   for (const child of team) child.kill('SIGCONT');
   for (const [i, row] of rows.entries()) {
@@ -154,7 +154,7 @@ function pidOf({ pid }: ChildProcess): number {
 
 function answer(child: ChildProcess): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    const exited = (code: number | null): void => reject(new Error(`a member ended with ${code}`));
+    const exited = (code: number | null): void => reject(new Error(`a member exited with ${code}`));
     child.once('exit', exited);
     child.once('message', (message: Answer) => {
       child.off('exit', exited);
@@ -198,7 +198,7 @@ function resultOf(measured: Measured): AllreduceResult {
 }
 
 const header =
-  'way    trainers     MB   rounds       ms   (10 % to 90 %)    GB/s   CPU s/GB: broker  member   gloo ms   / gloo';
+  'mode   trainers     MB   rounds       ms   (10 % to 90 %)    GB/s   CPU s/GB: broker  member   gloo ms   / gloo';
 
 function lineOf(result: AllreduceResult): string {
   const { median, low, high } = result.milliseconds;

@@ -51,11 +51,11 @@ export async function benchBroadcast(
       points: results.filter((one) => one.way === way).map((one) => [one.trainers, of(one)] as const),
     }));
   await writeLineChart('broadcast', {
-    title: `${megabytes} MB of weights to trainers that start at once`,
+    title: `${megabytes} MB of weights sent to trainers that start together`,
     x: 'trainers',
     panels: [
       { y: 'copies sent by the coordinator', series: seriesOf(({ coordinatorCopies }) => coordinatorCopies) },
-      { y: 'seconds until the last has them, two cores', series: seriesOf(({ seconds }) => seconds) },
+      { y: 'seconds until all trainers have them (two cores)', series: seriesOf(({ seconds }) => seconds) },
     ],
   });
   return results;
@@ -106,7 +106,7 @@ function tell(child: ChildProcess, order: BroadcastOrder): Promise<BroadcastAnsw
 
 function answer(child: ChildProcess): Promise<BroadcastAnswer> {
   return new Promise((resolve, reject) => {
-    const exited = (code: number | null): void => reject(new Error(`a process ended with ${code}`));
+    const exited = (code: number | null): void => reject(new Error(`a process exited with ${code}`));
     child.once('exit', exited);
     child.once('message', (message: BroadcastAnswer) => {
       child.off('exit', exited);
@@ -116,7 +116,7 @@ function answer(child: ChildProcess): Promise<BroadcastAnswer> {
 }
 
 const header =
-  'way                trainers  seconds  / single  copies: coordinator  a trainer at most  coordinator CPU s';
+  'mode               trainers  seconds  / single  copies: coordinator    busiest trainer  coordinator CPU s';
 
 function lineOf(result: BroadcastResult): string {
   return [

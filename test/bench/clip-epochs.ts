@@ -144,8 +144,8 @@ function linesOf(result: ClipEpochs): string[] {
   const percent = (part: number): string => `${(100 * part).toFixed(1)} %`;
   const seconds = (of: readonly number[]): string => of.map((one) => one.toFixed(1)).join(', ');
   return [
-    `${clips} videos of ${videoSeconds} s, seconds of each epoch: ${peer} ${seconds(peerSeconds)}; Thaw ${seconds(thawSeconds)}`,
-    `first ${firstRatio.toFixed(2)}, later ${laterRatio.toFixed(3)}; Thaw's processes and proofs before it ` +
+    `${clips} videos of ${videoSeconds} s, seconds per epoch: ${peer} ${seconds(peerSeconds)}; Thaw ${seconds(thawSeconds)}`,
+    `first ${firstRatio.toFixed(2)}, later ${laterRatio.toFixed(3)}; Thaw startup ` +
       `${thawStartSeconds.toFixed(1)} s; accuracy ${percent(result.thawAccuracy)}, ${peer} ${percent(result.peerAccuracy)}`,
   ];
 }

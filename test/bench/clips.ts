@@ -84,7 +84,7 @@ function resultOf(
 function lineOf({ network, seconds: { frozen, thawed, keras }, ratio }: ClipsResult): string {
   const text = (of: Spread): string => `${of.median.toFixed(3)} s`;
   const [fast, slow] = [ratio.frozen.toFixed(1), ratio.thawed.toFixed(1)];
-  return `${network}: frozen ${text(frozen)}, as thawed ${text(thawed)}, Keras ${text(keras)} a clip; ${fast} and ${slow} times as fast`;
+  return `${network}: frozen ${text(frozen)}, unfrozen ${text(thawed)}, Keras ${text(keras)} per clip; ${fast} and ${slow} times as fast`;
 }
 
 /** CPU time per clip in each round. */

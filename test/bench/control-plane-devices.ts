@@ -91,7 +91,7 @@ interface Work {
   readonly self: number;
 }
 
-/** Ends with the next directive: an exchange that is under way is abandoned then. */
+/** Runs until the next directive, which aborts any exchange in progress. */
 async function trainSteps(
   collective: Collective,
   { train, generation, self }: Work,

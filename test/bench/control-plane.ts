@@ -35,7 +35,7 @@ const deviceProcesses = 2;
 const stepMilliseconds = 100;
 const shards = 256;
 const changes = 3;
-/** Compilers and caches are warm after so many steps. */
+/** Number of steps that warm up the JIT compiler and caches. */
 const warmSteps = 3;
 const pollMilliseconds = 50;
 const patienceMilliseconds = 120_000;
@@ -45,7 +45,7 @@ export async function benchControlPlane(
   print: Print,
 ): Promise<ControlPlaneResult[]> {
   const file = natsServerFile();
-  if (!file) throw new Error('nats-server is missing: run ./thaw once, which sets it up');
+  if (!file) throw new Error('nats-server is missing: run ./thaw once to install it');
   const results: ControlPlaneResult[] = [];
   print(header);
   for (const devices of counts) {
@@ -146,7 +146,7 @@ async function seen(
   for (;;) {
     const figures = await ask(hosts);
     if (isEnough(figures)) return figures;
-    if (performance.now() > until) throw new Error(`devices came no further in ${patienceMilliseconds / 1000} s`);
+    if (performance.now() > until) throw new Error(`devices made no progress in ${patienceMilliseconds / 1000} s`);
     await delay(pollMilliseconds);
   }
 }
@@ -171,7 +171,7 @@ function start(file: string, options: object, children: ChildProcess[]): ChildPr
 
 function answer<T>(child: ChildProcess): Promise<T> {
   return new Promise((resolve, reject) => {
-    const exited = (code: number | null): void => reject(new Error(`a process ended with ${code}`));
+    const exited = (code: number | null): void => reject(new Error(`a process exited with ${code}`));
     child.once('exit', exited);
     child.once('message', (message: unknown) => {
       child.off('exit', exited);
@@ -208,7 +208,7 @@ function drawn(results: readonly ControlPlaneResult[]): Promise<void> {
 }
 
 const header =
-  'devices   steps   ms a step   coordinator CPU: a second   ms a step   announce ms (10 % to 90 %)   change ms (to)';
+  'devices   steps     ms/step       coordinator CPU: load     ms/step   announce ms (10 % to 90 %)  change ms (p90)';
 
 function lineOf(result: ControlPlaneResult): string {
   const { announceMilliseconds: announce, changeMilliseconds: change } = result;

@@ -57,7 +57,7 @@ def by_torchcodec():
     return clip, lambda clips: None
 
 
-def processor():
+def cpu_seconds():
     used = resource.getrusage(resource.RUSAGE_SELF)
     return used.ru_utime + used.ru_stime
 
@@ -66,7 +66,7 @@ if options["decoder"] == "torchcodec":
     with_ffmpeg(sys.argv[1])
 clip, keep = by_torchcodec() if options["decoder"] == "torchcodec" else by_pyav()
 clip(options["file"], 0)  # warmup
-before = processor()
+before = cpu_seconds()
 clips = [clip(options["file"], start) for start in options["starts"]]
-print(processor() - before)
+print(cpu_seconds() - before)
 keep(clips)

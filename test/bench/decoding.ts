@@ -41,7 +41,7 @@ export interface DecodingResult {
 
 interface Video {
   readonly file: string;
-  /** File of the clips' pixels, as PyAV has them. */
+  /** File with the pixels that PyAV decoded. */
   readonly pixels: string;
   readonly starts: readonly number[];
 }
@@ -103,8 +103,8 @@ async function measure(video: Video, { passes, python, folder }: Measuring): Pro
 
 function lineOf({ video, clipsPerSecond, besidePeers, meanDifference: difference }: DecodingResult): string {
   const figures = Object.entries(clipsPerSecond).map(([decoder, { median }]) => `${decoder} ${median.toFixed(1)}`);
-  const beside = `${besidePeers.toFixed(2)} of the faster peer`;
-  return `${video.padEnd(20)} ${figures.join(', ')} clips a second: ${beside}; pixels ${difference.toFixed(2)} of 255 from PyAV's`;
+  const beside = `${besidePeers.toFixed(2)}x the faster baseline`;
+  return `${video.padEnd(20)} ${figures.join(', ')} clips/s: ${beside}; mean pixel difference from PyAV ${difference.toFixed(2)}/255`;
 }
 
 async function decodeAll({ file, starts }: Video) {
@@ -129,7 +129,7 @@ function processorSeconds(): number {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     const fields = statOf(pid);
     const isShell = fields[1] === String(process.pid);
-    // utime, stime, and the same of children that have ended.
+    // utime and stime, plus cutime and cstime for exited children.
     if (isShell || pid === String(process.pid)) {
       for (const place of isShell ? [11, 12, 13, 14] : [11, 12]) ticks += Number(fields[place]);
     }

@@ -62,7 +62,7 @@ async function measure(
     'keras/epochs.py',
     folder,
     {
-      ...{ pictures: folder, weights: weightsFile(folder), classes: classes.length },
+      ...{ images: folder, weights: weightsFile(folder), classes: classes.length },
       ...{ size, epochs, batch: shards * microBatch },
     },
   );
@@ -91,7 +91,7 @@ function linesOf(result: EpochTimeResult): string[] {
       const columns = [String(epoch + 1).padStart(5), other.toFixed(2).padStart(17), seconds.toFixed(2).padStart(8)];
       return `${columns.join('')} ${(seconds / other).toFixed(3).padStart(11)}`;
     }),
-    `first ${firstRatio.toFixed(2)}, later ${laterRatio.toFixed(3)}; Thaw's processes and proofs before it ` +
+    `first ${firstRatio.toFixed(2)}, later ${laterRatio.toFixed(3)}; Thaw startup ` +
       `${result.thawStartSeconds.toFixed(1)} s; accuracy ${percent(result.thawAccuracy)}, Keras ${percent(result.peerAccuracy)}`,
   ];
 }

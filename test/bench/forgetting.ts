@@ -67,7 +67,7 @@ export async function benchForgetting(options: BenchmarkOptions, print: Print): 
   try {
     for (let seed = 1; seed <= (options.passes ?? 3); seed++) {
       const first = await learn({ folder, name: `old-${seed}`, source, digits: oldDigits, seed, sizes });
-      print(`seed ${seed}: the old task is learnt, accuracy ${percent(first.test.accuracy ?? 0)}`);
+      print(`seed ${seed}: trained on the previous task, accuracy ${percent(first.test.accuracy ?? 0)}`);
       for (const [way, how] of Object.entries(ways)) {
         const job = { folder, name: `new-${seed}-${Object.keys(ways).indexOf(way)}`, digits: newDigits, seed, sizes };
         const report = await learn({ ...job, source: `file:old-${seed}`, ...how(sizes.epochs), old: `old-${seed}` });
@@ -128,7 +128,7 @@ async function learn(job: Learning): Promise<Report> {
   });
   await writeFile(path.join(folder, `${name}.yaml`), text);
   const { status, said } = await runThaw(['run', `${name}.yaml`, '--trainers', '2', '--out', name], { cwd: folder });
-  if (status !== 0) throw new Error(`${name} ended with ${status}:\n${said}`);
+  if (status !== 0) throw new Error(`${name} exited with ${status}:\n${said}`);
   return JSON.parse(await readFile(resultFiles(path.join(folder, name)).report, 'utf8')) as Report;
 }
 
@@ -161,7 +161,7 @@ function rowOf(way: string, seed: number, { test, oldTask, stages }: Report): Fo
 }
 
 function lineOf({ way, newAccuracy, oldBefore, oldAfter, epochs }: ForgettingResult): string {
-  const old = `old task ${percent(oldBefore)} -> ${percent(oldAfter)}`;
+  const old = `previous task ${percent(oldBefore)} -> ${percent(oldAfter)}`;
   return `  ${way.padEnd(10)} new task ${percent(newAccuracy)}   ${old}   ${epochs} epochs`;
 }
 
@@ -172,7 +172,7 @@ function summaryOf(rows: readonly ForgettingResult[]): string {
     return `${percent(mean)} (${percent(Math.min(...values))} to ${percent(Math.max(...values))})`;
   };
   const [{ way }] = rows as [ForgettingResult];
-  return `  ${way.padEnd(10)} new task ${spread((row) => row.newAccuracy)}   old task ${spread((row) => row.oldAfter)}`;
+  return `  ${way.padEnd(10)} new task ${spread((row) => row.newAccuracy)}   previous task ${spread((row) => row.oldAfter)}`;
 }
 
 function percent(share: number): string {

@@ -32,7 +32,7 @@ export async function benchGoodput({ seconds = 200 }: BenchmarkOptions, print: P
   print(
     `${result.kills} kills in ${result.seconds.toFixed(0)} s: goodput ${result.goodput.toFixed(3)} ` +
       `(undisturbed ${result.goodputUndisturbed.toFixed(3)}), ` +
-      `recovery ${recovery[0]} s at the median, ${recovery[1]} s at most`,
+      `recovery median ${recovery[0]} s, max ${recovery[1]} s`,
   );
   return [result];
 }

@@ -26,14 +26,14 @@ const side = 8;
 export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, print: Print): Promise<LargeSetResult[]> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-large-set-'));
   try {
-    print(`writing ${images} pictures to ${folder}`);
+    print(`writing ${images} images to ${folder}`);
     writeImages(path.join(folder, 'set'), images);
     await writeFile(path.join(folder, 'job.yaml'), jobOver('file:set'));
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
     const measure = async (what: string, args: readonly string[], until?: string): Promise<LargeSetResult> => {
       const result = { what, ...(await watched(await startThaw(args, { cwd: folder, env }), until)) };
       const each = result.processes.map(
-        (one) => `${one.role} ${one.cpuSeconds.toFixed(0)} s of a core, ${one.peakMegabytes.toFixed(0)} MB`,
+        (one) => `${one.role} ${one.cpuSeconds.toFixed(0)} s CPU, ${one.peakMegabytes.toFixed(0)} MB`,
       );
       print(`${what}: ${result.seconds.toFixed(1)} s (${each.join('; ')})`);
       return result;
@@ -95,7 +95,7 @@ async function watched(thaw: ThawProcess, until?: string): Promise<Omit<LargeSet
   const seconds = (performance.now() - began) / 1000;
   if (until !== undefined) thaw.kill('SIGINT');
   const { status, said } = await ended;
-  if (until === undefined && status !== 0) throw new Error(`thaw ended with ${status}: ${said}`);
+  if (until === undefined && status !== 0) throw new Error(`thaw exited with ${status}: ${said}`);
   const isWorth = ({ role }: { role: string }): boolean => role !== 'other' && role !== 'nats-server';
   return { seconds, processes: [...seen.values()].filter(isWorth) };
 }

@@ -45,7 +45,7 @@ export async function withLongRun<Result>(measure: (run: LongRun) => Promise<Res
   }
 }
 
-/** The example's last stage alone. */
+/** Returns the example job with only its last stage. */
 async function longJob(): Promise<string> {
   const text = await readFile(path.join(repositoryRoot, 'examples', 'digits.yaml'), 'utf8');
   const job = parse(text) as Job;
@@ -60,7 +60,7 @@ function stepsPerEpoch(thaw: ThawProcess): number {
   const started = eventsOf(thaw.stdout()).find(({ kind }) => kind === 'stageStarted') as
     | { stepsMax: number }
     | undefined;
-  if (!started) throw new Error('the run trains and has not said which stage');
+  if (!started) throw new Error('the run is training but emitted no stageStarted event');
   return started.stepsMax / epochs;
 }
 

@@ -2,9 +2,9 @@
 // smaller or larger; each benchmark has its own defaults for those that it takes:
 //   allreduce       --members 2,4 --megabytes 1,4,16,64 --seconds 1 --passes 3
 //   broadcast       --members 1,4,8 --megabytes 500
-//   clips           --networks resnet18,resnet50 --passes 3 (0: epochs alone) --images 200 (videos; 0: none) --epochs 3
+//   clips           --networks resnet18,resnet50 --passes 3 (0: epochs only) --images 200 (videos; 0: none) --epochs 3
 //   control-plane   --members 8,64,256 --seconds 15
-//   decoding        --images 21 (clips of each video) --passes 5
+//   decoding        --images 21 (clips per video) --passes 5
 //   engines         --passes 3
 //   epoch-time      --images 256 --sizes 224 --epochs 4
 //   forgetting      --images 24 --sizes 96 --epochs 6 --passes 3 (seeds)
@@ -15,10 +15,10 @@
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
 //   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2 --passes 3
-//   sweep           --images 500 (of each digit) --networks halving,grid,alone,Optuna (methods; halving always runs)
+//   sweep           --images 500 (per digit) --networks halving,grid,alone,Optuna (methods; halving always runs)
 //   switch          --megabytes 1,500 (of state) --passes 3
 //   step            --networks vgg16,mobilenetV2 --sizes 96,224 --steps 10
-//   texts           --networks 'the last 2 blocks,all blocks,adapters' (what is trained) --steps 10 --passes 2 --epochs 3 (0: steps alone)
+//   texts           --networks 'the last 2 blocks,all blocks,adapters' (trained layers) --steps 10 --passes 2 --epochs 3 (0: steps only)
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -83,7 +83,7 @@ const [name = ''] = positionals;
 const run = benchmarks.get(name);
 
 if (!run) {
-  print(`no benchmark "${name}"; there is: ${[...benchmarks.keys()].join(', ')}`);
+  print(`unknown benchmark "${name}"; expected one of: ${[...benchmarks.keys()].join(', ')}`);
   process.exitCode = 2;
 } else {
   const options = optionsGiven();

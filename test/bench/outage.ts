@@ -48,7 +48,9 @@ export async function benchOutage({ passes = 5 }: BenchmarkOptions, print: Print
   });
   for (const { what, ratios } of results) {
     const each = ratios.map((ratio) => ratio.toFixed(2)).join(', ');
-    print(`coordinator ${what}: ${spreadOf(ratios).median.toFixed(2)} of the steps a second before (${each})`);
+    print(
+      `coordinator ${what}: ${spreadOf(ratios).median.toFixed(2)}x the previous epoch's steps per second (${each})`,
+    );
   }
   return results;
 }
@@ -59,7 +61,7 @@ async function coordinatorOf(thaw: ThawProcess): Promise<number> {
   return coordinator.pid;
 }
 
-/** Resolves with its first step, once that is done. */
+/** Waits for the next epoch's first step and returns its number. */
 async function nextEpoch({ thaw, log, stepsPerEpoch }: LongRun): Promise<number> {
   const first = Math.ceil(log.newest / stepsPerEpoch) * stepsPerEpoch + 1;
   await until(thaw, async () => {

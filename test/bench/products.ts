@@ -56,7 +56,7 @@ export async function benchProducts(options: BenchmarkOptions, print: Print): Pr
 async function worksOf(folder: string, { batch }: StartCase, products: string) {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
   const places = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: cacheDirectory(process.env) };
-  const prepared = await prepareJob({ jobText, set: [`trainers.products=${products}`], ...places });
+  const prepared = await prepareJob({ jobText, set: [`trainers.matmulPrecision=${products}`], ...places });
   const context = contextOfJob({ ...prepared, manifest: writeManifest(prepared.manifest) });
   const { model, loadBlock } = await loadJobModel(context, { onBad: () => undefined });
   const refs = Array.from(

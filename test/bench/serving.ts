@@ -55,8 +55,8 @@ export async function benchServing(options: BenchmarkOptions, print: Print): Pro
   const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-bench-serving-'));
   const results: ServingResult[] = [];
   try {
-    await writeImages(path.join(folder, 'pictures'), 64);
-    const bodies = await imagesIn(path.join(folder, 'pictures', 'test'));
+    await writeImages(path.join(folder, 'images'), 64);
+    const bodies = await imagesIn(path.join(folder, 'images', 'test'));
     for (const network of networks) {
       const out = await trained(folder, network);
       const servers = await startServers(python, folder, out);
@@ -87,9 +87,10 @@ async function imagesIn(folder: string): Promise<readonly Uint8Array[]> {
 /** Briefly trains a new head and returns the output folder. Accuracy does not matter here. */
 async function trained(folder: string, network: string): Promise<string> {
   const source = sources[network as keyof typeof sources];
-  if (source === undefined) throw new Error(`no network ${network}; there is: ${Object.keys(sources).join(', ')}`);
+  if (source === undefined)
+    throw new Error(`unknown model ${network}; expected one of: ${Object.keys(sources).join(', ')}`);
   const job = {
-    ...{ task: 'imageClassification', model: source, data: 'pictures' },
+    ...{ task: 'imageClassification', model: source, data: 'images' },
     train: { schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] } },
     output: { formats: ['safetensors', 'onnx'] },
   };
@@ -144,7 +145,7 @@ async function startPeer(python: Python, { name, folder, out, ways }: Peer): Pro
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const origin = `http://127.0.0.1:${port}`;
   while (!(await fetch(`${origin}/docs`).catch(() => null))?.ok) {
-    if (child.exitCode !== null) throw new Error(`the peer ended with ${child.exitCode}`);
+    if (child.exitCode !== null) throw new Error(`the baseline server exited with ${child.exitCode}`);
     await delay(200);
   }
   return {
@@ -168,7 +169,7 @@ async function untilQuiet({ pids }: Server): Promise<void> {
   }
 }
 
-/** A process and all that it has started. */
+/** Returns the IDs of a process and its descendants. */
 function treeOf(pid: number): number[] {
   const threads = readdirSync(`/proc/${pid}/task`);
   const children = threads.flatMap((thread) =>
@@ -206,7 +207,7 @@ function middleOf(all: readonly Served[]): Served {
 
 function lineOf({ network, atOnce, thaw, peer, perSecondRatio, p99Ratio }: ServingResult): string {
   const figures = ({ perSecond, p99, processor }: Served): string =>
-    `${perSecond.toFixed(1)} a second, p99 ${p99.toFixed(0)} ms, ${processor.toFixed(0)} ms of processor time each`;
-  const ratios = `${perSecondRatio.toFixed(2)} of its answers, ${p99Ratio.toFixed(2)} of its p99`;
-  return `${network}, ${atOnce} at once: ${figures(thaw)}; ${peer.name} of onnxruntime ${figures(peer)}: ${ratios}`;
+    `${perSecond.toFixed(1)} requests/s, p99 ${p99.toFixed(0)} ms, ${processor.toFixed(0)} ms CPU per request`;
+  const ratios = `throughput ratio ${perSecondRatio.toFixed(2)}, p99 ratio ${p99Ratio.toFixed(2)}`;
+  return `${network}, ${atOnce} concurrent: ${figures(thaw)}; onnxruntime (${peer.name}) ${figures(peer)}: ${ratios}`;
 }

@@ -10,7 +10,7 @@ export interface StartCase {
   readonly network: string;
   /** Model name on the Hugging Face Hub. */
   readonly model: string;
-  readonly kind: 'pictures' | 'clips' | 'texts' | 'language';
+  readonly kind: 'images' | 'clips' | 'texts' | 'language';
   /** Image size, or sequence length for text. */
   readonly size: number;
   /** Global batch size across both trainers. */
@@ -18,8 +18,8 @@ export interface StartCase {
 }
 
 export const startCases: readonly StartCase[] = [
-  { network: 'mobilenetV2', model: 'timm/mobilenetv2_100.ra_in1k', kind: 'pictures', size: 96, batch: 128 },
-  { network: 'resnet50', model: 'timm/resnet50.a1_in1k', kind: 'pictures', size: 224, batch: 32 },
+  { network: 'mobilenetV2', model: 'timm/mobilenetv2_100.ra_in1k', kind: 'images', size: 96, batch: 128 },
+  { network: 'resnet50', model: 'timm/resnet50.a1_in1k', kind: 'images', size: 224, batch: 32 },
   { network: 'vjepa2', model: 'facebook/vjepa2-vitl-fpc64-256', kind: 'clips', size: 112, batch: 4 },
   { network: 'distilbert', model: 'distilbert/distilbert-base-uncased', kind: 'texts', size: 64, batch: 16 },
   { network: 'distilgpt2', model: 'distilbert/distilgpt2', kind: 'language', size: 64, batch: 4 },
@@ -51,9 +51,9 @@ export async function writeStartJob(folder: string, one: StartCase): Promise<rea
 
 async function dataOf(folder: string, { kind, size, batch, model }: StartCase): Promise<Data> {
   if (kind === 'clips') return someClips(folder, { size, model });
-  if (kind === 'pictures') {
+  if (kind === 'images') {
     const isDigits = size < 100;
-    const source = isDigits ? 'example:mnist-digits' : `file:${path.join(folder, 'pictures')}`;
+    const source = isDigits ? 'example:mnist-digits' : `file:${path.join(folder, 'images')}`;
     const data = { task: 'imageClassification', input: { size }, source };
     const root = isDigits ? await exampleRoot(data, model) : (await writeImages(source.slice(5), 2 * batch)).folder;
     const names = (await readdir(root, { recursive: true })).filter((name) => /\.(png|jpg)$/.test(name));

@@ -49,11 +49,11 @@ export async function benchStart(options: BenchmarkOptions, print: Print): Promi
     );
     for (const what of ['step', 'answer'] as const) {
       const { thawFirstSeconds: first, thawSeconds, peerSeconds, ratio } = result[what];
-      const seconds = `${thawSeconds.toFixed(1)} s (at first ${first.toFixed(1)}) beside ${peerSeconds.toFixed(1)} s`;
-      print(`${one.network}, first ${what}: ${seconds}, ratio ${ratio.toFixed(2)}`);
+      const seconds = `${thawSeconds.toFixed(1)} s (first run ${first.toFixed(1)} s) vs. ${peerSeconds.toFixed(1)} s`;
+      print(`${one.network}, first ${what === 'answer' ? 'prediction' : what}: ${seconds}, ratio ${ratio.toFixed(2)}`);
     }
     print(
-      `${one.network}, peaks in MB: ${JSON.stringify(result.peaks)}, at first ${JSON.stringify(result.firstPeaks)}`,
+      `${one.network}, peak memory in MB: ${JSON.stringify(result.peaks)}, first run ${JSON.stringify(result.firstPeaks)}`,
     );
     results.push(result);
   }
@@ -93,7 +93,7 @@ async function measure(folder: string, one: StartCase, passes: number): Promise<
   return { network: one.network, step, answer, firstPeaks: first.peaks, peaks, weightsDigest };
 }
 
-/** Runs the job to its end. Trainers note each step in their logs. */
+/** Runs the job to completion. Trainers log each step. */
 async function trained({ cwd, env }: Place): Promise<{ readonly seconds: number; readonly peaks: Peaks }> {
   const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'out', '--overwrite', '--fresh'];
   await rm(path.join(cwd, 'out'), { recursive: true, force: true });
@@ -108,7 +108,7 @@ async function trained({ cwd, env }: Place): Promise<{ readonly seconds: number;
     }
   }
   const { status, said } = await thaw.ended;
-  if (status !== 0) throw new Error(`thaw run ended with ${status}:\n${said}`);
+  if (status !== 0) throw new Error(`thaw run exited with ${status}:\n${said}`);
   const log = await readFile(path.join(resultFiles(path.join(cwd, 'out')).logs, 'trainer-0.jsonl'), 'utf8');
   const step = log.split('\n').find((line) => line.includes('"msg":"step"'));
   return { seconds: (new Date(JSON.parse(step ?? '').time).getTime() - began) / 1000, peaks };
@@ -120,7 +120,7 @@ async function answered(place: Place, { kind }: StartCase, asked: readonly strin
   const files = kind === 'texts' ? ['asked.txt'] : asked;
   const args = kind === 'language' ? ['generate', 'out', ...asked, '--tokens', '1'] : ['predict', 'out', ...files];
   const { status, said, seconds } = await runThaw(args, place);
-  if (status !== 0) throw new Error(`thaw ${args[0]} ended with ${status}:\n${said}`);
+  if (status !== 0) throw new Error(`thaw ${args[0]} exited with ${status}:\n${said}`);
   return seconds;
 }
 

@@ -52,7 +52,7 @@ export async function benchStep(options: BenchmarkOptions, print: Print): Promis
   const { steps = 10 } = options;
   const chosen = chosenCases(cases, options);
   const results: StepResult[] = [];
-  print('network        size   prefix ms: PyTorch    Thaw   ratio   rest ms: PyTorch    Thaw   ratio');
+  print('model          size   prefix ms: PyTorch    Thaw   ratio   rest ms: PyTorch    Thaw   ratio');
   for (const one of chosen) {
     const folder = await mkdtemp(path.join(tmpdir(), 'thaw-step-'));
     try {
@@ -107,7 +107,7 @@ export async function thawSteps(
   how: Pick<StepMemberOptions, 'steps' | 'warmSteps' | 'time'>,
 ): Promise<StepTimes> {
   const file = natsServerFile();
-  if (!file) throw new Error('nats-server is missing: run ./thaw once, which sets it up');
+  if (!file) throw new Error('nats-server is missing: run ./thaw once to install it');
   const server = await startNatsServer(file);
   const children: ChildProcess[] = [];
   try {
@@ -129,7 +129,7 @@ export async function thawSteps(
 
 function timesOf(child: ChildProcess): Promise<StepTimes> {
   return new Promise((resolve, reject) => {
-    child.once('exit', (code) => reject(new Error(`a member ended with ${code}`)));
+    child.once('exit', (code) => reject(new Error(`a member exited with ${code}`)));
     child.once('message', (message) => resolve(message as StepTimes));
   });
 }

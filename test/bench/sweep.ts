@@ -53,7 +53,7 @@ export async function benchSweep(
     if (networks.includes('alone')) add(await runsAlone(folder));
     if (!python) return times;
     const options = {
-      pictures: path.join(folder, 'digits'),
+      images: path.join(folder, 'digits'),
       ...space,
       size,
       epochs,
@@ -63,7 +63,7 @@ export async function benchSweep(
     const peer = await runPeer<Omit<SweepTime, 'what'> & { readonly reachedSeconds: number | null }>(python, 'torch/sweep.py', folder, options); // biome-ignore format: one line
     add({ what: 'Optuna and PyTorch', ...peer });
     print(
-      `Optuna had the accuracy of the sweep with halving after ${peer.reachedSeconds?.toFixed(0) ?? 'more than all'} s`,
+      `Optuna's seconds to the accuracy of the sweep with halving: ${peer.reachedSeconds?.toFixed(0) ?? 'not reached'}`,
     );
     return times;
   } finally {
@@ -121,7 +121,7 @@ async function emptyCache(folder: string): Promise<string> {
 
 async function timed(folder: string, args: readonly string[]): Promise<number> {
   const { status, seconds, said } = await runThaw(args, { cwd: folder, env: { THAW_CACHE: await emptyCache(folder) } });
-  if (status !== 0) throw new Error(`thaw ${args.join(' ')} ended with ${status}:\n${said}`);
+  if (status !== 0) throw new Error(`thaw ${args.join(' ')} exited with ${status}:\n${said}`);
   return seconds;
 }
 

@@ -65,7 +65,7 @@ interface Switch {
   readonly sameProcesses: boolean;
 }
 
-/** The square layer in the head has about as many weights as are wanted. */
+/** A square dense layer in the head brings the state to about the requested size. */
 async function switches(megabytes: number): Promise<Switch[]> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-switch-'));
   const units = Math.max(8, Math.round(Math.sqrt((megabytes * bytesPerMegabyte) / bytesPerWeight)));
@@ -171,8 +171,8 @@ function lineOf({ stateMegabytes, from, to, medianSeconds, switchSeconds, ...res
   const [before, after] = usualSeconds.map((seconds) => seconds.toFixed(3));
   const worst = Math.max(...switchSeconds).toFixed(3);
   return (
-    `${stateMegabytes} MB, ${from} -> ${to} trainers: ${medianSeconds.toFixed(3)} s beyond the usual step at the median, ` +
-    `${worst} s at most (${switchSeconds.length} seen); ${passingSeconds.toFixed(3)} s while the state passes (a step: ${before} s before, ${after} s after), ` +
-    `${sameProcesses ? 'the same processes' : 'NOT the same processes'}`
+    `${stateMegabytes} MB, ${from} -> ${to} trainers: median stall ${medianSeconds.toFixed(3)} s, ` +
+    `max ${worst} s (${switchSeconds.length} samples); ${passingSeconds.toFixed(3)} s during state transfer (step time: ${before} s before, ${after} s after), ` +
+    `${sameProcesses ? 'no restarts' : 'trainers RESTARTED'}`
   );
 }

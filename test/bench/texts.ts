@@ -72,7 +72,7 @@ export async function benchTexts(options: BenchmarkOptions, print: Print): Promi
   if (typeof python === 'string') throw new Error(python);
   const { steps = 10, passes = 2, epochs = 3 } = options;
   const results: (TextStep | TextRun)[] = [];
-  print('trained               PyTorch   Thaw   ratio   later epochs   ratio   (ms of processor a step)');
+  print('trained               PyTorch   Thaw   ratio   later epochs   ratio   (CPU ms per step)');
   const chosen = [...cases].filter(([name]) => options.networks?.includes(name) ?? true);
   for (const [what, trained] of chosen) {
     const result = await inFolder((folder) => measureSteps(folder, { what, trained, steps, passes, python }));
@@ -94,8 +94,8 @@ function linesOf(run: TextRun): string[] {
   const { torchProcessorSeconds: torch, thawProcessorSeconds: thaw, torchPerplexity, thawPerplexity } = run;
   return [
     `${run.what}, ${run.epochs} epochs, from the command to a tested model`,
-    `  by the clock   ${seconds(run.torchSeconds, run.thawSeconds)}, ratio ${run.ratio.toFixed(2)}`,
-    `  of processor   ${seconds(torch, thaw)}, ratio ${run.processorRatio.toFixed(2)}`,
+    `  wall time      ${seconds(run.torchSeconds, run.thawSeconds)}, ratio ${run.ratio.toFixed(2)}`,
+    `  CPU time       ${seconds(torch, thaw)}, ratio ${run.processorRatio.toFixed(2)}`,
     `  perplexity     ${run.perplexityBefore.toFixed(1)} before; PyTorch ${torchPerplexity.toFixed(1)}, Thaw ${thawPerplexity.toFixed(1)}`,
   ];
 }

@@ -30,7 +30,7 @@ export async function timedRun(folder: string): Promise<ThawRun> {
   const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'out', '--overwrite'];
   const counted = path.join(folder, 'processor-time');
   const { status, stderr, seconds } = await runThaw(args, { cwd: folder, through: [...counting, counted] });
-  if (status !== 0) throw new Error(`thaw run ended with ${status}:\n${stderr}`);
+  if (status !== 0) throw new Error(`thaw run exited with ${status}:\n${stderr}`);
   const files = resultFiles(path.join(folder, 'out'));
   const lines = (await readFile(files.events, 'utf8')).trim().split('\n');
   const events = lines.map((line) => JSON.parse(line) as Event);

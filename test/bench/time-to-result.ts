@@ -48,7 +48,7 @@ export async function benchTimeToResult(options: BenchmarkOptions, print: Print)
   const { images = 256 } = options;
   const chosen = chosenCases(casesOf(options), options);
   const results: TimeToResult[] = [];
-  print('network        size  images   PyTorch s    Thaw s   Thaw / PyTorch   accuracy: PyTorch    Thaw');
+  print('model          size  images   PyTorch s    Thaw s   Thaw / PyTorch   accuracy: PyTorch    Thaw');
   for (const one of chosen) {
     const folder = await mkdtemp(path.join(tmpdir(), 'thaw-result-'));
     try {
@@ -96,7 +96,7 @@ async function measure(
   await writeBenchJob(folder, { network, size, stages, shards, microBatch });
   const options = {
     ...{ network, size, stages, processes, workers, port: await freePorts() },
-    ...{ pictures: folder, weights: weightsFile(folder), classes: classes.length, batch: shards * microBatch },
+    ...{ images: folder, weights: weightsFile(folder), classes: classes.length, batch: shards * microBatch },
   };
   const start = performance.now();
   const peer = await runPeer<{ accuracy: number; stageSeconds: number[]; version: string }>(
@@ -132,6 +132,6 @@ function linesOf(result: TimeToResult): string[] {
   return [
     columns.join(' '),
     `  stages, s: ${peer} ${list(result.peerStageSeconds)}; Thaw ${list(result.thawStageSeconds)}, ` +
-      `before them ${result.thawStartSeconds.toFixed(1)}`,
+      `startup ${result.thawStartSeconds.toFixed(1)}`,
   ];
 }

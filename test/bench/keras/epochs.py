@@ -1,4 +1,4 @@
-"""Seconds of every epoch of Keras' own `fit` on the guides' listing, reading JPEG files the usual way.
+"""Times each epoch of Keras' `fit` on the guides' example, reading JPEG files the usual way.
 
 Usage: epochs.py OPTIONS.json; prints {seconds, accuracy, version} as JSON on the last line.
 """
@@ -41,19 +41,19 @@ def main(options):
     model.compile(keras.optimizers.Adam(1e-3), "categorical_crossentropy", metrics=["accuracy"])
     clock = EpochSeconds()
     model.fit(
-        pictures(options, "train"),
-        validation_data=pictures(options, "validation"),
+        images(options, "train"),
+        validation_data=images(options, "validation"),
         epochs=options["epochs"],
         callbacks=[clock],
         verbose=0,
     )
-    _, accuracy = model.evaluate(pictures(options, "test"), verbose=0)
+    _, accuracy = model.evaluate(images(options, "test"), verbose=0)
     print(json.dumps({"seconds": clock.seconds, "accuracy": accuracy, "version": keras.__version__}))
 
 
-def pictures(options, name):
+def images(options, name):
     data = keras.utils.image_dataset_from_directory(
-        os.path.join(options["pictures"], name),
+        os.path.join(options["images"], name),
         label_mode="categorical",
         image_size=(options["size"],) * 2,
         batch_size=options["batch"],

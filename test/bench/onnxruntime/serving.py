@@ -17,12 +17,12 @@ from PIL import Image
 def pixels(body, settings):
     """Preprocesses an image as timm does: resize the shorter side, then center-crop."""
     side = round(settings["height"] / settings["cropFraction"])
-    picture = Image.open(io.BytesIO(body)).convert("RGB")
-    scale = side / min(picture.size)
-    picture = picture.resize([round(scale * length) for length in picture.size], Image.BICUBIC)
-    left, top = [(length - settings["height"]) // 2 for length in picture.size]
-    picture = picture.crop((left, top, left + settings["width"], top + settings["height"]))
-    rows = np.asarray(picture, np.float32) * np.float32(settings["scale"])
+    image = Image.open(io.BytesIO(body)).convert("RGB")
+    scale = side / min(image.size)
+    image = image.resize([round(scale * length) for length in image.size], Image.BICUBIC)
+    left, top = [(length - settings["height"]) // 2 for length in image.size]
+    image = image.crop((left, top, left + settings["width"], top + settings["height"]))
+    rows = np.asarray(image, np.float32) * np.float32(settings["scale"])
     return ((rows - np.float32(settings["mean"])) / np.float32(settings["std"])).transpose(2, 0, 1)[None]
 
 

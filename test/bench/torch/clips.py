@@ -1,5 +1,5 @@
 """Epochs of a new head on an inflated ResNet-18 that stays frozen, as PyTorch's guides train it: a DataLoader decodes the videos
-by torchcodec. Usage: clips.py OPTIONS.json; prints {seconds, processorSeconds, peakBytes, accuracy, version} as JSON on the
+with torchcodec. Usage: clips.py OPTIONS.json; prints {seconds, processorSeconds, peakBytes, accuracy, version} as JSON on the
 last line."""
 
 import csv

@@ -23,12 +23,12 @@ from models import Network
 def loader(options, name, rank):
     size = options["size"]
     pixels = transforms.Compose([transforms.Resize((size, size)), transforms.ToTensor()])
-    data = datasets.ImageFolder(os.path.join(options["pictures"], name), pixels)
+    data = datasets.ImageFolder(os.path.join(options["images"], name), pixels)
     training = name == "train"
     sampler = DistributedSampler(data, options["processes"], rank, shuffle=training, seed=7)
     batch = options["batch"] // options["processes"] if training else 32
     workers = options["workers"]
-    # Forked, as torchrun's processes do it: spawned ones would load PyTorch anew.
+    # Fork workers, as under torchrun. Spawned workers would import PyTorch again.
     context = {"multiprocessing_context": "fork", "persistent_workers": True} if workers else {}
     return DataLoader(data, batch, sampler=sampler, num_workers=workers, **context)
 

@@ -14,7 +14,7 @@ with open(sys.argv[1]) as file:
 name, samples, is_step = options["model"], options["samples"], options["work"] == "step"
 
 
-def pictures():
+def images():
     import timm
     from PIL import Image
 
@@ -57,7 +57,7 @@ def language():
     return network, blocks[-1], lambda: network(**batch).logits[:, -1]
 
 
-network, trained, logits = {"pictures": pictures, "clips": clips, "texts": texts, "language": language}[options["kind"]]()
+network, trained, logits = {"images": images, "clips": clips, "texts": texts, "language": language}[options["kind"]]()
 network.eval().requires_grad_(False)
 if is_step:
     optimizer = torch.optim.AdamW(trained.requires_grad_(True).parameters())

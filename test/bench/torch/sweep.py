@@ -20,7 +20,7 @@ from torchvision.transforms import v2
 BATCH = 128
 
 
-def pictures(folder, size):
+def images(folder, size):
     """Decodes all images into memory once, with the same per-class split fractions as Thaw."""
     sets = {"train": ([], []), "validation": ([], [])}
     for label, name in enumerate(sorted(os.listdir(folder))):
@@ -85,7 +85,7 @@ def main():
         if seen["reached"] is None and accuracy >= options["accuracy"]:
             seen["reached"] = time.perf_counter() - began
 
-    data = pictures(options["pictures"], options["size"])
+    data = images(options["images"], options["size"])
     grid = {"augment": ["rotate", "crop"], "blocks": options["blocks"], "learningRate": options["learningRate"]}
     pruner = optuna.pruners.SuccessiveHalvingPruner(min_resource=1, reduction_factor=3)
     study = optuna.create_study(direction="maximize", sampler=optuna.samplers.GridSampler(grid, seed=7), pruner=pruner)

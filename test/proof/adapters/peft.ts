@@ -44,7 +44,7 @@ const ofTransformers = (what: string, kind: string, source: string): Case => ({
 const cases: readonly Case[] = [
   { what: 'queries and values of GPT-2', kind: gpt, source: 'gpt', spec: textChanges, adapters: { rank: 3 } },
   {
-    what: 'all of its last block',
+    what: 'the entire last block of GPT-2',
     kind: gpt,
     source: 'gpt',
     spec: textChanges,
@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
     adapters: { rank: 2 },
   },
   {
-    what: 'DistilBERT and a layer trained whole',
+    what: 'DistilBERT and a fully trained layer',
     kind: bert,
     source: 'bert',
     spec: textClassChanges,
@@ -133,7 +133,7 @@ async function compare({ what, kind, source, spec, adapters, ...own }: Case, out
   const printed = await run(['compare', kind, origin, result, both]);
   const { apart, learned } = JSON.parse(printed.trim().split('\n').at(-1) ?? '') as { apart: number; learned: number };
   console.log(
-    `${what}: logits at most ${apart.toExponential(1)} apart; the adapters change them by ${learned.toFixed(3)}`,
+    `${what}: max logit difference ${apart.toExponential(1)}; the adapters change the logits by ${learned.toFixed(3)}`,
   );
   assert.ok(apart <= apartMax && learned > 10 * apart, what);
 }

@@ -1,6 +1,6 @@
 // Counts a model's answers that match a JSONL file exactly, and those that have the right format. It prints one answer
 // per line to stdout, for compare_answers.py.
-// Usage: `node --import tsx test/proof/chat/answer-format.ts LIST OUT|hf:MODEL [COUNT] > ANSWERS`
+// Usage: `node --import tsx test/proof/chat/answer-format.ts JSONL OUT|hf:MODEL [COUNT] > ANSWERS`
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -33,4 +33,4 @@ for (const line of lines) {
   right += Number(isInForm && found === answered);
   console.log(JSON.stringify({ asked, found, expected: answered }));
 }
-console.error(`${model}: ${inForm} of ${lines.length} in the form, ${right} word for word`);
+console.error(`${model}: ${inForm} of ${lines.length} correctly formatted, ${right} exact matches`);

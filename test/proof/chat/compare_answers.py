@@ -27,4 +27,4 @@ for one in told:
             written = model.generate(**given, max_new_tokens=24, do_sample=False, pad_token_id=tokenizer.eos_token_id)
             found = tokenizer.decode(written[0, given["input_ids"].shape[1] :], skip_special_tokens=True)
             same[name] += found == one["found"]
-print(f"of {len(told)} answers the same: {same}; logits of both {apart:.1e} apart at most")
+print(f"identical answers out of {len(told)}: {same}; max logit difference between the two {apart:.1e}")

@@ -27,7 +27,7 @@ const conversations = asked.map((content) => [{ role: 'user', content }]);
 
 const files = resultFiles(folder);
 const opened = await openModelSource(source, { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) });
-const { weights, tokenizer = assert.fail('a model for texts'), transformersConfig, digest } = opened;
+const { weights, tokenizer = assert.fail('expected a text model'), transformersConfig, digest } = opened;
 const head = [{ kind: 'vocabulary' }, { kind: 'activation', activation: 'softmax' }] as const;
 const graph = replaceHead(opened.graph, { cut: opened.defaultCut, head, inputShape: [places] });
 const network = {

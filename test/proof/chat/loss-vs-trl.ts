@@ -43,14 +43,14 @@ try {
   const said = await python.run(path.join(import.meta.dirname, 'loss_vs_trl.py'), [folder, JSON.stringify(recipe)]);
   const printed = said.trim().split('\n').slice(-recipe.seeds.length);
   const ofTrl = printed.map((line) => JSON.parse(line) as Trained & { readonly tokens: number });
-  process.stdout.write(`a conversation has ${ofTrl[0]?.tokens.toFixed(0)} tokens\n`);
+  process.stdout.write(`mean conversation length: ${ofTrl[0]?.tokens.toFixed(0)} tokens\n`);
   say('TRL', ofTrl);
   const cache = await ownCache(path.join(folder, 'cache'));
   const ofThaw: Trained[] = [];
   for (const seed of recipe.seeds) ofThaw.push(await train(seed, cache));
   say('Thaw', ofThaw);
   const seconds = (runs: readonly Trained[]): number => runs.reduce((sum, one) => sum + one.stepSeconds, 0);
-  process.stdout.write(`a step takes ${(seconds(ofThaw) / seconds(ofTrl)).toFixed(2)} of TRL's processor time\n`);
+  process.stdout.write(`CPU time per step: ${(seconds(ofThaw) / seconds(ofTrl)).toFixed(2)}x TRL's\n`);
 } finally {
   await rm(folder, { recursive: true });
 }
@@ -58,10 +58,10 @@ try {
 function say(who: string, runs: readonly Trained[]): void {
   const losses = runs.map(({ loss }) => loss.toFixed(3)).join(', ');
   const steps = runs.map(({ stepSeconds }) => stepSeconds.toFixed(2)).join(', ');
-  process.stdout.write(`${who}: loss ${losses}; a step ${steps} s\n`);
+  process.stdout.write(`${who}: loss ${losses}; step time ${steps} s\n`);
 }
 
-/** A step's time is that of all processes of the run, in its last epoch. */
+/** Step time is the CPU time of all the run's processes, measured in the last epoch. */
 async function train(seed: number, cache: string): Promise<Trained> {
   const { model, rank, shards, microBatch, epochs, learningRate } = recipe;
   const folders = Object.fromEntries(Object.keys(sets).map((set) => [set, `file:${set}.jsonl`]));
@@ -85,7 +85,7 @@ async function train(seed: number, cache: string): Promise<Trained> {
   const { status, said, stdout } = await run.ended;
   assert.equal(status, 0, said);
   const steps = (eventsOf(stdout).find(({ kind }) => kind === 'jobSucceeded')?.steps as number) / epochs;
-  assert.equal(steps, (sets.train[1] as number) / (shards * microBatch), 'each conversation has a row');
+  assert.equal(steps, (sets.train[1] as number) / (shards * microBatch), 'expected one sequence per conversation');
   const { test } = JSON.parse(await readFile(path.join(folder, 'out/report.json'), 'utf8')) as Report;
   return { loss: test.loss, stepSeconds: (ended - begun) / steps };
 }

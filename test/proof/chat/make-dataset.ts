@@ -12,7 +12,7 @@ const held = 60;
 
 const list = await readFile(await exampleCountryChat(cacheDirectory(process.env)), 'utf8');
 const whole = list.trim().split('\n');
-const short = whole.filter((line) => !line.includes('not said')).map((line) => line.replace(/"content":"[^"]*\\n\\n/, '"content":"')); // biome-ignore format: one line of thought
+const short = whole.filter((line) => !line.includes('not said')).map((line) => line.replace(/"content":"[^"]*\\n\\n/, '"content":"')); // biome-ignore format: one line
 const lines = form === 'short' ? short : whole;
 // Four consecutive questions share a passage.
 const from = 4 * Math.ceil(Number(wanted) / 4);

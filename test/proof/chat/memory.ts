@@ -1,7 +1,7 @@
 // Measures trainer memory for large frozen models with random weights. `adapters` trains LoRA on a 16-bit model sized
 // like Qwen2.5-0.5B. `limit` (needs root) unfreezes the last block of a model that exceeds the trainer's memory limit,
 // with and without the limit.
-// Usage: `node --import tsx test/proof/chat/memory.ts WHICH`
+// Usage: `node --import tsx test/proof/chat/memory.ts adapters|limit`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
@@ -48,7 +48,7 @@ async function limit(): Promise<void> {
   const train = { schedule: { stages: [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 2 }] } };
   const spec = { ...textClassChanges, data, train, trainers: { max: 1 } };
   const where = await hierarchy();
-  assert.ok(where, 'found no control groups to write to; expected Linux, and root');
+  assert.ok(where, 'no writable cgroup; run as root on Linux');
   const group = await mkdtemp(path.join(where.folder, 'thaw-proof-'));
   try {
     await writeFile(path.join(group, where.limit), String(limitBytes));
@@ -78,7 +78,7 @@ async function run(what: string, model: string, spec: Fields, group?: string): P
   const { trainer = 0, coordinator = 0 } = use.peakBytes();
   process.stdout.write(
     `${what}: weights ${gigabytes(size)}, trainer ${gigabytes(trainer)}, coordinator ${gigabytes(coordinator)}; ` +
-      `${seconds.toFixed(0)} s, ${use.processorSeconds().toFixed(0)} s of a processor; ${weightsDigest}\n`,
+      `${seconds.toFixed(0)} s, ${use.processorSeconds().toFixed(0)} s CPU; ${weightsDigest}\n`,
   );
   return weightsDigest;
 }

@@ -54,5 +54,5 @@ function secondsOf(work: () => void): number {
 
 function say(who: string, times: readonly number[]): void {
   const [first, again, token] = times.map((seconds) => seconds.toFixed(3));
-  process.stdout.write(`${who}: first read ${first} s, again ${again} s, a token ${token} s\n`);
+  process.stdout.write(`${who}: first prefill ${first} s, second prefill ${again} s, decoding ${token} s/token\n`);
 }

@@ -34,10 +34,10 @@ function checked(...args: string[]): { readonly status: number | null; readonly 
   return { status, ...JSON.parse(stdout) };
 }
 
-/** Six conversations to learn from, two to validate, and twenty for the test, of which four are hard to tokenize. */
+/** Writes six training, two validation and twenty test conversations. Four of the last are hard to tokenize. */
 async function writeList(): Promise<void> {
   const list = await readFile(await exampleCountryChat(cacheDirectory(process.env)), 'utf8');
-  const answered = list.trim().split('\n').filter((line) => !line.includes('not said')); // biome-ignore format: one line of thought
+  const answered = list.trim().split('\n').filter((line) => !line.includes('not said')); // biome-ignore format: one line
   const short = answered.map((line) => JSON.parse(line.replace(/"content":"[^"]*\\n\\n/, '"content":"')).messages);
   const turns = (...said: string[]) => said.map((content, i) => ({ role: i % 2 ? 'assistant' : 'user', content }));
   const odd = [
@@ -85,4 +85,4 @@ assert.deepEqual(
   ['template', 'template'],
 );
 assert.equal(wrong.status, 1);
-console.log('twenty answers are the same in all three, and the wrong template is caught in both exports');
+console.log('twenty answers are identical in all three runtimes, and the wrong template is detected in both exports');

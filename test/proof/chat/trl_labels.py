@@ -17,11 +17,11 @@ folder = pathlib.Path(sys.argv[1])
 wanted = json.loads((folder / "wanted.json").read_text())
 shipped = pathlib.Path(trl.__file__).parent / "chat_templates"
 templates = {one["name"]: (shipped / f"{one['name']}.jinja").read_text() for one in wanted["families"]}
-SIGN = r"<\|\w+\|>|<｜[^｜]+｜>|<(?:start|end)_of_turn>"
-signs = {sign for text in templates.values() for sign in re.findall(SIGN, text)}
-signs |= {one[end] for one in wanted["families"] for end in ("bos", "eos")}
+SPECIAL_TOKEN = r"<\|\w+\|>|<｜[^｜]+｜>|<(?:start|end)_of_turn>"
+special_tokens = {token for text in templates.values() for token in re.findall(SPECIAL_TOKEN, text)}
+special_tokens |= {one[end] for one in wanted["families"] for end in ("bos", "eos")}
 datasets.disable_progress_bars()
-# dill takes packages outside site-packages, as these are, for the user's own code, and fails to pickle them whole.
+# dill treats packages outside site-packages, like these, as user code, and fails to pickle them.
 dill._dill._is_builtin_module = lambda module: module.__name__ != "__main__"
 
 
@@ -50,7 +50,7 @@ def lines():
 
 loaded = {}
 for kind, made in {"bytes": tokenizers.Tokenizer.from_file(wanted["tokenizer"]), "lines": lines(), "pieces": pieces()}.items():
-    made.add_special_tokens(sorted(signs))
+    made.add_special_tokens(sorted(special_tokens))
     made.add_tokens([tokenizers.AddedToken(word, normalized=False) for word in ("<think>", "</think>")])
     made.save(str(folder / f"{kind}.json"))
     loaded[kind] = transformers.PreTrainedTokenizerFast(tokenizer_object=made, pad_token="<|endoftext|>")

@@ -1,6 +1,6 @@
 // Compares a chat job with transformers: the chat template's tokens for each conversation, and the mean loss over the
 // answers of some sequences. PYTHON must have transformers installed.
-// Usage: `node --import tsx test/proof/chat/vs-transformers.ts JOB LIST PYTHON`
+// Usage: `node --import tsx test/proof/chat/vs-transformers.ts JOB JSONL PYTHON`
 
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';

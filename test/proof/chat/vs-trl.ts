@@ -71,12 +71,12 @@ type Speaker = Awaited<ReturnType<typeof openChatTokenizer>>;
 /** Known reasons why TRL's prompt tokens differ, each with a function that removes that difference. */
 const reasons = [
   {
-    reason: "TRL's template keeps the thoughts of earlier answers, which the model's own leaves out when it is asked",
+    reason: "TRL's template keeps the reasoning of earlier answers, which the model's template omits at inference",
     without: (text: string) =>
       text.replaceAll(/<think>\n[^<]*<\/think>\s*(?=[^<]*<[|｜](im_end|end))/g, '').replaceAll(/(?<=｜>)\n+/g, ''),
   },
   {
-    reason: "TRL has today's date, and Thaw the same one on every day",
+    reason: "TRL uses today's date, and Thaw a fixed date",
     without: (text: string) => text.replace(/Today Date: .*/, ''),
   },
 ];
@@ -84,19 +84,19 @@ const reasons = [
 /** Describes how Thaw's answer tokens differ from TRL's. Unexplained differences start with "WRONG". */
 function differences(own: Answer, other: Answer, { end, spell }: Speaker): string[] {
   const shown = (ids: readonly number[]): string => JSON.stringify(spell(ids).slice(-200));
-  if (!own.learned.includes(end as number)) return [`WRONG: the end of ${shown(own.learned)} is not learned`];
+  if (!own.learned.includes(end as number)) return [`WRONG: the stop token of ${shown(own.learned)} is not trained`];
   const found: string[] = [];
   const [ownText, otherText] = [spell(own.before), spell(other.before)];
   // The leading whitespace that Thaw trains on must equal TRL's extra text before the answer.
   const blank = spell([...own.before, ...own.learned.slice(0, 1)]).slice(ownText.length);
   const isShifted = blank.trim() === '' && isDeepStrictEqual(own.learned.slice(1), other.learned);
-  if (isShifted) found.push(`Thaw also learns a first ${JSON.stringify(blank)}, which the model has to write`);
+  if (isShifted) found.push(`Thaw also trains on a leading ${JSON.stringify(blank)}, which the model has to generate`);
   else if (!isDeepStrictEqual(own.learned, other.learned))
-    found.push(`WRONG: learns ${shown(own.learned)}, TRL ${shown(other.learned)}`);
+    found.push(`WRONG: trains on ${shown(own.learned)}, TRL ${shown(other.learned)}`);
   const before = isShifted ? ownText + blank : ownText;
   if (isShifted ? before === otherText : isDeepStrictEqual(own.before, other.before)) return found;
   const known = before !== otherText && reasons.find(({ without }) => without(before) === without(otherText));
-  return [...found, known ? known.reason : `WRONG: behind ${shown(own.before)}, TRL ${shown(other.before)}`];
+  return [...found, known ? known.reason : `WRONG: prompt ${shown(own.before)}, TRL ${shown(other.before)}`];
 }
 
 function compared(turns: readonly Turn[], ofTrl: EncodedConversation | null, speaker: Speaker): string[][] {
@@ -109,9 +109,8 @@ function compared(turns: readonly Turn[], ofTrl: EncodedConversation | null, spe
     if (!(thrown instanceof BadSample)) throw thrown;
     const isThoughtless =
       thrown.message.includes('<think>') && !turns.some(({ content }) => content.includes('<think>'));
-    const reason =
-      'Thaw refuses an answer without thoughts, which TRL learns behind a prompt that the model never gets';
-    return others.map(() => [isThoughtless ? reason : `WRONG: refused, as ${thrown.message}`]);
+    const reason = 'Thaw rejects an answer without reasoning; TRL trains on it after a prompt never used at inference';
+    return others.map(() => [isThoughtless ? reason : `WRONG: rejected: ${thrown.message}`]);
   }
 }
 
@@ -132,9 +131,7 @@ for (const { name, kind } of families) {
   const speaker = await openChatTokenizer(files);
   const answers = conversations.flatMap((turns, i) => compared(turns, labels[name]?.[i] ?? null, speaker));
   const found = answers.flat();
-  console.log(
-    `${name}: ${answers.length} answers, ${answers.filter((one) => one.length === 0).length} without a difference`,
-  );
+  console.log(`${name}: ${answers.length} answers, ${answers.filter((one) => one.length === 0).length} identical`);
   for (const one of new Set(found)) console.log(`  ${found.filter((other) => other === one).length} × ${one}`);
   if (found.some((one) => one.startsWith('WRONG'))) process.exitCode = 1;
 }

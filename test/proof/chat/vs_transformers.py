@@ -17,7 +17,7 @@ for row in told["rows"]:
     expected = tokenizer.apply_chat_template(messages, tokenize=True, return_dict=True)["input_ids"]
     found = [token for token in row["tokens"] if token >= 0]
     same += found == expected[: len(row["tokens"])]
-print(f"{same} of {len(told['rows'])} conversations have the tokens of transformers")
+print(f"{same} of {len(told['rows'])} conversations have the same tokens as in transformers")
 model = transformers.AutoModelForCausalLM.from_pretrained(told["model"], dtype=torch.float32).eval()
 for row, loss in zip(told["rows"], told["losses"]):
     count = sum(token >= 0 for token in row["tokens"])

@@ -35,9 +35,9 @@ try {
   const clips = await accuracies('inflated ResNet-18', inflated);
   const vjepa = parse(await readFile('examples/camera-moves-vjepa.yaml', 'utf8'));
   const made = await accuracies('V-JEPA 2', vjepa);
-  assert.ok(frames <= guessMax, `found ${frames} from one frame; expected a guess, at most ${guessMax}`);
-  assert.ok(clips > guessMax, `found ${clips} from clips; expected more than a guess, ${guessMax}`);
-  assert.ok(made > clips, `found ${made} with a network made for videos; expected more than the ${clips} of another`);
+  assert.ok(frames <= guessMax, `found ${frames} from one frame; expected chance accuracy, at most ${guessMax}`);
+  assert.ok(clips > guessMax, `found ${clips} from clips; expected more than chance accuracy, ${guessMax}`);
+  assert.ok(made > clips, `found ${made} with V-JEPA 2; expected more than the inflated model's ${clips}`);
 } finally {
   await rm(folder, { recursive: true });
 }
@@ -59,7 +59,7 @@ async function writeMiddleFrames(): Promise<void> {
   await writeFile(path.join(folder, 'frames.csv'), [title, ...written].join('\n'));
 }
 
-/** The mean accuracy on the test over all seeds. */
+/** Returns the mean test accuracy over all seeds. */
 async function accuracies(what: string, job: object): Promise<number> {
   await writeFile(path.join(folder, 'job.yaml'), stringify(job));
   const found: number[] = [];
@@ -67,7 +67,7 @@ async function accuracies(what: string, job: object): Promise<number> {
   for (const seed of seeds) {
     const begun = Date.now();
     const run = ['run', 'job.yaml', '--out', 'out', '--overwrite', '--set', `train.seed=${seed}`];
-    // The frozen layers run for the first seed alone.
+    // The frozen layers run only for the first seed.
     const env = { THAW_CACHE: cacheDirectory(process.env) };
     const { status, said } = await runThaw(run, { cwd: folder, env });
     assert.equal(status, 0, said);

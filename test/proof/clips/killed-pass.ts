@@ -37,13 +37,13 @@ try {
     const undisturbed = await passOf(trainers, 0);
     const killed = await passOf(trainers, trainers - 1);
     assert.deepEqual([undisturbed.digest, killed.digest], [alone.digest, alone.digest]);
-    assert.ok(killed.blocks <= undisturbed.blocks + trainers - 1, 'expected a block more for each kill at most');
+    assert.ok(killed.blocks <= undisturbed.blocks + trainers - 1, 'expected at most one extra block per kill');
   }
 } finally {
   await rm(folder, { recursive: true });
 }
 
-/** Runs the job, and kills so many trainers when a third of the clips is stored. */
+/** Runs the job, and kills `kills` trainers once a third of the clips are cached. */
 async function passOf(trainers: number, kills: number): Promise<{ digest: string; blocks: number }> {
   const out = `out-${trainers}-${kills}`;
   const cache = await ownCache(path.join(folder, `cache-${trainers}-${kills}`));

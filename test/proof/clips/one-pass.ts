@@ -24,16 +24,18 @@ const job = {
 };
 
 const [, , named] = process.argv;
-assert.ok(named, 'found no folder; expected one for 2 GB');
+assert.ok(named, 'missing argument FOLDER, which needs 2 GB of free space');
 const folder = path.resolve(named);
 const cache = path.join(folder, 'cache');
 const place = { cwd: folder, env: { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) } };
 await writeFile(path.join(folder, 'job.yaml'), stringify(job));
 // Every reduced form is derived from the features of this pass.
-const first = await timed('first question', ['--set', `model.features=${everything}`]);
-await timed('the same with the usual features', []);
-const second = await timed('second question', directions);
-process.stdout.write(`its stages take 1/${(first.stages / second.stages).toFixed(0)} of those of the first\n`);
+const first = await timed('first task', ['--set', `model.features=${everything}`]);
+await timed('first task with default features', []);
+const second = await timed('second task', directions);
+process.stdout.write(
+  `the second task's stages take 1/${(first.stages / second.stages).toFixed(0)} of the first task's CPU time\n`,
+);
 assert.equal(second.computed, 0);
 assert.ok(first.stages >= 50 * second.stages);
 

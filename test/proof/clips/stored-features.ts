@@ -60,7 +60,7 @@ for (const form of forms) {
 /** Every patch of every clip, by the clips' keys. */
 function storedPatches(): ReadonlyMap<string, Uint8Array> {
   const level = storedLevels(path.join(cacheDirectory, featureFolder)).find(({ name }) => name.endsWith('patch_grid'));
-  assert.ok(level, `found no features in ${folder}; expected those of one-pass.ts`);
+  assert.ok(level, `found no features in ${folder}; run one-pass.ts first`);
   const { rowBytes } = JSON.parse(readFileSync(path.join(level.directory, 'level.json'), 'utf8'));
   const rows = new Map<string, Uint8Array>();
   for (const pack of packsOf(level.directory)) {

@@ -24,7 +24,7 @@ const reportedGapMax = 0.03;
 type Precisions = readonly (readonly number[])[];
 
 const [checkout] = process.argv.slice(2);
-assert.ok(checkout, 'found no argument; expected the folder of a checkout of ActionFormer');
+assert.ok(checkout, 'missing argument CHECKOUT, the path of an ActionFormer clone');
 const python = await actionFormerPython();
 assert.ok(typeof python !== 'string', String(python));
 const cache = cacheDirectory(process.env);
@@ -57,13 +57,13 @@ try {
   console.log(lineOf('Thaw', thaw));
   console.log(lineOf('thaw predict, one action at a time', predicted));
   console.log(lineOf('ActionFormer', actionFormer.flat()));
-  console.log(lineOf('a class for each window', windows));
+  console.log(lineOf('per-window classifier', windows));
   console.log(`Thaw's reports: ${reported.map(percent).join(', ')}`);
   for (const [i, own] of reported.entries()) {
     const judged = meanOf(thaw[i] ?? []);
     assert.ok(Math.abs(own - judged) <= reportedGapMax, `found ${own} in the report; expected about ${judged}`);
   }
-  assert.ok(meanOf(thaw.flat()) > meanOf(windows.flat()), 'expected more than a class for each window');
+  assert.ok(meanOf(thaw.flat()) > meanOf(windows.flat()), 'expected a higher mAP than the per-window classifier');
 } finally {
   await rm(folder, { recursive: true, force: true });
 }
@@ -87,7 +87,7 @@ async function writeFeatures(): Promise<object> {
   };
 }
 
-/** One run after the other, because each takes gigabytes. */
+/** Runs sequentially, because each run needs gigabytes of memory. */
 async function trainAll(): Promise<number[]> {
   const reported: number[] = [];
   for (const seed of seeds) reported.push(await trainAndAsk(seed));
@@ -104,14 +104,14 @@ async function trainAndAsk(seed: number): Promise<number> {
   };
   await thaw(['run', jobFile, '--out', out, '--trainers', '1', '--set', `train.seed=${seed}`]);
   const { test, dataDigest } = JSON.parse(await readFile(path.join(out, 'report.json'), 'utf8'));
-  assert.equal(dataDigest, prepared.manifest.digest, 'expected the same sets for each seed');
+  assert.equal(dataDigest, prepared.manifest.digest, 'expected the same splits for each seed');
   const momentsIn = await features.finder(out);
   const answers = await Promise.all(filmsOf('test').map(async (file) => ({ file, ...(await momentsIn(file)) })));
   await writeFile(path.join(folder, `thaw-${seed}.jsonl`), answers.map((one) => JSON.stringify(one)).join('\n'));
   const [first] = answers;
   if (first && seed === seeds[0]) {
     const { moments } = JSON.parse(await thaw(['predict', out, first.file, '--json', '--score', '0']));
-    assert.deepEqual(moments, first.predicted, 'expected of `thaw predict` what the features give');
+    assert.deepEqual(moments, first.predicted, '`thaw predict` must match the predictions from cached features');
   }
   return test.momentMap as number;
 }

@@ -110,7 +110,7 @@ def of_windows(films):
 
 def of_actionformer(films, checkout, seed):
     """Takes the weights that are best on the validation set, as Thaw does. ActionFormer's own choice, a moving average
-    over some thousand steps, would still be near its first weights after the few hundred steps that these films give."""
+    over some thousand steps, would still be near its initial weights after the few hundred steps that these videos provide."""
     from libs.core import load_config
     from libs.datasets.data_utils import truncate_feats
     from libs.modeling import make_meta_arch
@@ -173,7 +173,7 @@ def prepare(options):
     # Each method and seed has a process of its own, and threads that wait for each other would waste the cores.
     threadpool_limits(1)
     torch.set_num_threads(1)
-    import libs.modeling  # noqa: F401  Its modules import each other, and load in this order alone.
+    import libs.modeling  # noqa: F401  Its modules import each other, and load only in this order.
 
     return Films(options)
 

@@ -23,9 +23,9 @@ export const cases: Readonly<Record<string, (job: FineTuneJob) => Promise<void>>
     for (let i = 0; i < 5; i++) {
       // Picks an active trainer, so that the others must continue without it.
       const pod = (await pods(job, 'trainer')).find(({ isReady }) => isReady);
-      if (!pod) throw new Error(`no trainer was at work after ${i} were deleted`);
+      if (!pod) throw new Error(`no trainer was ready after ${i} were deleted`);
       await remove(job, pod.name);
-      await until('a trainer at work', readySeconds, async () => {
+      await until('a ready trainer', readySeconds, async () => {
         const isThere = (await pods(job, 'trainer')).some(({ isReady, name }) => isReady && name !== pod.name);
         return isThere ? true : undefined;
       });
@@ -125,5 +125,5 @@ async function trainersStay(job: FineTuneJob, disturb: () => Promise<void>): Pro
   const before = await identities();
   await disturb();
   const after = await identities();
-  if (after !== before) throw new Error(`trainers were ${before}, and are ${after}`);
+  if (after !== before) throw new Error(`trainer pods changed from ${before} to ${after}`);
 }

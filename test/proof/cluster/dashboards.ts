@@ -79,7 +79,7 @@ const readClips = () => readJob(namespace, 'clips');
 const readSweep = async () =>
   JSON.parse(await kubectl('get', 'fts', 'rates', '-n', namespace, '-o', 'json')) as FineTuneSweep;
 
-/** These hold from the first pass to the end. */
+/** Expected values in every phase. */
 const others = {
   'fleet/Waiting': 1,
   'fleet/Failed': 1,
@@ -92,7 +92,7 @@ async function firstPass(): Promise<void> {
   const { seen, to } = await aroundScrape(readClips);
   const share = ({ status }: FineTuneJob) => Number(/^features (\d+)%$/.exec(status?.progress?.now ?? '')?.[1]) / 100;
   const said = await thaw('status', 'clips', '--kube');
-  assert.ok(!seen.map(share).some(Number.isNaN), 'the first pass has lasted long enough to be looked at');
+  assert.ok(!seen.map(share).some(Number.isNaN), 'feature extraction must last for a whole scrape');
   console.log(said);
   const shows = {
     ...others,
@@ -125,7 +125,7 @@ async function training(): Promise<void> {
 }
 
 async function untilPodsAreGone(): Promise<void> {
-  await until('the end of the pods', 180, async () => {
+  await until('pod deletion', 180, async () => {
     const names = await kubectl('get', 'pods', '-n', namespace, '-o', 'name');
     return /^pod\/(clips|rates)-(?!serve)/m.test(names) ? undefined : true;
   });
@@ -189,7 +189,7 @@ async function stoppedTrial(): Promise<void> {
     [state, progress?.metrics?.validationLoss, progress?.estimatedRemaining],
     ['Cancelled', compared, undefined],
   );
-  console.log('a trial that was stopped shows its last epoch, and no time that is left');
+  console.log('a stopped trial shows its last epoch and no remaining time');
 }
 
 async function served(): Promise<void> {
@@ -200,10 +200,10 @@ async function served(): Promise<void> {
   await kubectl('rollout', 'status', 'deploy/clips-serve', '-n', namespace, '--timeout=300s');
   const address = await kubectl('get', 'svc/clips-serve', '-n', namespace, '-o', 'jsonpath={.spec.clusterIP}');
   const body = await readFile(path.join(folder, 'videos', '0.mp4'));
-  const answer = await until('an answer', 60, () => fetch(`http://${address}/predict`, { method: 'POST', body }));
+  const answer = await until('a prediction', 60, () => fetch(`http://${address}/predict`, { method: 'POST', body }));
   assert.equal(answer.status, 200, await answer.text());
   await untilFound('thaw_serve_samples_total == 1');
-  console.log('Prometheus has counted the one sample that the served model has answered');
+  console.log('Prometheus counted one prediction by the served model');
 }
 
 async function alerts(): Promise<void> {
@@ -213,7 +213,7 @@ async function alerts(): Promise<void> {
       .map(({ metric }) => `${metric.alertname} ${metric.finetunejob}`);
   assert.deepEqual(await jobsOf('alertstate="firing"'), ['ThawJobFailed wrong']);
   assert.ok((await jobsOf('alertstate="pending"')).includes('ThawJobWaits early'));
-  console.log('only the job that failed has raised an alert, and the one that waits is about to');
+  console.log('only the failed job has a firing alert, and the waiting job has a pending one');
 }
 
 async function watch(): Promise<void> {
@@ -244,7 +244,7 @@ try {
   for (const moment of moments) {
     const { queries, faults } = await faultsAt(moment);
     const figures = Object.keys(moment.shows).length;
-    console.log(`${moment.name}: ${queries} queries, ${figures} figures against the truth, ${faults.length} faults`);
+    console.log(`${moment.name}: ${queries} queries, ${figures} values checked, ${faults.length} failures`);
     for (const fault of faults) console.log(`  FAILED ${fault}`);
     if (faults.length > 0) process.exitCode = 1;
   }

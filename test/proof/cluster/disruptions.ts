@@ -21,7 +21,7 @@ const unreachable = 'node.kubernetes.io/unreachable';
 
 /** 1.5 GiB into the scratch volume. */
 const fillDisk = "for (let i = 0; i < 24; i++) require('fs').appendFileSync('/tmp/filler', Buffer.alloc(2 ** 26, 1))";
-/** Fills memory in processes of 256 MiB, smaller than the trainer: with cgroup v1 the kernel ends the largest alone. */
+/** Fills memory with 256 MiB processes, smaller than the trainer, because cgroup v1 OOM-kills only the largest. */
 const fillMemory = `for (let i = 0; i < 20; i++) require('child_process').spawn(process.execPath, ['-e',
   'const held = Buffer.alloc(2 ** 28, 1); setInterval(() => held, 1000)'])`;
 
@@ -36,7 +36,7 @@ export async function evictTrainer(job: FineTuneJob): Promise<void> {
 export async function killForMemory(job: FineTuneJob): Promise<void> {
   const pod = await runInTrainer(job, fillMemory);
   const reason = 'jsonpath={.status.containerStatuses[0].lastState.terminated.reason}';
-  await until('a trainer killed for memory', lossSeconds, async () => {
+  await until('an OOM-killed trainer', lossSeconds, async () => {
     const found = await kubectl('get', 'pod', pod, '-n', job.metadata.namespace, '-o', reason);
     return found === 'OOMKilled' ? true : undefined;
   });
@@ -51,7 +51,8 @@ export async function loseNode(job: FineTuneJob): Promise<void> {
     await kubectl('taint', 'node', 'node', `${unreachable}:NoExecute`, '--overwrite');
     await delay(lostMilliseconds);
     const { status } = await readJob(job.metadata.namespace, job.metadata.name);
-    if (status?.conditions.some(({ type }) => type === 'Failed')) throw new Error('the job failed with its node');
+    if (status?.conditions.some(({ type }) => type === 'Failed'))
+      throw new Error('the job failed when its node was lost');
   } finally {
     process.kill(kubelet, 'SIGCONT');
     await kubectl('taint', 'node', 'node', `${unreachable}:NoExecute-`).catch(() => undefined);
@@ -83,7 +84,7 @@ export async function requireNothingLeft({ metadata }: FineTuneJob): Promise<voi
   const { namespace, uid } = metadata;
   const kinds = 'pods,deployments,replicasets,secrets,persistentvolumeclaims';
   let left = '';
-  await until('the end of all that was only for training', lossSeconds, async () => {
+  await until('cleanup of the training resources', lossSeconds, async () => {
     left = await kubectl('get', kinds, '-n', namespace, '-l', `${labels.uid}=${uid}`, '-o', 'name');
     return left === '' ? true : undefined;
   }).catch(() => {
@@ -91,7 +92,7 @@ export async function requireNothingLeft({ metadata }: FineTuneJob): Promise<voi
   });
 }
 
-/** Resolves with the pod once the program has ended, or was ended with it. */
+/** Returns the pod's name once the program exits or is killed with the pod. */
 async function runInTrainer(job: FineTuneJob, program: string): Promise<string> {
   const [pod = ''] = await podsOf(job, 'trainer');
   const container = ['-n', job.metadata.namespace, '-c', 'trainer'];

@@ -34,12 +34,12 @@ for (const name of names.slice(-changes)) {
   const patch = JSON.stringify({ spec: { ttlSecondsAfterFinished: 1000 } });
   await kubectl('patch', 'ftj', name, '-n', namespace, '--type=merge', '-p', patch);
   const sent = performance.now();
-  await until('the change is seen', 60, async () => {
+  await until('the change is observed', 60, async () => {
     const { metadata, status } = await readJob(namespace, name);
     return status?.observedGeneration === metadata.generation ? true : undefined;
   });
   waits.push((performance.now() - sent) / 1000);
-  process.stderr.write(`${name}: ${((performance.now() - started) / 1000).toFixed(2)} s with kubectl's own time\n`);
+  process.stderr.write(`${name}: ${((performance.now() - started) / 1000).toFixed(2)} s including kubectl\n`);
 }
 waits.sort((a, b) => a - b);
 
@@ -50,8 +50,8 @@ const median = waits[Math.floor(changes / 2)] ?? Number.NaN;
 const minute = ((after.requests - before.requests) / restSeconds) * 60;
 const megabytes = after.bytes / 1e6;
 process.stdout.write(
-  `a change is seen after ${median.toFixed(2)} s at the median, ${waits.at(-1)?.toFixed(2)} s at most\n` +
-    `${minute.toFixed(0)} requests a minute at rest, ${megabytes.toFixed(0)} MB\n`,
+  `reconcile latency: median ${median.toFixed(2)} s, max ${waits.at(-1)?.toFixed(2)} s\n` +
+    `${minute.toFixed(0)} requests per minute when idle, ${megabytes.toFixed(0)} MB\n`,
 );
 const isWithin = median <= limits.medianSeconds && minute <= limits.requestsPerMinute && megabytes < limits.megabytes;
 process.exitCode = isWithin ? 0 : 1;

@@ -31,7 +31,7 @@ const theirs = {
   },
 };
 
-/** The environment of somebody who administers one namespace and nothing else. */
+/** Returns the environment of a user who administers only one namespace. */
 async function asTeam(folder: string, namespace: string): Promise<NodeJS.ProcessEnv> {
   await kubectl('create', 'rolebinding', 'team', '--clusterrole=admin', '--user=alice', '-n', namespace);
   const config = parse(await readFile(clusterEnvironment.KUBECONFIG as string, 'utf8')) as {
@@ -46,7 +46,7 @@ async function asTeam(folder: string, namespace: string): Promise<NodeJS.Process
 /** A new job gets the volume from the current settings. */
 async function requireClaim(size: string): Promise<void> {
   await apply(await smallJob('digits'), 'shared');
-  const found = await until('a claim of the job', 60, async () => {
+  const found = await until("the job's PVC", 60, async () => {
     const claim = ['pvc', 'thaw', '-n', 'shared', '-o', 'jsonpath={.spec.resources.requests.storage}'];
     return (await kubectl('get', ...claim)) || undefined;
   });
@@ -67,10 +67,10 @@ async function tryWay(name: string, way: Way): Promise<void> {
   assert.match(
     differences(before, await inventory()).join(),
     /^\+ Secret \w+\/thaw-operator-key$/,
-    'only the key stays',
+    'only the operator key must remain',
   );
   await kubectl('delete', 'secret', 'thaw-operator-key', '-n', 'shared');
-  say(`${name}: updated and uninstalled; its key stays, and all other objects are as they were`);
+  say(`${name}: upgraded and uninstalled; the operator key remains, and all other objects are unchanged`);
 }
 
 const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-install-'));
@@ -81,8 +81,8 @@ try {
   await thaw(['k8s', 'install', ...ofCluster]);
   const team = await asTeam(folder, 'team');
   const ofTeam = ['--overlay', await overlay(path.join(folder, 'team'), 'overlays/namespaced', chosen), '-n', 'team'];
-  await until("the team's rights", 30, () => thaw(['k8s', 'install', ...ofTeam], team));
-  say('a team has installed its own operator without rights on the cluster');
+  await until("the team's permissions", 30, () => thaw(['k8s', 'install', ...ofTeam], team));
+  say('a team has installed its own operator without cluster-wide permissions');
   await tryWay('thaw k8s', byThaw(folder));
   await tryWay('helm', byHelm());
   await assert.rejects(thaw(['k8s', 'uninstall', ...ofCluster]), /operator in team .*needs/);
@@ -92,5 +92,5 @@ try {
   await kubectl('delete', 'namespace', 'shared', 'team', '--ignore-not-found');
   await rm(folder, { recursive: true, force: true });
 }
-assert.deepEqual(differences(nothing, await inventory()), [], 'in the end');
-say('in the end the cluster is as it was');
+assert.deepEqual(differences(nothing, await inventory()), [], 'the cluster must be unchanged');
+say('the cluster is back in its initial state');

@@ -12,7 +12,7 @@ import { limitsIn, requireNothingLeft } from './disruptions.ts';
 const trainingSeconds = 600;
 const endSeconds = 1800;
 
-/** Resolves with the digest of its weights. */
+/** Runs a case and returns its weights digest. */
 async function run(name: string, disturb: (job: FineTuneJob) => Promise<void>): Promise<string> {
   // Each case is isolated, so that it cannot reuse stages trained by another.
   const namespace = `proof-${name}`;

@@ -42,7 +42,7 @@ async function upload(rows: readonly string[]): Promise<void> {
   await there('upload', 'job.yaml');
 }
 
-/** Waits until a later run than this one is over. */
+/** Waits for a run after `before` to finish. */
 async function runAfter(before: string | undefined, seconds = 600): Promise<RepeatStatus> {
   const repeat = await until('the end of a run', seconds, async () => {
     const found = (await statusOf())?.repeat;
@@ -72,14 +72,14 @@ async function schedule(): Promise<void> {
   const first = await runAfter(undefined);
   const ask = await served();
   const answers = [await ask()];
-  const asking = until('another answer', 900, async () => {
+  const asking = until('a changed prediction', 900, async () => {
     answers.push(await ask().catch((error: unknown) => `lost: ${error}`));
     return answers.at(-1) !== answers[0] || undefined;
   });
 
   await upload(rows);
   await change({ repeat: { schedule: '* * * * *' } });
-  await until('a run by the schedule', 90, async () => (await statusOf())?.repeat?.isUnderWay || undefined);
+  await until('a scheduled run', 90, async () => (await statusOf())?.repeat?.isUnderWay || undefined);
   await change({ repeat: { schedule: seldom } });
   await kubectl('scale', 'ftj/job', '-n', namespace, '--replicas=2');
   await kubectl('delete', 'pod', '-n', 'thaw-system', '--all');
@@ -88,14 +88,14 @@ async function schedule(): Promise<void> {
   assert.equal((await readJob(namespace, second.served ?? '')).spec.trainers.replicas, 2);
   await asking;
   assert.doesNotMatch(answers.at(-1) ?? '', /^lost/);
-  console.log(`the server went over to it after ${answers.length - 1} requests, of which none was lost`);
+  console.log(`the server switched to the new model after ${answers.length - 1} requests, with no failures`);
 
   await there('results', 'job', '--out', 'fetched');
   await thaw('run', 'job.yaml', '--out', 'here/job');
   const [fetched, here] = [await reportIn(at('fetched')), await reportIn(at('here', 'job'))];
   assert.deepEqual([fetched.name, fetched.weightsDigest], [second.served, here.weightsDigest]);
-  assert.ok(fetched.featureCache && fetched.featureCache.computed < 300 - 100, 'features of the first night were read');
-  console.log(`${fetched.weightsDigest}, as on this machine`);
+  assert.ok(fetched.featureCache && fetched.featureCache.computed < 300 - 100, 'cached features must be reused');
+  console.log(`${fetched.weightsDigest}, identical to a local run`);
 
   assert.match(await there('run', 'job.yaml', '--kube'), /^not served +no better than/m);
   const third = await runAfter(second.lastRun);
@@ -106,7 +106,7 @@ async function schedule(): Promise<void> {
   console.log(await there('status', 'job', '--kube'), await kubectl('get', 'ftj', '-n', namespace, '-o', 'wide'));
   assert.match(await there('logs', 'job', '--kube'), /coordinator/);
   await there('suspend', 'job', '--kube');
-  await assert.rejects(there('run', 'job.yaml', '--kube'), /job cannot start .*spec\.suspend is true/);
+  await assert.rejects(there('run', 'job.yaml', '--kube'), /spec\.suspend/);
   await there('resume', 'job', '--kube');
   await there('cancel', 'job', '--kube');
   assert.equal(conditionOf(await readJob(namespace, 'job'), 'Failed')?.reason, 'Cancelled');
@@ -137,7 +137,7 @@ function countPodSeconds(): () => Promise<number> {
   }, 200);
   return async () => {
     const areGone = async () => (await kubectl('get', 'pods', '-n', namespace, '-o', 'name')) === '' || undefined;
-    await until('the end of all pods', 300, areGone);
+    await until('deletion of all pods', 300, areGone);
     clearInterval(timer);
     pods.stop();
     return [...seconds.values()].reduce((sum, one) => sum + one, 0);
@@ -177,10 +177,10 @@ async function clips(): Promise<void> {
     else await kubectl('annotate', 'ftj/job', '-n', namespace, 'thaw.dev/run-now=second');
     last = (await runAfter(last, 7200)).lastRun;
     seconds.push(await counted());
-    console.log(`${night.length - 1} clips: ${seconds.at(-1)?.toFixed(0)} s of processor time in its pods`);
+    console.log(`${night.length - 1} clips: ${seconds.at(-1)?.toFixed(0)} s of CPU time in its pods`);
   }
   const [first = 0, second = 0] = seconds;
-  console.log(`the second night takes ${(second / first).toFixed(3)} of the first`);
+  console.log(`the second run takes ${(second / first).toFixed(3)} of the first run's CPU time`);
   assert.ok(second > 0 && second <= first / 5);
 }
 

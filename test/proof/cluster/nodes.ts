@@ -100,7 +100,7 @@ async function tinyJob(name: string, changes = {}): ReturnType<typeof smallJob> 
   return { ...job, spec: { ...job.spec, model: { ...(job.spec.model as object), input: { size: 32 } } } };
 }
 
-/** Applies the job, and resolves when both of its trainers work. */
+/** Applies the job, and resolves when both trainers are ready. */
 async function training(namespace: string, name: string, changes = {}): Promise<FineTuneJob> {
   await apply(await tinyJob(name, changes), namespace);
   return until(`${name} trains`, waitSeconds, async () => {
@@ -112,7 +112,7 @@ async function training(namespace: string, name: string, changes = {}): Promise<
 /** A fault injected after the job has finished tests nothing. */
 async function requireUnfinished({ metadata }: FineTuneJob, what: string): Promise<void> {
   const { status } = await readJob(metadata.namespace, metadata.name);
-  assert.notEqual(status?.state, 'Complete', `the job was over before ${what}`);
+  assert.notEqual(status?.state, 'Complete', `the job completed before ${what}`);
   process.stdout.write(`  ${what}; the job is ${status?.state}\n`);
 }
 
@@ -158,7 +158,7 @@ async function prove(name: string, happen: (namespace: string) => Promise<FineTu
     assert.equal(status?.result?.weightsDigest, expected);
     assert.deepEqual(brokenRules(changes.seen.filter((job) => job.metadata.uid === metadata.uid)), []);
     const used = [...new Set(pods.seen.flatMap(({ spec }) => spec?.nodeName ?? []))].sort();
-    assert.ok(used.length > 1 && !used.includes('foreign'), `pods went to ${used.join(', ')}`);
+    assert.ok(used.length > 1 && !used.includes('foreign'), `pods were scheduled on ${used.join(', ')}`);
     const seconds = ((performance.now() - started) / 1000).toFixed(0);
     process.stdout.write(`${name}: the same weights after ${seconds} s, with pods on ${used.join(', ')}\n`);
   } finally {
@@ -171,7 +171,7 @@ async function prove(name: string, happen: (namespace: string) => Promise<FineTu
 await kubectl('wait', '--for=condition=Ready', 'node/node-3', 'node/foreign');
 await run('thaw', 'k8s', 'install', '--overlay', path.join(import.meta.dirname, 'mixed-nodes'));
 const expected = process.env.EXPECTED_DIGEST ?? (await digestOnThisMachine());
-process.stdout.write(`on this machine: ${expected}\n`);
+process.stdout.write(`local run: ${expected}\n`);
 const wanted = process.argv.slice(2);
 for (const [name, happen] of Object.entries(cases)) {
   if (wanted.length > 0 && !wanted.includes(name)) continue;

@@ -90,7 +90,7 @@ async function complete(job: FineTuneJob): Promise<string> {
   const { status } = await untilCondition(job, 'Complete', endSeconds);
   await requireNothingLeft(job);
   const finished = '{.status.conditions[?(@.type=="Finished")].reason}';
-  await until('a Workload that is finished', soonSeconds, async () => {
+  await until('a finished Workload', soonSeconds, async () => {
     return (await workload(job, finished)) === 'Succeeded' ? true : undefined;
   });
   return status?.result?.weightsDigest ?? '';
@@ -99,7 +99,7 @@ async function complete(job: FineTuneJob): Promise<string> {
 /** Waits until this much of the CPU quota is in use, across all flavors. */
 async function untilTaken(cpu: string): Promise<void> {
   const path = 'jsonpath={.status.flavorsReservation[*].resources[?(@.name=="cpu")].total}';
-  await until(`${cpu} taken of the queue`, trainingSeconds, async () => {
+  await until(`${cpu} of quota reserved`, trainingSeconds, async () => {
     const taken = (await kubectl('get', 'clusterqueue', queue, '-o', path)).split(' ').filter((one) => one !== '0');
     return (taken.join() || '0') === cpu ? true : undefined;
   });
@@ -132,11 +132,11 @@ async function scaleOneJob(): Promise<void> {
   await untilResizing(job, /^AsWanted: 2 of 2/);
   const pods = (await names('pods')).trim().split('\n');
 
-  say('it asks for a third trainer, for which only other nodes have room');
+  say('scaling to three trainers, with free quota only on other nodes');
   await setQuota('350m', { 'kubernetes.io/os': 'windows' });
   await scale(3);
   const waiting = await untilResizing(job, /^WaitingForQuota: 2 of 2 .* 1 more: .*insufficient unused quota/);
-  await until('training that goes on', trainingSeconds, async () => {
+  await until('training progress', trainingSeconds, async () => {
     const { status } = await readJob(namespace, name);
     return (status?.progress?.step ?? 0) > (waiting.status?.progress?.step ?? 0) ? true : undefined;
   });
@@ -147,13 +147,13 @@ async function scaleOneJob(): Promise<void> {
   const grown = await names('pods');
   for (const pod of pods) assert.ok(grown.includes(pod), `${pod} was replaced`);
 
-  say('the added room is taken back');
+  say('revoking the additional quota');
   await setActive(job, false, '-more-1');
   await untilResizing(job, /^WaitingForQuota: 2 of 2 .* was deactivated/);
   await untilAddition('QuotaReserved=false');
   await untilTaken('350m');
 
-  say('it is scaled below what was admitted first, and up again');
+  say('scaling below the initially admitted size, and up again');
   await scale(1);
   await untilTaken('250m');
   assert.doesNotMatch(await names('workloads'), /-more-/);
@@ -161,7 +161,7 @@ async function scaleOneJob(): Promise<void> {
   await untilResizing(job, /^AsWanted: 2 of 2/);
   await untilTaken('350m');
 
-  say('it is given room in a flavor that its trainers cannot use');
+  say('granting quota in a flavor that the trainers cannot use');
   await setQuota('350m', {});
   await scale(3);
   await untilResizing(job, /^WaitingForQuota: 2 of 2 .* other nodes/);
@@ -173,7 +173,7 @@ async function scaleOneJob(): Promise<void> {
     [],
   );
 
-  say('it is evicted, and comes back with one Workload for all trainers');
+  say('evicting the job, which resumes with one Workload for all trainers');
   await setQuota('450m');
   await setActive(job, false);
   await untilState(job, 'Queued', trainingSeconds);
@@ -204,16 +204,16 @@ async function shareRoom(): Promise<void> {
     return /insufficient unused quota/.test(message) ? message : undefined;
   });
   await requireNoPods(waiting);
-  say(`the second waits: ${said}`);
+  say(`the second job is queued: ${said}`);
 
   await setActive(first, false);
   const stopped = await untilState(first, 'Queued', trainingSeconds);
   await requireNoPods(stopped);
-  say(`the first is stopped at ${stopped.status?.progress?.percent} %: ${conditionOf(stopped, 'Running')?.message}`);
+  say(`the first job stopped at ${stopped.status?.progress?.percent} %: ${conditionOf(stopped, 'Running')?.message}`);
   await untilState(second, 'Training', trainingSeconds);
   await setActive(first, true);
   const digests = [await complete(second), await complete(first)];
-  say(`both are complete: ${digests.join(', ')}`);
+  say(`both jobs are complete: ${digests.join(', ')}`);
   assert.equal(digests[0], digests[1]);
   if (process.env.EXPECTED_DIGEST) assert.equal(digests[0], process.env.EXPECTED_DIGEST);
 }
@@ -233,10 +233,10 @@ try {
   await shareRoom();
   for (const { seen } of changes) assert.deepEqual(brokenRules(seen), []);
   const used = 'jsonpath={.status.flavorsUsage[*].resources[*].total}';
-  await until('a queue in which nothing is taken', soonSeconds, async () => {
+  await until('release of all quota', soonSeconds, async () => {
     return /^(0 ?)+$/.test(await kubectl('get', 'clusterqueue', queue, '-o', used)) ? true : undefined;
   });
-  say('nothing of the quota is taken');
+  say('all quota is released');
 } finally {
   for (const { stop } of changes) stop();
   await clean();

@@ -89,5 +89,5 @@ const { apiVersion, kind, spec } = winner;
 await apply({ apiVersion, kind, metadata: { name: 'alone' }, spec }, alone);
 const again = await untilCondition(await readJob(alone, 'alone'), 'Complete', 3600);
 assert.equal(again.status?.result?.weightsDigest, status.result?.weightsDigest);
-say(`the same bits alone: ${status.result?.weightsDigest}`);
+say(`bitwise identical as a standalone job: ${status.result?.weightsDigest}`);
 await kubectl('delete', 'namespace', namespace, alone, '--wait=false');

@@ -51,7 +51,7 @@ async function rights(): Promise<void> {
   const listOf = (as: string, namespace: string) => kubectl('auth', 'can-i', '--list', as, '-n', namespace);
   const nobody = '--as=system:serviceaccount:thaw-system:nobody';
   for (const namespace of [stranger, 'kube-system']) {
-    assert.equal(await listOf(account, namespace), await listOf(nobody, namespace), `rights in ${namespace}`);
+    assert.equal(await listOf(account, namespace), await listOf(nobody, namespace), `permissions in ${namespace}`);
   }
   assert.match(await listOf(account, walled), /deployments\.apps/);
   const may = (...what: readonly string[]): Promise<boolean> =>
@@ -69,8 +69,8 @@ async function rights(): Promise<void> {
     }
     assert.equal(await may('get', 'secrets/thaw-operator-key', '-n', namespace), namespace === 'thaw-system');
   }
-  console.log('the operator may read no Secret but its key');
-  console.log(`in ${stranger} and kube-system the operator may do what an account without any role may`);
+  console.log('the operator cannot read any Secret except its key');
+  console.log(`in ${stranger} and kube-system the operator has the permissions of an account without roles`);
 }
 
 async function hardened(manifest: string): Promise<void> {
@@ -79,22 +79,22 @@ async function hardened(manifest: string): Promise<void> {
   await apply(manifest, walled);
   await untilReason(walled, 'NotUploaded');
   await delay(30_000);
-  assert.match(await restartsIn(walled), /^0 0$/, 'no pod was started again while the job waited');
+  assert.match(await restartsIn(walled), /^0 0$/, 'no pod may restart while the job waits');
   await thaw('upload', 'job.yaml', '-n', walled);
   await untilReason(walled, 'BrokerUnreachable');
   const pods = (...flags: readonly string[]) => kubectl('get', 'pods', '-n', walled, '-o', 'name', ...flags);
   const before = await pods();
   await kubectl('delete', 'pods', '-n', 'thaw-system', '-l', 'app.kubernetes.io/name=thaw-operator');
   await apply(await readFile(path.join(deploy, 'egress.yaml'), 'utf8'), walled);
-  // Trainers are started only when the operator has heard from the coordinator.
+  // Trainers are started only when the operator has reached the coordinator.
   await until('a trainer', 240, async () => (await pods('-l', 'thaw.dev/role=trainer')) || undefined);
   assert.equal(await pods('-l', 'thaw.dev/role!=trainer'), before);
-  console.log('a restarted operator has reached the coordinator, whose pod is the same');
+  console.log('a restarted operator has reached the coordinator without replacing its pod');
   const { status } = await untilCondition(await readJob(walled, 'tiny'), 'Complete', 600);
   await thaw('run', 'job.yaml', '--out', 'out');
   const report = JSON.parse(await readFile(path.join(folder, 'out', 'report.json'), 'utf8'));
   assert.equal(status?.result?.weightsDigest, report.weightsDigest);
-  console.log(`behind the policies: ${report.weightsDigest}, as on this machine`);
+  console.log(`with NetworkPolicies: ${report.weightsDigest}, identical to a local run`);
 }
 
 /** The team's operator uses a different broker size, which distinguishes its objects from the cluster operator's. */
@@ -124,7 +124,7 @@ async function ownOperator(manifest: string): Promise<void> {
     metrics.includes(`"${walled}"`) && !metrics.includes(`"${team}"`),
     "the cluster's operator leaves the team's job alone",
   );
-  console.log(`the job in ${team} is its own operator's alone`);
+  console.log(`the job in ${team} is managed only by the team's operator`);
   await kubectl('delete', 'namespace', team, '--wait=false');
 }
 
@@ -152,7 +152,7 @@ async function trials(manifest: string): Promise<void> {
     'jsonpath={..reason}',
   ];
   assert.deepEqual(new Set((await kubectl(...warnings)).split(' ')), new Set(['NotUploaded', 'BrokerUnreachable']));
-  console.log('trials show their last epoch, and neither they nor pods that were let go raise a warning');
+  console.log('trials show their last epoch, and neither trials nor scaled-down pods cause a warning');
 }
 
 try {

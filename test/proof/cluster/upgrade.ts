@@ -55,17 +55,18 @@ async function before(release: Release): Promise<void> {
   say(`one job is finished, and one is suspended at step ${stepOf(rests)}`);
   if (release.hasSweeps) await when('rates-1', 'pauses', ({ status }) => status?.state === 'Paused');
   await create('FineTuneJob', 'training', specs.training);
-  say(`one trains, at step ${stepOf(await trains('training'))}`);
+  say(`one job is training, at step ${stepOf(await trains('training'))}`);
 }
 
 async function update(release: Release): Promise<void> {
   await thaw(['k8s', 'install', ...today]);
   const taken = await when('training', 'is taken over', ({ status }) => status?.reason === 'NewCredentials');
-  say(`updated; at step ${stepOf(taken)}: ${conditionOf(taken, 'Running')?.message}`);
-  if (release.hasSweeps) assert.equal((await readSweep()).status?.completionTime, undefined, 'the sweep is under way');
+  say(`upgraded; at step ${stepOf(taken)}: ${conditionOf(taken, 'Running')?.message}`);
+  if (release.hasSweeps)
+    assert.equal((await readSweep()).status?.completionTime, undefined, 'the sweep must still be running');
   assert.equal((await readJob(namespace, 'suspended')).status?.state, 'Suspended');
   await suspend('suspended', false);
-  say(`it trains again, at step ${stepOf(await trains('training', stepOf(taken)))}`);
+  say(`training resumed at step ${stepOf(await trains('training', stepOf(taken)))}`);
 }
 
 async function restartOperator(): Promise<void> {
@@ -74,7 +75,7 @@ async function restartOperator(): Promise<void> {
   await kubectl('delete', 'pods', '-n', 'thaw-system', '-l', 'app.kubernetes.io/name=thaw-operator');
   const step = stepOf(await trains('training', stepOf(await readJob(namespace, 'training'))));
   assert.equal(await pods(), were);
-  say(`a restarted operator hears of step ${step} from the same pods`);
+  say(`a restarted operator receives step ${step} from the same pods`);
 }
 
 async function readSweep(): Promise<FineTuneSweep> {
@@ -84,7 +85,7 @@ async function readSweep(): Promise<FineTuneSweep> {
 async function sameBits(release: Release, name: string, spec: unknown): Promise<void> {
   const { status } = await untilCondition(await readJob(namespace, name), 'Complete', secondsMax);
   assert.equal(status?.result?.weightsDigest, await release.digestOf(spec), name);
-  say(`${name}: ${status?.result?.weightsDigest}, as undisturbed`);
+  say(`${name}: ${status?.result?.weightsDigest}, identical to an undisturbed run`);
 }
 
 async function sweepEnds(release: Release): Promise<void> {
@@ -109,7 +110,7 @@ async function oldResultAnswers(release: Release): Promise<void> {
   assert.equal(weightsDigest, await release.digestOf(specs.finished));
   const answer = await thaw(['predict', out, path.join(release.folder, 'images', 'circle', '000.png'), '--json']);
   assert.match(answer, /"label":\s*"(circle|square|stripes)"/);
-  say(`the finished job's result is fetched, and answers ${answer.trim()}`);
+  say(`downloaded the finished job's model, which predicts ${answer.trim()}`);
 }
 
 async function clear(): Promise<void> {

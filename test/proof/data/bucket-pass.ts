@@ -23,7 +23,7 @@ import { watchPass } from './watch-pass.ts';
 
 const videos = Number(process.argv[2] ?? 60);
 const network = process.argv[3];
-assert.ok(network === undefined || network === 'resnet18', `found the network ${network}; expected resnet18, or none`);
+assert.ok(network === undefined || network === 'resnet18', `unknown model ${network}; expected resnet18, or none`);
 const videoSeconds = 2;
 const piecesMax = 30;
 /** The coordinator's port; trainers use the next ones. All are outside the ephemeral range. */
@@ -112,7 +112,7 @@ function listOf(stretches: number): string {
   return [stretches === 1 ? 'path,label' : 'path,label,start,end', ...rows].join('\n');
 }
 
-/** Runs the job with one trainer of its own and with those of the other machines, which join at once. */
+/** Runs the job with one local trainer. The other machines' trainers join immediately. */
 async function passOver(folder: string, { views, stretches }: Case, env: NodeJS.ProcessEnv): Promise<string> {
   const out = `views-${views}-of-${stretches}`;
   await writeFile(path.join(folder, `${out}.yaml`), jobFor({ views, stretches }));
@@ -127,12 +127,12 @@ async function passOver(folder: string, { views, stretches }: Case, env: NodeJS.
   const most = await watchPass([run, ...joined].map((command, i) => ({ command, port: metricsPort + 1 + i })));
   const ended = await run.ended;
   for (const { status, said } of await Promise.all(joined.map((one) => one.ended))) {
-    if (status !== 0) throw new Error(`thaw join ended with ${status}: ${said}`);
+    if (status !== 0) throw new Error(`thaw join exited with ${status}: ${said}`);
   }
   const { trainer, coordinator } = most.memory;
   return (
-    `${views} views of ${stretches} stretches: ${most.fetched.map(megabytes).join(', ')} MB; ` +
-    `${passSeconds(ended).toFixed(1)} s, of processor ${most.passSeconds.toFixed(1)} s after ${most.startSeconds.toFixed(1)} s to start; ` +
+    `${views} views of ${stretches} time ranges: ${most.fetched.map(megabytes).join(', ')} MB; ` +
+    `${passSeconds(ended).toFixed(1)} s, CPU time ${most.passSeconds.toFixed(1)} s after ${most.startSeconds.toFixed(1)} s of startup; ` +
     `coordinator ${megabytes(coordinator)} MB, trainer ${megabytes(trainer)} MB`
   );
 }
@@ -168,13 +168,13 @@ async function torchPass(folder: string): Promise<string> {
   });
   const [seconds, processor] = [peer.seconds, peer.processorSeconds].map(([first]) => first?.toFixed(1));
   const memory = `largest process ${megabytes(peer.peakBytes)} MB`;
-  return `PyTorch ${peer.version}, ${rows.length} videos: ${seconds} s, of processor ${processor} s; ${memory}`;
+  return `PyTorch ${peer.version}, ${rows.length} videos: ${seconds} s, CPU time ${processor} s; ${memory}`;
 }
 
 /** Seconds until the first epoch was trained, which takes a moment once the pass is over. */
 function passSeconds({ status, stdout, said }: Ended): number {
   const trained = eventsOf(stdout).find(({ kind }) => kind === 'epochTrained');
-  if (status !== 0 || !trained) throw new Error(`thaw run ended with ${status}: ${said}`);
+  if (status !== 0 || !trained) throw new Error(`thaw run exited with ${status}: ${said}`);
   return trained.seconds as number;
 }
 

@@ -63,7 +63,7 @@ async function readBy(members: number): Promise<string> {
     for (const trainer of fetched.keys()) fetched[trainer] = Math.max(fetched[trainer] ?? 0, await bytesOf(trainer));
   }
   const { status, said } = await ended;
-  if (status !== 0) throw new Error(`thaw run ended with ${status}: ${said}`);
+  if (status !== 0) throw new Error(`thaw run exited with ${status}: ${said}`);
   const shares = fetched.map((one) => `${((100 * one) / bytes).toFixed(0)} %`).join(', ');
   const more = [...reads.values()].filter((times) => times > 1).length;
   return `${members} trainers: ${shares} of the bytes each; ${more} samples were read more than once`;

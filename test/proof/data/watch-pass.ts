@@ -14,11 +14,11 @@ export interface Machine {
 export interface WatchedPass {
   /** Bytes of samples that each machine's trainer has fetched. */
   readonly fetched: readonly number[];
-  /** Bytes of memory of the largest process of a kind. */
+  /** Peak memory in bytes of the largest process per role. */
   readonly memory: { readonly coordinator: number; readonly trainer: number };
   /** CPU seconds of all machines, each until its trainer was ready. */
   readonly startSeconds: number;
-  /** The same from then on until the first epoch was validated. */
+  /** CPU seconds from then until the first epoch was validated. */
   readonly passSeconds: number;
 }
 
@@ -72,13 +72,13 @@ function peakMemory(pid: number): number {
   return 1024 * Number(/^VmHWM:\s+(\d+) kB$/m.exec(aboutProcess(pid, 'status'))?.[1] ?? 0);
 }
 
-/** The time of a process and of its children that have ended, such as decoders. */
+/** CPU time of a process and its exited children, such as decoders. */
 function processorSeconds(pid: number): number {
   const fields = aboutProcess(pid, 'stat').split(') ').at(-1)?.split(' ') ?? [];
   return sumOf(fields.slice(11, 15).map(Number)) / ticksPerSecond;
 }
 
-/** Empty where the process has ended. */
+/** Returns an empty string if the process has exited. */
 function aboutProcess(pid: number, file: string): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8');

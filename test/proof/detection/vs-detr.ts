@@ -19,7 +19,7 @@ await inFolder(async (folder) => {
   const said = await python.run(path.join(import.meta.dirname, 'detr.py'), [scenes, String(seconds)]);
   const { map50, steps } = JSON.parse(said.trim().split('\n').at(-1) ?? '') as { map50: number; steps: number };
   console.log(
-    `after ${seconds.toFixed(0)} s of processor: Thaw mAP50 ${own.toFixed(3)}, DETR ${map50.toFixed(3)} (${steps} steps)`,
+    `after ${seconds.toFixed(0)} s of CPU time: Thaw mAP50 ${own.toFixed(3)}, DETR ${map50.toFixed(3)} (${steps} steps)`,
   );
   assert.ok(own > map50);
 });

@@ -39,7 +39,7 @@ async function requireSameBits({ job, options, report }: Run, trainers: number):
   assertBitwiseIdentical(found, report);
   assert.equal(found.generations > 1, trainers > 2);
   console.log(
-    `${job}: ${found.weightsDigest.slice(0, 15)} by ${trainers} trainers in ${found.generations} generations`,
+    `${job}: ${found.weightsDigest.slice(0, 15)} with ${trainers} trainers in ${found.generations} generations`,
   );
 }
 
@@ -56,9 +56,7 @@ for (const [example, { kind, metric, network, dataIn }] of Object.entries(exampl
     const said = await python.run(path.join(import.meta.dirname, 'rcnn.py'), args);
     const rows = JSON.parse(said) as Record<string, { map: number; map50: number }>;
     const own = { map: run.test[metric] as number, map50: run.test[`${metric}50`] as number };
-    console.log(
-      `${example}: ${JSON.stringify(own)} in the report, after ${run.seconds.toFixed(0)} s of processor time`,
-    );
+    console.log(`${example}: ${JSON.stringify(own)} in the report, after ${run.seconds.toFixed(0)} s of CPU time`);
     for (const [name, row] of Object.entries(rows)) console.log(`  ${name}: ${JSON.stringify(row)}`);
     for (const key of ['map', 'map50'] as const) assert.ok(Math.abs((rows.Thaw?.[key] as number) - own[key]) < 1e-6);
     for (const trainers of [2, 4]) await requireSameBits(run, trainers);

@@ -1,6 +1,6 @@
 // Compares the embeddings of `thaw embed` with Python libraries, and a search over 100,000 embeddings with NumPy. Times
 // are CPU times of whole commands, including child processes. Each case takes a few minutes.
-// Usage: `node --import tsx test/proof/embeddings/vs-python.ts [pictures] [texts] [search]`
+// Usage: `node --import tsx test/proof/embeddings/vs-python.ts [images] [texts] [search]`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -47,7 +47,7 @@ async function peer(cwd: string, ...args: string[]): Promise<void> {
 
 async function requireSame(folder: string, one: string, other: string): Promise<void> {
   assert.deepEqual(await readFile(path.join(folder, one)), await readFile(path.join(folder, other)));
-  console.log(`${one} and ${other} have the same bytes`);
+  console.log(`${one} and ${other} are bitwise identical`);
 }
 
 async function images(folder: string): Promise<void> {
@@ -60,7 +60,7 @@ async function images(folder: string): Promise<void> {
   await thaw(folder, [...embed, 'emoji.parquet', '--processes', '1']);
   await peer(folder, 'timm', model);
   await peer(folder, 'pixels');
-  await peer(folder, 'judge-pictures');
+  await peer(folder, 'judge-images');
 }
 
 /** Creates a folder with the model files and the sentence-transformers configs. */
@@ -114,7 +114,7 @@ async function search(folder: string): Promise<void> {
   await peer(folder, 'judge-search');
 }
 
-const parts = { pictures: images, texts, search };
+const parts = { images, texts, search };
 const wanted = process.argv.slice(2);
 for (const [name, part] of Object.entries(parts))
   if (wanted.length === 0 || wanted.includes(name)) await inFolder(part);

@@ -12,7 +12,7 @@ def time(*command):
     began = monotonic()
     status = subprocess.call(command)
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    seconds = f"{used.ru_utime + used.ru_stime:.1f} s of processor time in {monotonic() - began:.1f} s"
+    seconds = f"{used.ru_utime + used.ru_stime:.1f} s of CPU time in {monotonic() - began:.1f} s"
     print(f"{seconds}, {used.ru_maxrss * 1024 / 1e6:.0f} MB", file=sys.stderr)
     sys.exit(status)
 
@@ -66,7 +66,7 @@ def parquet_vectors(file):
     return table["id"].to_pylist(), vectors
 
 
-def judge_pictures():
+def judge_images():
     import numpy as np
 
     names, stored = parquet_vectors("emoji.parquet")
@@ -76,9 +76,9 @@ def judge_pictures():
         vectors = unit(np.load(f"{name}.npy"))
         similar = vectors @ vectors.T - 3 * np.eye(len(vectors))
         same = classes[np.argsort(-similar, axis=1)[:, :5]] == classes[:, None]
-        print(f"{name}: of the same class are {same[:, 0].mean():.1%} of the nearest, {same.mean():.1%} of the nearest 5")
+        print(f"{name}: precision@1 {same[:, 0].mean():.1%}, precision@5 {same.mean():.1%}")
     cosines = (unit(stored) * unit(np.load("timm.npy"))).sum(1)
-    print(f"cosine with timm's vector: mean {cosines.mean():.5f}, least {cosines.min():.5f}")
+    print(f"cosine similarity to timm's embedding: mean {cosines.mean():.5f}, min {cosines.min():.5f}")
     assert cosines.mean() > 0.99
 
 
@@ -98,7 +98,7 @@ def judge_texts():
 
     _, vectors = parquet_vectors("one.parquet")
     distance = np.abs(vectors - np.load("library.npy")).max()
-    print(f"{len(vectors)} vectors; no number differs by more than {distance:.1e} from that of sentence-transformers")
+    print(f"{len(vectors)} embeddings; max difference {distance:.1e} from sentence-transformers")
     assert distance < 1e-5
 
 
@@ -117,7 +117,7 @@ def judge_search():
     assert np.array_equal(parquet_vectors("drawn.parquet")[1], np.load("drawn.npy"))
     for name in ["drawn.npy", "drawn.parquet"]:
         assert [one["id"] for one in json.load(open(f"{name}.found"))["nearest"]] == json.load(open("numpy.found"))
-    print("both files give the rows that NumPy finds")
+    print("both files give the same nearest neighbors as NumPy")
 
 
 globals()[sys.argv[1].replace("-", "_")](*sys.argv[2:])

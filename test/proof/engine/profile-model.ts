@@ -1,6 +1,6 @@
 // Profiles one trainer on a keras.applications model at 96 pixels with random weights: time per frozen block and per
 // step, memory, and the data that a step copies to and from TensorFlow.
-// Usage: `node --import tsx test/proof/engine/profile-model.ts NETWORK [--gpus 1] [--select SELECTORS]`
+// Usage: `node --import tsx test/proof/engine/profile-model.ts MODEL [--gpus 1] [--select SELECTORS]`
 
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ const { values, positionals } = parseArgs({
 });
 const [name = 'mobilenetV2'] = positionals;
 const architecture = architectureOf(name);
-if (!architecture) throw new Error(`found network "${name}"; expected one of ${builtinNames.join(', ')}`);
+if (!architecture) throw new Error(`unknown model "${name}"; expected one of ${builtinNames.join(', ')}`);
 
 const trunk = architecture.build(inputSize);
 const output = { kind: 'dense', units: classes, activation: 'softmax', useBias: true } as const;
@@ -80,7 +80,7 @@ const digest = createHash('sha256')
 const peak = Number(/VmHWM:\s+(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]) / 1000;
 process.stdout.write(
   `${name} on ${engine.engineClass.gpu || engine.engineClass.device}: block of ${blockSize} ${block} ms, step of ` +
-    `${microBatch} ${stepped} ms, ${peak.toFixed(0)} MB at most; a step copies ${copied}; bits ${digest.slice(0, 12)}\n`,
+    `${microBatch} ${stepped} ms, ${peak.toFixed(0)} MB peak; a step copies ${copied}; digest ${digest.slice(0, 12)}\n`,
 );
 
 function median(run: () => unknown): string {
@@ -112,6 +112,6 @@ function countCopies() {
     begin() {
       [made, bytes, read] = [0, 0, 0];
     },
-    text: () => `${made} tensors there (${(bytes / 1e6).toFixed(2)} MB), ${read} back`,
+    text: () => `${made} tensors to TensorFlow (${(bytes / 1e6).toFixed(2)} MB), ${read} back`,
   };
 }

@@ -88,7 +88,7 @@ async function answered(opened: Page): Promise<string> {
     if (said !== null) return said;
     await delay(200);
   }
-  return assert.fail(`no answer; ${opened.complaints.join('\n')}`);
+  return assert.fail(`no prediction; ${opened.complaints.join('\n')}`);
 }
 
 async function compare([best]: readonly { readonly label: string }[]): Promise<void> {

@@ -39,7 +39,7 @@ try {
     language,
     code,
   }));
-  const blockWith = (word: string): string => blocks.find(({ code }) => code.includes(word))?.code ?? assert.fail(`the card has no code with ${word}`); // biome-ignore format: one line
+  const blockWith = (word: string): string => blocks.find(({ code }) => code.includes(word))?.code ?? assert.fail(`the model card has no code with ${word}`); // biome-ignore format: one line
   const reading = blockWith('def read(');
   const { height, width } = settings;
   // The same snippet, with the resize line replaced by Thaw's pixels.
@@ -82,8 +82,8 @@ function report(name: string, expected: Answers, found: Readonly<Record<'fromFil
   const classOf = (one: readonly number[] = []): number => one.indexOf(Math.max(...one));
   const alike = found.fromFiles.filter((one, i) => classOf(one) === classOf(expected[i])).length;
   const pixels = distance(found.fromPixels);
-  console.log(`${name}: from the same pixels ${pixels.toExponential(1)} apart at most; from the files the same class for ${alike} of ${files.length}, ${distance(found.fromFiles).toFixed(3)} apart at most`); // biome-ignore format: one line
-  assert.ok(pixels <= largest, `${name}: more than ${largest} apart`);
+  console.log(`${name}: max difference ${pixels.toExponential(1)} on the same pixels; on the files, the same class for ${alike} of ${files.length}, max difference ${distance(found.fromFiles).toFixed(3)}`); // biome-ignore format: one line
+  assert.ok(pixels <= largest, `${name}: difference exceeds ${largest}`);
 }
 
 async function thaw(...args: string[]): Promise<string> {

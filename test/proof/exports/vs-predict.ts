@@ -48,17 +48,17 @@ const ofShapes = { source: 'hf:timm/resnet18.a1_in1k', input: { width: 128, heig
 
 const cases: Readonly<Record<string, Case>> = {
   'ResNet': classifier('hf:timm/resnet18.a1_in1k'),
-  'ResNet of transformers': { ...classifier('hf:microsoft/resnet-50'), torch: 'transformers' },
+  'ResNet from transformers': { ...classifier('hf:microsoft/resnet-50'), torch: 'transformers' },
   'MobileNetV2': classifier('hf:timm/mobilenetv2_100.ra_in1k'),
   'EfficientNet': classifier('hf:timm/efficientnet_b0.ra_in1k'),
   'MobileNetV3': classifier('hf:timm/mobilenetv3_small_100.lamb_in1k'),
   'ResNeXt': classifier('hf:timm/resnext50_32x4d.a1h_in1k'),
   'ConvNeXt': classifier('hf:timm/convnext_tiny.in12k_ft_in1k'),
   'Swin': classifier('hf:timm/swin_tiny_patch4_window7_224.ms_in1k'),
-  'ViT of timm': classifier('hf:timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k'),
-  'Swin of transformers': { ...images, torch: 'transformers', model: { source: 'hf:microsoft/swin-tiny-patch4-window7-224' } },
-  'SigLIP of transformers': { ...images, torch: 'transformers', model: { source: 'hf:google/siglip-base-patch16-224', input: { size: 96 } } },
-  'clips by ConvNeXt': { task: 'videoClassification', data: 'clips', files: ['clips/slow', 'clips/fast/0.mp4'], model: { source: 'hf:timm/convnext_tiny.in12k_ft_in1k', input: { size: 64, frames: 8 } } },
+  'ViT from timm': classifier('hf:timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k'),
+  'Swin from transformers': { ...images, torch: 'transformers', model: { source: 'hf:microsoft/swin-tiny-patch4-window7-224' } },
+  'SigLIP from transformers': { ...images, torch: 'transformers', model: { source: 'hf:google/siglip-base-patch16-224', input: { size: 96 } } },
+  'clips with ConvNeXt': { task: 'videoClassification', data: 'clips', files: ['clips/slow', 'clips/fast/0.mp4'], model: { source: 'hf:timm/convnext_tiny.in12k_ft_in1k', input: { size: 64, frames: 8 } } },
   'VGG': { ...images, model: { source: 'builtin:vgg16', weights: { none: {} }, input: { size: 96, preset: 'caffe' } } },
   'ViT': classifier('hf:google/vit-base-patch16-224', {}),
   'DINOv2': classifier('hf:facebook/dinov2-small', { size: 98 }),
@@ -67,11 +67,11 @@ const cases: Readonly<Record<string, Case>> = {
   'BERT': ofTexts('hf:google-bert/bert-base-uncased'),
   'RoBERTa': ofTexts('hf:FacebookAI/roberta-base'),
   'GPT-2': { ...texts, task: 'languageModeling', model: { source: 'hf:distilbert/distilgpt2', input: { tokens: 16 } } },
-  'names': { torch: 'safetensors', task: 'tokenClassification', data: 'names.jsonl', files: ['texts/calm/3.txt', 'texts/loud/11.txt'], model: { source: 'hf:distilbert/distilbert-base-cased' } },
-  'answers': { torch: 'safetensors', task: 'questionAnswering', data: 'questions.jsonl', files: ['questions.jsonl'], model: { source: 'hf:distilbert/distilbert-base-cased-distilled-squad' } },
-  'regions': { task: 'semanticSegmentation', ...shapes, model: ofShapes },
-  'objects': { task: 'objectDetection', ...shapes, model: ofShapes },
-}; // biome-ignore format: a network a line
+  'NER': { torch: 'safetensors', task: 'tokenClassification', data: 'names.jsonl', files: ['texts/calm/3.txt', 'texts/loud/11.txt'], model: { source: 'hf:distilbert/distilbert-base-cased' } },
+  'question answering': { torch: 'safetensors', task: 'questionAnswering', data: 'questions.jsonl', files: ['questions.jsonl'], model: { source: 'hf:distilbert/distilbert-base-cased-distilled-squad' } },
+  'segmentation': { task: 'semanticSegmentation', ...shapes, model: ofShapes },
+  'detection': { task: 'objectDetection', ...shapes, model: ofShapes },
+}; // biome-ignore format: one model per line
 
 const { values } = parseArgs({ options: { only: { type: 'string' } } });
 const programs = await exportPythons();
@@ -136,7 +136,7 @@ async function compareWriting(name: string, out: string): Promise<void> {
     const next = (said.logits as number[][]).map((logits) => logits.indexOf(logits.reduce((a, b) => Math.max(a, b))));
     assert.deepEqual(next.slice(given.length - 1, -1), all.slice(given.length), program);
   }
-  console.log(`${name}: writes the same ${all.length - given.length} tokens in onnxruntime and tensorflow: ${text}`);
+  console.log(`${name}: generates the same ${all.length - given.length} tokens in onnxruntime and tensorflow: ${text}`);
 }
 
 async function thaw(...args: string[]): Promise<string> {

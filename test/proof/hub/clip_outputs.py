@@ -39,5 +39,5 @@ for index, (frames, side) in enumerate(sizes):
     pixels.tofile(folder / f"{index}.pixels")
     state.tofile(folder / f"{index}.state")
     listed.append({"frames": frames, "side": side, "shape": list(state.shape)})
-    print(f"{frames} x {side} x {side}: {list(state.shape)}, {time.process_time() - begun:.1f} s of a processor", flush=True)
+    print(f"{frames} x {side} x {side}: {list(state.shape)}, {time.process_time() - begun:.1f} s CPU", flush=True)
 (folder / "clips.json").write_text(json.dumps(listed))

@@ -11,8 +11,8 @@ import torch
 from PIL import Image
 
 name, folder, pixels, files, out = sys.argv[1:]
-pictures = [Image.open(file).convert("RGB") for file in json.loads(files)]
-given = np.fromfile(pixels, dtype=np.uint8).reshape(len(pictures), 224, 224, 3)
+images = [Image.open(file).convert("RGB") for file in json.loads(files)]
+given = np.fromfile(pixels, dtype=np.uint8).reshape(len(images), 224, 224, 3)
 
 if name.startswith("timm/"):
     import timm
@@ -20,7 +20,7 @@ if name.startswith("timm/"):
     network = timm.create_model(f"local-dir:{folder}", pretrained=True).eval()
     settings = timm.data.resolve_model_data_config(network)
     transform = timm.data.create_transform(**settings, is_training=False)
-    own = torch.stack([transform(picture) for picture in pictures])
+    own = torch.stack([transform(image) for image in images])
     mean, std = settings["mean"], settings["std"]
     logits = network
 else:
@@ -28,7 +28,7 @@ else:
 
     network = AutoModelForImageClassification.from_pretrained(folder).eval()
     processor = AutoImageProcessor.from_pretrained(folder)
-    own = torch.cat([processor(picture, return_tensors="pt")["pixel_values"] for picture in pictures])
+    own = torch.cat([processor(image, return_tensors="pt")["pixel_values"] for image in images])
     mean, std = processor.image_mean, processor.image_std
     logits = lambda x: network(x).logits
 

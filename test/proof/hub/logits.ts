@@ -37,10 +37,10 @@ try {
     const deviation = Math.sqrt(same.flat().reduce((sum, value) => sum + value * value, 0) / same.flat().length);
     const agreeing = ours.filter((row, i) => best(row) === best(own[i] as number[])).length;
     console.log(
-      `${name}: same pixels ${apart.toExponential(1)} apart at most (logits of ${deviation.toFixed(1)} on average); ` +
-        `own pixels ${Math.max(...distances(ours, own)).toFixed(3)}, the same best class for ${agreeing} of ${files.length}`,
+      `${name}: max difference ${apart.toExponential(1)} on the same pixels (logit RMS ${deviation.toFixed(1)}); ` +
+        `with separate preprocessing ${Math.max(...distances(ours, own)).toFixed(3)}, the same top class for ${agreeing} of ${files.length}`,
     );
-    assert.ok(apart <= tolerance, `${name}: ${apart} apart; expected at most ${tolerance}`);
+    assert.ok(apart <= tolerance, `${name}: difference ${apart}; expected at most ${tolerance}`);
     const logits = same.map((row) => row.filter((_, i) => i % step === 0).map((value) => Number(value.toFixed(5))));
     golden[name] = { commit: classifier.model.pretrained?.commit, step, logits };
   }

@@ -24,8 +24,11 @@ for (const family of families.filter((name) => new RegExp(process.argv[2] ?? '')
     const { weightsDigest } = await trainedBy([1, 2, 4], folder);
     await writeFamilyJob(folder, family, adapterStages);
     await trainedBy([1], folder, { out: 'adapted' });
-    assert.ok(existsSync(resultFiles(path.join(folder, 'adapted-1')).adapterWeights), `${family}: adapters for PEFT`);
-    console.log(`${family}: ${weightsDigest.slice(0, 15)} by 1, 2 and 4 trainers; adapters learn`);
+    assert.ok(
+      existsSync(resultFiles(path.join(folder, 'adapted-1')).adapterWeights),
+      `${family}: missing PEFT adapter weights`,
+    );
+    console.log(`${family}: ${weightsDigest.slice(0, 15)} with 1, 2 and 4 trainers; adapter training works`);
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -27,10 +27,12 @@ const distances = cases.map(([name, recorded]) => {
   console.log(`${name}: ${distance.toExponential(1)}`);
   return distance;
 });
-console.log(`${cases.length} networks, at most ${Math.max(...distances).toExponential(1)} apart`);
+console.log(`${cases.length} models, max difference ${Math.max(...distances).toExponential(1)}`);
 
 const lines = (await readFile(path.join(import.meta.dirname, 'names.txt'), 'utf8')).split('\n');
 const wanted = lines.flatMap((line) => /^timm\/([^.]+)/.exec(line)?.[1] ?? []);
 const unknown = wanted.filter((name) => !timmArchitectures.has(name));
-console.log(`${wanted.length - unknown.length} of ${wanted.length} are known by name; not ${unknown.join(', ')}`);
+console.log(
+  `${wanted.length - unknown.length} of ${wanted.length} names are supported; unsupported: ${unknown.join(', ')}`,
+);
 assert.ok(distances.every((distance) => distance <= tolerance), `expected at most ${tolerance}`); // biome-ignore format: one line

@@ -20,7 +20,7 @@ const names = ['images/circle/000.png', 'images/stripes/001.png'];
 
 await mkdir(exports, { recursive: true });
 if (!existsSync(file)) await runPython('onnx-export.py', [exports, 'timm:edgenext_xx_small dynamo fixed 64']);
-const folder = await mkdtemp(path.join(exports, 'same-bits-'));
+const folder = await mkdtemp(path.join(exports, 'determinism-'));
 await writeImages(path.join(folder, 'images'));
 
 await prove('blocks', [1, 2, 4], { trainable: 'last(2)' });
@@ -45,7 +45,7 @@ async function prove(
   const out = path.join(folder, `${name}-${trainers[0]}`);
   const distance = predictionDistance(await byOnnxruntime(out), await predicted(out));
   console.log(
-    `${name}: ${weightsDigest} by ${trainers.join(', ')} trainers; onnxruntime is ${distance.toExponential(1)} apart`,
+    `${name}: ${weightsDigest} with ${trainers.join(', ')} trainers; onnxruntime differs by ${distance.toExponential(1)}`,
   );
   assert.ok(distance <= 1e-4);
 }

@@ -128,7 +128,7 @@ def main(folder, *lines):
             export(Path(folder), line)
             print(f"exported {line} in {time.process_time() - began:.0f} s", flush=True)
         except Exception as error:
-            print(f"PyTorch does not export {line}: {str(error).splitlines()[0][:200]}", flush=True)
+            print(f"PyTorch cannot export {line}: {str(error).splitlines()[0][:200]}", flush=True)
 
 
 main(*sys.argv[1:])

@@ -41,7 +41,7 @@ const engine = await createEngine({ kind: flags.engine === 'wasm' ? 'wasm' : 'te
 const passed: string[] = [];
 for (const line of lines) {
   try {
-    if (!isExported(line)) throw new Error('PyTorch does not export it');
+    if (!isExported(line)) throw new Error('PyTorch cannot export this model');
     console.log(`ok      ${line}: ${await tried(stemOf(line))}`);
     passed.push(stemOf(line));
   } catch (thrown) {
@@ -70,7 +70,7 @@ async function tried(stem: string): Promise<string> {
   const largest = Math.max(...logits.map(Math.abs));
   const apart = distance(logitsOf(source, images), logits) / largest;
   const between = distance(logits.slice(0, logits.length / 2), logits.slice(logits.length / 2)) / largest;
-  const figures = `${apart.toExponential(1)} apart (the two pictures ${between.toExponential(1)})`;
+  const figures = `difference ${apart.toExponential(1)} (between the two images ${between.toExponential(1)})`;
   // A model with the same output for all images would hide an error in its first layers.
   if (!(apart <= tolerance && apart <= between / 20)) throw new Error(figures);
   if (flags['read-only']) return figures;

@@ -13,5 +13,5 @@ export async function runPython(script: string, args: readonly string[]): Promis
   });
   const env = { ...process.env, PYTHONPATH: folders.join(path.delimiter), OMP_NUM_THREADS: '1' };
   const { status } = spawnSync('python3', [path.join(import.meta.dirname, script), ...args], { env, stdio: 'inherit' });
-  if (status !== 0) throw new Error(`${script} ended with ${status}`);
+  if (status !== 0) throw new Error(`${script} exited with ${status}`);
 }

@@ -73,7 +73,8 @@ export function trained(engine: Engine, source: ModelSource, images: Uint8Array)
       model.writeWeights(changed);
       ({ loss, gradient } = program.gradients(batch));
       const share = (before - loss) / promised;
-      if (!(share > 0.5 && share < 1.5)) throw new Error(`step ${step} took ${share.toFixed(2)} of what it promised`);
+      if (!(share > 0.5 && share < 1.5))
+        throw new Error(`step ${step} achieved ${share.toFixed(2)} of the predicted loss reduction`);
     }
     const network = { graph, weights, task, preprocessing: pixelPresets.torch, temperature: 1 } as const;
     return { network, losses: [first, loss], probabilities: Array.from(program.answers(features)) };

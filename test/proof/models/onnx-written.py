@@ -33,7 +33,7 @@ def compared(stem):
     apart = abs(found.flatten() - said["probabilities"]).max()
     source, written = weighted_nodes(f"{stem}.onnx"), weighted_nodes(f"{stem}.written.onnx")
     kept = sum(written.get(name) == node for name, node in source.items())
-    print(f"{Path(stem).name}: onnxruntime is {apart:.1e} apart; {kept} of {len(source)} nodes with weights are as named")
+    print(f"{Path(stem).name}: onnxruntime differs by {apart:.1e}; {kept} of {len(source)} nodes with weights keep their names")
     return apart <= TOLERANCE
 
 
@@ -45,4 +45,4 @@ def passes(stem):
         return False
 
 
-print(f"{sum(map(passes, sys.argv[1:]))} of {len(sys.argv) - 1} are written back right")
+print(f"{sum(map(passes, sys.argv[1:]))} of {len(sys.argv) - 1} are re-exported correctly")

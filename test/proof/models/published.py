@@ -16,7 +16,7 @@ asked = json.load(open(f"{folder}/asked.json"))
 config = json.load(open(f"{folder}/config.json"))
 pixels = torch.from_numpy(np.fromfile(f"{folder}/pixels", dtype=np.uint8)).reshape(-1, asked["height"], asked["width"], 3)
 # The pixels are channels-last in memory, which is also faster in PyTorch.
-pictures = ((pixels * asked["scale"] - torch.tensor(asked["mean"])) / torch.tensor(asked["std"])).permute(0, 3, 1, 2)
+images = ((pixels * asked["scale"] - torch.tensor(asked["mean"])) / torch.tensor(asked["std"])).permute(0, 3, 1, 2)
 
 
 class Siglip(torch.nn.Module):
@@ -87,7 +87,7 @@ def trained(model, tensors, kernel, rate, steps, microBatch, classes, blockSize)
     for name, parameter in model.named_parameters():
         parameter.requires_grad = name in tensors
     head.requires_grad_(True)
-    block = pictures[torch.arange(blockSize) % len(pictures)]
+    block = images[torch.arange(blockSize) % len(images)]
     spent = []
     for module in frozen_modules(model):
         module.register_forward_pre_hook(lambda *_: spent.append(-time.process_time()))
@@ -100,7 +100,7 @@ def trained(model, tensors, kernel, rate, steps, microBatch, classes, blockSize)
     optimizer = torch.optim.SGD([parameter for parameter in model.parameters() if parameter.requires_grad], lr=rate)
 
     def gradients(rows):
-        loss = torch.nn.functional.cross_entropy(model(pictures[rows]), torch.arange(len(pictures))[rows] % classes)
+        loss = torch.nn.functional.cross_entropy(model(images[rows]), torch.arange(len(images))[rows] % classes)
         loss.backward()
         return loss.item()
 
@@ -116,5 +116,5 @@ def trained(model, tensors, kernel, rate, steps, microBatch, classes, blockSize)
 
 network = opened()
 with torch.no_grad():
-    logits = network(pictures).tolist()
+    logits = network(images).tolist()
 print(json.dumps({"logits": logits, **(trained(network, **asked["training"]) if "training" in asked else {})}))

@@ -51,12 +51,12 @@ const networks: Readonly<Record<string, readonly [blocks: number, rate: number] 
 /** Families whose weights a Hub mirror may lack are built from their config.json with random weights. */
 const size = 224;
 const made: Readonly<Record<string, object>> = {
-  'made/regnety_016': ofTimm('regnety_016', size),
-  'made/convnextv2_atto': ofTimm('convnextv2_atto', size),
-  'made/vgg11_bn': ofTimm('vgg11_bn', size),
-  'made/vit_base_patch16_siglip_224': ofTimm('vit_base_patch16_siglip_224', size),
-  'made/convnext': { model_type: 'convnext' },
-  'made/convnextv2': { model_type: 'convnextv2' },
+  'random/regnety_016': ofTimm('regnety_016', size),
+  'random/convnextv2_atto': ofTimm('convnextv2_atto', size),
+  'random/vgg11_bn': ofTimm('vgg11_bn', size),
+  'random/vit_base_patch16_siglip_224': ofTimm('vit_base_patch16_siglip_224', size),
+  'random/convnext': { model_type: 'convnext' },
+  'random/convnextv2': { model_type: 'convnextv2' },
 };
 
 interface Trained {
@@ -94,7 +94,7 @@ try {
       ),
     );
     if (!(apart <= logitsApartMax)) missed.push(`logits of ${name}`);
-    console.log(`${name}: logits ${apart.toExponential(1)} apart${own ? besidePyTorch(name, own, theirs) : ''}`);
+    console.log(`${name}: logit difference ${apart.toExponential(1)}${own ? besidePyTorch(name, own, theirs) : ''}`);
   }
 } finally {
   await rm(folder, { recursive: true });
@@ -107,7 +107,7 @@ function besidePyTorch(name: string, own: Trained, theirs: Trained): string {
   const times = (key: 'frozenMs' | 'stepMs'): string =>
     `${own[key].toFixed(0)} / ${theirs[key].toFixed(0)} ms = ${(own[key] / theirs[key]).toFixed(2)}`;
   const losses = `${own.losses[0]?.toFixed(3)} to ${own.losses.at(-1)?.toFixed(3)}`;
-  return `; losses ${losses}, ${(100 * apart).toPrecision(1)} % apart; frozen ${times('frozenMs')}; step ${times('stepMs')}`;
+  return `; losses ${losses}, ${(100 * apart).toPrecision(1)} % difference; frozen ${times('frozenMs')}; step ${times('stepMs')}`;
 }
 
 interface Training {

@@ -31,7 +31,7 @@ def encoded(questions):
         return_offsets_mapping=True,
         return_tensors="pt",
     )
-    places = []
+    positions = []
     for i, one in enumerate(questions):
         own = [(0, 0)]
         if one["answers"]["text"]:
@@ -43,8 +43,8 @@ def encoded(questions):
                 if part == 1 and first < end and last > start
             ]
             own = [(inside[0], inside[-1])]
-        places += own
-    return rows, torch.tensor(places)
+        positions += own
+    return rows, torch.tensor(positions)
 
 
 def normalised(text):
@@ -53,7 +53,7 @@ def normalised(text):
 
 
 def answered(logits, rows, i, context):
-    """The likeliest span of the context, or nothing where the first token is likelier."""
+    """Returns the highest-scoring span of the context, or an empty string if the first token scores higher."""
     starts, ends = (one[i].tolist() for one in logits)
     own = [token for token, part in enumerate(rows.sequence_ids(i)) if part == 1]
     score, first, last = max((starts[a] + ends[b], a, b) for a in own for b in own if b >= a)
@@ -89,13 +89,13 @@ def opened():
 def trained(seed, questions):
     set_seed(seed)
     model = opened()
-    rows, places = encoded(questions)
+    rows, positions = encoded(questions)
     learning = [one for one in model.parameters() if one.requires_grad]
     optimizer = torch.optim.AdamW(learning, lr=options["learningRate"], weight_decay=0.01)
     for _ in range(options["epochs"]):
         for batch in torch.randperm(len(questions)).split(options["batch"]):
             given = {name: rows[name][batch] for name in ("input_ids", "attention_mask")}
-            loss = model(**given, start_positions=places[batch, 0], end_positions=places[batch, 1]).loss
+            loss = model(**given, start_positions=positions[batch, 0], end_positions=positions[batch, 1]).loss
             optimizer.zero_grad()
             loss.backward()
             optimizer.step()

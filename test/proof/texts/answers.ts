@@ -33,5 +33,5 @@ await inFolder(async (folder) => {
     seeds,
   });
   const ours = thaw.map(({ exactMatch = Number.NaN }) => exactMatch);
-  compare('questions answered exactly', ours, after, `, before training ${percent(before)} %`);
+  compare('exact match', ours, after, `, before training ${percent(before)} %`);
 });

@@ -45,7 +45,7 @@ for (const labels of positionals.length > 0 ? positionals.map(Number) : [200, 20
 
 async function definitions(trainPerClass: number): Promise<Sets> {
   const perClass = testPerClass + validationPerClass + trainPerClass;
-  const all = await withPackage(definitionsPackage, { what: 'a proof' }, async (unpacked) =>
+  const all = await withPackage(definitionsPackage, { what: 'a validation script' }, async (unpacked) =>
     readDefinitions(await readFile(path.join(unpacked, 'package', 'dict', 'data.noun'), 'utf8')),
   );
   const sets = { test: [] as string[], validation: [] as string[], train: [] as string[] };

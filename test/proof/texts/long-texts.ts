@@ -76,7 +76,7 @@ await inFolder(async (folder) => {
     assert.ok(Math.max(...apart) <= distanceMax, apart.join(' '));
     assert.deepEqual(found.map((one) => one.tokens), answers.map(({ cut }, i) => cut?.read ?? found[i]?.tokens)); // biome-ignore format: one line
   }
-  assert.ok(answers.at(-1)?.cut, 'the longest text has more tokens than the network sees');
+  assert.ok(answers.at(-1)?.cut, 'the longest text must exceed the maximum sequence length');
 });
 
 type Found = Answer & { readonly tokens: number };

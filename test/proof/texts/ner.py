@@ -37,24 +37,24 @@ def rows_of(texts, tags):
     return rows
 
 
-def names_in(tags):
+def entities_in(tags):
     """Entities as (type, start word, exclusive end word), decoded as conlleval does."""
     found, start, kind = set(), 0, None
-    for place, tag in enumerate([*tags, "O"]):
+    for position, tag in enumerate([*tags, "O"]):
         if kind is not None and tag != f"I-{kind}":
-            found.add((kind, start, place))
+            found.add((kind, start, position))
             kind = None
         if kind is None and tag != "O":
-            start, kind = place, tag[2:]
+            start, kind = position, tag[2:]
     return found
 
 
 def f1(answers, rows, tags):
     labelled = found = right = 0
     for answer, row in zip(answers, rows):
-        places = [place for place, label in enumerate(row["labels"]) if label != -100]
-        truth = names_in([tags[row["labels"][place]] for place in places])
-        named = names_in([tags[int(answer[place].argmax())] for place in places])
+        positions = [position for position, label in enumerate(row["labels"]) if label != -100]
+        truth = entities_in([tags[row["labels"][position]] for position in positions])
+        named = entities_in([tags[int(answer[position].argmax())] for position in positions])
         labelled, found, right = labelled + len(truth), found + len(named), right + len(truth & named)
     return 2 * right / (labelled + found)
 

@@ -18,12 +18,12 @@ const job = {
 } as const;
 
 await inFolder(async (folder) => {
-  const texts = await taggedDefinitions(Math.ceil((trained + validated + tested) / 3), { what: 'a proof' });
+  const texts = await taggedDefinitions(Math.ceil((trained + validated + tested) / 3), { what: 'a validation script' });
   const lines = texts.map((text) => JSON.stringify(text));
   const test = lines.splice(0, tested);
   await writeSets(folder, { test, validation: lines.splice(0, validated), train: lines.slice(0, trained) });
   const thaw = await trainThaw(folder, job, seeds);
   const transformers = await trainTransformers<number[]>(folder, 'ner.py', { ...job, seeds });
   const ours = thaw.map(({ entityF1 = Number.NaN }) => entityF1);
-  compare(`F1 of names from ${trained} texts`, ours, transformers);
+  compare(`entity F1 from ${trained} texts`, ours, transformers);
 });

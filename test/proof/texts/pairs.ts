@@ -27,7 +27,7 @@ await inFolder(async (folder) => {
   const thaw = await trainThaw(folder, job, seeds);
   const trainer = await trainTransformers<number[]>(folder, 'pairs.py', { ...job, seeds });
   compare(
-    'words told from others by their definitions',
+    'accuracy on word-definition pairs',
     thaw.map(({ accuracy = Number.NaN }) => accuracy),
     trainer,
   );
@@ -35,7 +35,7 @@ await inFolder(async (folder) => {
 
 async function pairs(): Promise<Sets> {
   const perKind = testPerKind + validationPerKind + trainPerKind;
-  const all = await withPackage(definitionsPackage, { what: 'a proof' }, async (unpacked) =>
+  const all = await withPackage(definitionsPackage, { what: 'a validation script' }, async (unpacked) =>
     readDefinitions(await readFile(path.join(unpacked, 'package', 'dict', 'data.noun'), 'utf8')),
   );
   const chosen = chooseDefinitions(all, perKind);

@@ -97,7 +97,7 @@ export function compare(what: string, thaw: readonly number[], transformers: rea
   const each = (all: readonly number[]): string => `${percent(meanOf(all))} % (${all.map(percent).join(', ')})`;
   console.log(`${what}: Thaw ${each(thaw)}, transformers ${each(transformers)}${also}`);
   const apart = 100 * Math.abs(meanOf(thaw) - meanOf(transformers));
-  assert.ok(apart <= apartMax, `${what}: ${apart.toFixed(1)} points apart; expected at most ${apartMax}`);
+  assert.ok(apart <= apartMax, `${what}: means differ by ${apart.toFixed(1)} points; expected at most ${apartMax}`);
 }
 
 function meanOf(all: readonly number[]): number {
@@ -108,7 +108,7 @@ export function percent(share: number): string {
   return (100 * share).toFixed(1);
 }
 
-/** Seeds from 1 to the number that the command line names, 3 by default. */
+/** Returns the seeds from 1 to `count` (default 3). */
 export function seedsFrom(count: string | undefined): number[] {
   return Array.from({ length: Number(count ?? 3) }, (_, i) => i + 1);
 }

@@ -25,13 +25,13 @@ interface Case {
   readonly train?: Fields;
   readonly spec?: Fields;
   readonly prepare?: (folder: string) => Promise<void>;
-  /** Until it is aborted. */
+  /** Injects the fault until the signal aborts. */
   readonly fault?: (thaw: ThawProcess, signal: AbortSignal) => Promise<void>;
 }
 
 const cases: Readonly<Record<string, Case>> = {
-  well: { alerts: [] },
-  'five trainers that wait for one': {
+  healthy: { alerts: [] },
+  'straggler-of-six': {
     trainers: 6,
     alerts: ['ThawGoodputLow', 'ThawTrainerSlow'],
     spec: { trainers: { max: 6 } },
@@ -40,14 +40,14 @@ const cases: Readonly<Record<string, Case>> = {
       while (!signal.aborted) await held(pid, 950, 50);
     },
   },
-  'a trainer that is slow': {
+  'slow-trainer': {
     alerts: ['ThawTrainerSlow'],
     async fault(thaw, signal) {
       const pid = await oneOf(thaw, 'trainer');
       while (!signal.aborted) await held(pid, 80, 20);
     },
   },
-  'trainers that die again and again': {
+  'crashing-trainers': {
     alerts: ['ThawTrainersFlap'],
     async fault(thaw, signal) {
       while (!signal.aborted) {
@@ -57,20 +57,20 @@ const cases: Readonly<Record<string, Case>> = {
       }
     },
   },
-  'nobody trains, and nobody starts trainers': {
+  'no-trainers': {
     alerts: ['ThawTooFewTrainers', 'ThawNoProgress'],
     async fault(thaw) {
       process.kill(thaw.pid, 'SIGSTOP');
       for (const { pid, role } of await thaw.family()) if (role === 'trainer') process.kill(pid, 'SIGKILL');
     },
   },
-  'a rate that makes the loss infinite': {
+  'non-finite-loss': {
     alerts: ['ThawNotANumber'],
-    // Steps enough for some seconds: an epoch in which all are skipped ends the job.
+    // An epoch must last several seconds, because the job fails once all steps of an epoch are skipped.
     images: { perClass: 2000 },
     train: { onNonFinite: 'skipStep', optimizer: { adam: undefined, sgd: { learningRate: 1e30 } } },
   },
-  'snapshots that cannot keep up': {
+  'stale-checkpoint': {
     alerts: ['ThawSnapshotOld'],
     spec: { snapshot: { everySeconds: 0.1 } },
     async fault(thaw, signal) {
@@ -78,7 +78,7 @@ const cases: Readonly<Record<string, Case>> = {
       while (!signal.aborted) await Promise.all(trainers.map(({ pid }) => held(pid, 3000, 100)));
     },
   },
-  'pictures that are none': {
+  'corrupt-images': {
     alerts: ['ThawBadSamples'],
     spec: { data: { maxBadSamples: 0.9 } },
     async prepare(folder) {

@@ -56,7 +56,7 @@ export function stepOf({ from, to }: Look): number {
 export function filled(text: string, look: Look): string {
   const step = stepOf(look);
   const values: Names = {
-    // Grafana: four scrapes at least.
+    // Grafana uses at least four scrape intervals.
     __rate_interval: `${Math.max(step * 4, 20)}s`,
     __range: `${Math.ceil(look.to - look.from)}s`,
     ...look.variables,

@@ -45,7 +45,7 @@ export async function runPrometheus(folder: string, config: object): Promise<Pro
   const ended = new Promise((resolve) => child.once('close', resolve));
   while (!(await fetch(`${server}/-/ready`).catch(() => null))?.ok) {
     await delay(100);
-    if (child.exitCode !== null) throw new Error(`prometheus has ended: ${lastWords}`);
+    if (child.exitCode !== null) throw new Error(`prometheus exited: ${lastWords}`);
   }
   return {
     async ask(query) {

@@ -54,7 +54,7 @@ h2, h3, p { margin: 0; font-size: 14px } h2 { align-self: center; font-size: 16p
 svg { width: 100% } path { fill: none; stroke-width: 1.5 } text { fill: var(--axis); font-size: 10px; text-anchor: end }
 td, th { text-align: left; padding: 2px 12px 2px 0 }
 .stat { font-size: 30px; text-align: center; padding-top: 14px; color: #3f9c35 } .none { padding: 20px; text-align: center }
-/* As Grafana has it on a phone: one panel below the other. */
+/* Stack the panels on narrow screens, as Grafana does. */
 @media (max-width: 768px) { main { display: block } h2 { margin: 16px 0 8px } section { margin-bottom: 8px } }
 </style><h1>${escaped(dashboard.title)}</h1><main>${cells.join('\n')}</main>\n`);
 

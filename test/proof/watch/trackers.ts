@@ -41,7 +41,11 @@ try {
   await epoch(first, 9);
   first.kill('SIGINT');
   const stopped = await first.ended;
-  assert.equal(stopped.said.match(/MLflow at/g)?.length, 2, 'it is away, and was not told of the end');
+  assert.equal(
+    stopped.said.match(/MLflow at/g)?.length,
+    2,
+    'expected warnings for the outage and the unlogged outcome',
+  );
   way.mend();
   const second = await startThaw(['run', '--resume', 'tiny', '--json'], { cwd: folder, env });
   const { status, said } = await second.ended;
@@ -115,13 +119,13 @@ function check(): void {
   ) as Shown;
   const all = Array.from({ length: 2 * epochs }, (_, i) => i);
   const [run] = mlflow;
-  assert.equal(mlflow.length, 1, 'the run goes on in the same one');
+  assert.equal(mlflow.length, 1, 'a resumed job must reuse its MLflow run');
   assert.equal(run?.status, 'FINISHED');
   assert.equal(run.params['train.seed'], '7');
   for (const name of ['loss', 'val_loss', 'val_accuracy']) assert.deepEqual(run.curves[name]?.steps, all, name);
   for (const set of ['train', 'validation'] as const) assert.deepEqual(tensorboard[set].epoch_loss?.steps, all, set);
   assert.ok(Math.abs((tensorboard.test.epoch_loss?.last ?? -1) - (run.curves.test_loss?.last ?? -2)) < 1e-6);
-  console.log(`TensorBoard and MLflow have each of ${all.length} epochs once, and the test`);
+  console.log(`TensorBoard and MLflow show each of ${all.length} epochs once, and the test metrics`);
 }
 
 async function drawPages(): Promise<void> {

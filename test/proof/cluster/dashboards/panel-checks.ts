@@ -15,8 +15,8 @@ const ofCpuClassifier: Reasons = {
   'job/GPU memory': 'the job runs on the CPU',
 };
 const nobodyGone: Reasons = {
-  'job/Trainer exits': 'no trainer has gone',
-  'job/Trainers changed': 'the first trainers still train',
+  'job/Trainer exits': 'no trainer has exited',
+  'job/Trainers changed': 'the initial trainers are still running',
 };
 const untested: Reasons = { 'job/Test metric': 'the test comes at the end' };
 const noResult: Reasons = { 'fleet/Test metrics': 'no job is complete' };
@@ -24,7 +24,7 @@ const noPass: Reasons = { 'job/Feature extraction bottleneck': 'no features are 
 const shortPass: Reasons = {
   'job/Feature extraction bottleneck': 'a few images are processed before the first scrape',
 };
-const noStep = 'no step is done';
+const noStep = 'no step has completed';
 
 /** For each phase: the dashboards to open, whether their series are live, and which panels may be empty and why. */
 const expectations = {
@@ -57,7 +57,7 @@ const expectations = {
   sweep: {
     files: ['sweep', 'fleet'],
     isLive: true,
-    mayBeEmpty: { 'sweep/Trials by latest validation metric': 'no trial has come to its first comparison' },
+    mayBeEmpty: { 'sweep/Trials by latest validation metric': 'no trial has reached its first comparison' },
   },
   'end of the sweep': { files: ['sweep', 'fleet'], isLive: false, mayBeEmpty: {} },
   'stopped trial': {
@@ -80,7 +80,7 @@ const liveSeconds = 15;
 
 export async function faultsAt(moment: Moment): Promise<{ readonly queries: number; readonly faults: string[] }> {
   const { files, isLive, mayBeEmpty } = expectations[moment.name];
-  // Grafana takes four scrapes for a rate.
+  // Grafana's rate interval is four scrapes.
   const look = { ...moment, server, variables: { ...moment.variables, __rate_interval: '40s' } };
   const shown = new Map<string, { readonly panel: Panel; readonly series: readonly Series[] }>();
   const faults: string[] = [];
@@ -105,7 +105,7 @@ export async function faultsAt(moment: Moment): Promise<{ readonly queries: numb
   for (const [name, truth] of Object.entries(moment.shows)) {
     const { panel, series = [] } = shown.get(name) ?? {};
     const found = untrue(truth, series, panel);
-    if (found !== null) faults.push(`${name} shows ${found}; the truth is ${JSON.stringify(truth)}`);
+    if (found !== null) faults.push(`${name} shows ${found}; expected ${JSON.stringify(truth)}`);
   }
   return { queries, faults };
 }
@@ -131,9 +131,9 @@ function senseless({ type, fieldConfig }: Panel, series: readonly Series[]): rea
   return [
     ...(series.some(({ notNumbers }) => notNumbers > 0) ? ['has NaN or infinity'] : []),
     ...(values.some((value) => value < 0) ? [`has ${Math.min(...values)}`] : []),
-    ...(isShare && values.some((value) => value > shareMax) ? [`has a share of ${Math.max(...values)}`] : []),
+    ...(isShare && values.some((value) => value > shareMax) ? [`has a fraction of ${Math.max(...values)}`] : []),
     ...(['stat', 'timeseries'].includes(type) && new Set(names).size < names.length
-      ? [`names two alike: ${names}`]
+      ? [`has duplicate series names: ${names}`]
       : []),
   ];
 }

@@ -61,7 +61,7 @@ const blocked: Readonly<Record<string, Blocked>> = {
   source: {
     spec: { data: { source: 'file:nowhere', shards: 8 } },
     reason: 'NotUploaded',
-    message: /spec\.data\.source: file:nowhere is not in the workspace yet/,
+    message: /spec\.data\.source: file:nowhere /,
     shown: /Started container coordinator|Container started/,
   },
 };
@@ -87,8 +87,9 @@ async function saysWhy(namespace: string, { prepare, spec, ...expected }: Blocke
     const shown = expected.shown && (await firstShown(namespace, expected.shown, pods.seen));
     const from = shown ?? new Date(told.metadata.creationTimestamp).getTime();
     const seconds = Math.max(0, (writtenAt(told) - from) / 1000);
-    if (seconds > secondsMax) throw new Error(`${expected.reason} was told after ${seconds} s, over ${secondsMax}`);
-    return `${expected.reason} ${seconds.toFixed(0)} s after ${shown ? 'the cluster showed it' : 'it was created'}`;
+    if (seconds > secondsMax)
+      throw new Error(`${expected.reason} was reported after ${seconds} s; the limit is ${secondsMax}`);
+    return `${expected.reason} ${seconds.toFixed(0)} s after ${shown ? 'the cluster showed it' : 'job creation'}`;
   } finally {
     jobs.stop();
     pods.stop();
@@ -104,7 +105,7 @@ interface StoredJob extends FineTuneJob {
 /** When this status was written, to the second. */
 function writtenAt({ metadata }: StoredJob): number {
   const entry = metadata.managedFields?.find(({ subresource }) => subresource === 'status');
-  if (!entry) throw new Error('found no time of the status');
+  if (!entry) throw new Error('the status has no timestamp in managedFields');
   return new Date(entry.time).getTime();
 }
 

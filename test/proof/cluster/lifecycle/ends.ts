@@ -21,26 +21,26 @@ async function expired(namespace: string): Promise<string> {
   const ttlSecondsAfterFinished = 5;
   const data = { source: 'example:nothing', shards: 8 };
   await apply(await smallJob('digits', { data, ttlSecondsAfterFinished }), namespace);
-  const job = await until('an end', startSeconds, async () => {
+  const job = await until('job failure', startSeconds, async () => {
     const found = await readJob(namespace, 'digits');
     return conditionOf(found, 'Failed') && found;
   });
-  await until('an expired job is gone', goneSeconds, async () => {
+  await until('deletion of the expired job', goneSeconds, async () => {
     const left = await kubectl('get', 'ftj', '-n', namespace, '-o', 'name');
     return left === '' || undefined;
   });
   const seconds = (Date.now() - new Date(job.status?.completionTime ?? '').getTime()) / 1000;
-  assert.ok(seconds >= ttlSecondsAfterFinished, `it was gone after ${seconds} s`);
+  assert.ok(seconds >= ttlSecondsAfterFinished, `the job was deleted after only ${seconds} s`);
   await onlyWorkspaceLeft(namespace);
-  return `gone ${seconds.toFixed(0)} s after its end, with all but the workspace`;
+  return `deleted ${seconds.toFixed(0)} s after finishing; only the workspace remains`;
 }
 
-/** Cancels a job that waits, because its trainers find no node. */
+/** Cancels a job whose trainers are unschedulable. */
 async function cancelled(namespace: string): Promise<string> {
   const trainers = { replicas: 2, resources: { requests: { cpu: 1000 } } };
   const waiting = await smallJob('digits', { trainers });
   await apply(waiting, namespace);
-  await until('trainers that find no node', startSeconds, async () => {
+  await until('unschedulable trainers', startSeconds, async () => {
     const running = conditionOf(await readJob(namespace, 'digits'), 'Running');
     return running?.reason === 'Unschedulable' || undefined;
   });
@@ -61,8 +61,8 @@ async function late(namespace: string): Promise<string> {
   const { status } = over;
   const [start, end] = [status?.startTime, status?.completionTime].map((time) => new Date(time ?? '').getTime());
   const seconds = ((end ?? Number.NaN) - (start ?? Number.NaN)) / 1000;
-  assert.ok(seconds >= activeDeadlineSeconds && seconds < activeDeadlineSeconds + 10, `it ran for ${seconds} s`);
-  return `DeadlineExceeded after ${seconds.toFixed(1)} s of training, of ${activeDeadlineSeconds}`;
+  assert.ok(seconds >= activeDeadlineSeconds && seconds < activeDeadlineSeconds + 10, `the job ran for ${seconds} s`);
+  return `DeadlineExceeded after ${seconds.toFixed(1)} s of training (deadline ${activeDeadlineSeconds} s)`;
 }
 
 async function deleted(namespace: string): Promise<string> {
@@ -76,11 +76,11 @@ async function removed(job: FineTuneJob): Promise<string> {
   const { namespace, name } = job.metadata;
   await kubectl('delete', `ftj/${name}`, '-n', namespace);
   await onlyWorkspaceLeft(namespace);
-  return `deleted, it leaves only the workspace, with a report of ${await reportBytes(job)} bytes`;
+  return `after deletion only the workspace remains, with a report of ${await reportBytes(job)} bytes`;
 }
 
 async function suspended(namespace: string): Promise<string> {
-  assert.notEqual(expectedDigest, '', 'run it after `deleted`, or with EXPECTED_DIGEST');
+  assert.notEqual(expectedDigest, '', 'run this case after `deleted`, or with EXPECTED_DIGEST');
   await apply(await smallJob('digits'), namespace);
   await until('training', startSeconds, async () => {
     const { status } = await readJob(namespace, 'digits');
@@ -90,13 +90,13 @@ async function suspended(namespace: string): Promise<string> {
     kubectl('patch', 'ftj/digits', '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec: { suspend: is } }));
   await suspend(true);
   const paused = await untilCondition(await readJob(namespace, 'digits'), 'Suspended', startSeconds);
-  // The object of a pod that has ended may stay for a moment.
+  // A terminated pod's object may remain briefly.
   const unended = '--field-selector=status.phase!=Succeeded,status.phase!=Failed';
   assert.equal(await kubectl('get', 'pods', '-n', namespace, unended, '-o', 'name'), '');
   await suspend(false);
   const ended = await untilCondition(paused, 'Complete', startSeconds + endSeconds);
   assert.equal(ended.status?.result?.weightsDigest, expectedDigest);
-  return `suspended at ${paused.status?.progress?.percent} %, it ends with ${expectedDigest}; ${await removed(ended)}`;
+  return `suspended at ${paused.status?.progress?.percent} %, completed with ${expectedDigest}; ${await removed(ended)}`;
 }
 
 /** Default objects of every namespace, which do not belong to the job. */

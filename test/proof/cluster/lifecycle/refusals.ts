@@ -7,7 +7,7 @@ import { changed, type RefusedJob, refusedChanges, refusedJobs } from '../../../
 import { smallJob } from '../../../cluster/small-job.ts';
 
 export async function refusals(namespace: string): Promise<string> {
-  // Suspended from the start, it has no pods.
+  // The job starts suspended, so it has no pods.
   const there = await smallJob('there', { suspend: true });
   await apply(there, namespace);
   const problems = [
@@ -15,7 +15,7 @@ export async function refusals(namespace: string): Promise<string> {
     ...(await unrefused(there, refusedChanges, namespace)),
   ];
   assert.deepEqual(problems, []);
-  return `${refusedJobs.length} jobs and ${refusedChanges.length} changes are refused by the name of the field`;
+  return `${refusedJobs.length} jobs and ${refusedChanges.length} changes are rejected with the field's name`;
 }
 
 async function unrefused(job: object, table: readonly RefusedJob[], namespace: string): Promise<string[]> {
@@ -34,7 +34,7 @@ async function unrefused(job: object, table: readonly RefusedJob[], namespace: s
 const golden = new URL('../../../cluster/operator-rights.golden.txt', import.meta.url);
 const operator = 'system:serviceaccount:thaw-system:thaw-operator';
 
-/** `UPDATE_GOLDEN=1` records them anew. */
+/** `UPDATE_GOLDEN=1` updates the golden file. */
 export async function rights(): Promise<string> {
   const parts = ['default', 'thaw-system'].map(async (namespace) => {
     const list = await kubectl('auth', 'can-i', '--list', `--as=${operator}`, '-n', namespace);
@@ -44,5 +44,5 @@ export async function rights(): Promise<string> {
   const found = (await Promise.all(parts)).join('\n');
   if (process.env.UPDATE_GOLDEN) await writeFile(golden, found);
   assert.equal(found, await readFile(golden, 'utf8'));
-  return 'the operator may do what operator-rights.golden.txt says';
+  return "the operator's permissions match operator-rights.golden.txt";
 }

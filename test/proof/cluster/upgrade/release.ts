@@ -1,5 +1,5 @@
 // An earlier commit of this repository as its users had it: its own command line, images and manifests. Its checkout
-// stays in the temporary folder with what it has trained, because setting it up takes minutes.
+// stays in the temporary folder with its trained models, because setting it up takes minutes.
 
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
