@@ -1,5 +1,6 @@
-// The job file of a laptop on a real Kubernetes: applied, scaled while it trains, robbed of a trainer and of its coordinator, and
-// Complete with the laptop's weights. `npm run test:cluster` starts the node and loads the images of this checkout.
+// Applies a job file to a real Kubernetes cluster, scales the job during training, and deletes a trainer and the
+// coordinator. The job must complete with the weights of a local run. `npm run test:cluster` starts the node and loads
+// this checkout's images.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -35,13 +36,13 @@ describe('a job on a cluster', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('ends with the weights of a laptop, whatever becomes of its pods', async () => {
+  it('produces the weights of a local run despite scaling and deleted pods', async () => {
     const file = path.join(folder, 'digits.yaml');
     await writeFile(file, stringify(await smallJob('digits')));
     const changes = watchJobs(namespace);
     await apply(await readFile(file, 'utf8'), namespace);
     const trainers = (count: number) =>
-      until(`${count} trainers at work`, 300, async () => {
+      until(`${count} active trainers`, 300, async () => {
         const job = await readJob(namespace, 'digits');
         return job.status?.state === 'Training' && job.status.trainers.ready === count ? job : undefined;
       });

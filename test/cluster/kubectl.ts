@@ -1,4 +1,4 @@
-// kubectl for tests, on the node that test/cluster/node/up has started: text in, text out, and waiting with a limit.
+// kubectl wrappers and polling with timeouts, for the test cluster that test/cluster/node/up starts.
 
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { type ConditionType, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 
 const state = process.env.THAW_K8S_STATE || '/tmp/thaw-k8s';
-/** The environment of programs that speak to the node. */
+/** The environment for programs that connect to the test cluster. */
 export const clusterEnvironment: NodeJS.ProcessEnv = {
   ...process.env,
   KUBECONFIG: `${state}/kubeconfig`,
@@ -17,7 +17,10 @@ export const clusterEnvironment: NodeJS.ProcessEnv = {
 
 const outputBytesMax = 64 * 1024 * 1024;
 
-/** The process that has the node's network. Throws when none runs: its addresses could then be another machine's. */
+/**
+ * Returns the pid that owns the node's network namespace. Throws if no node is running, because its IP addresses could
+ * then belong to another machine.
+ */
 export function nodeProcess(): number {
   const pid = existsSync(`${state}/pid`) ? readFileSync(`${state}/pid`, 'utf8').trim() : '';
   if (pid === '' || !existsSync(`/proc/${pid}`)) {
@@ -26,7 +29,7 @@ export function nodeProcess(): number {
   return Number(pid);
 }
 
-/** Resolves with its stdout. Throws with its stderr. */
+/** Returns kubectl's stdout. On failure, throws an error that contains its stderr. */
 export async function kubectl(...args: readonly string[]): Promise<string> {
   nodeProcess();
   const options = { env: clusterEnvironment, maxBuffer: outputBytesMax };
@@ -34,7 +37,7 @@ export async function kubectl(...args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-/** Applies a manifest, with further flags of `kubectl apply`. Throws what the API server says of it. */
+/** Applies a manifest, with extra `kubectl apply` flags. Throws the API server's error message. */
 export function apply(manifest: unknown, namespace: string, ...flags: readonly string[]): Promise<string> {
   nodeProcess();
   return new Promise((resolve, reject) => {
@@ -53,13 +56,13 @@ export async function readJob(namespace: string, name: string): Promise<FineTune
 
 const pollMilliseconds = 500;
 
-/** What `look` returns once it is not undefined. Throws after `seconds`, naming what was waited for. */
-export async function until<T>(what: string, seconds: number, look: () => Promise<T | undefined>): Promise<T> {
+/** Polls until `poll` returns a value other than undefined. After `seconds`, throws an error that names `what`. */
+export async function until<T>(what: string, seconds: number, poll: () => Promise<T | undefined>): Promise<T> {
   const end = performance.now() + seconds * 1000;
   for (;;) {
-    const found = await look().catch(() => undefined);
+    const found = await poll().catch(() => undefined);
     if (found !== undefined) return found;
-    if (performance.now() > end) throw new Error(`${what}: not seen within ${seconds} s`);
+    if (performance.now() > end) throw new Error(`${what}: timed out after ${seconds} s`);
     await delay(pollMilliseconds);
   }
 }
@@ -80,12 +83,12 @@ export interface Watched<T> {
   stop(): void;
 }
 
-/** Every change of the jobs of a namespace, as the API server tells them, until `stop`. */
+/** Records every change to a namespace's jobs that the API server reports, until `stop` is called. */
 export function watchJobs(namespace: string): Watched<FineTuneJob> {
   return watchObjects('ftj', namespace);
 }
 
-/** `kind` as kubectl takes it, with further flags of `kubectl get`. */
+/** Watches the kubectl resource type `kind`, with extra `kubectl get` flags. */
 export function watchObjects<T>(kind: string, namespace: string, ...flags: readonly string[]): Watched<T> {
   const seen: T[] = [];
   const args = ['get', kind, '-n', namespace, '--watch', '-o', 'json', ...flags];
@@ -98,7 +101,7 @@ export function watchObjects<T>(kind: string, namespace: string, ...flags: reado
       seen.push(JSON.parse(text) as T);
       text = '';
     });
-    // An API server that is started again ends it.
+    // An API server restart ends the watch.
     child.once('close', () => {
       if (!isStopped) setTimeout(() => (current = begin()), pollMilliseconds);
     });

@@ -1,4 +1,4 @@
-// The manual's commands for Kubernetes, typed as they stand into a shell in the network of the test's node.
+// Runs the manual's Kubernetes commands verbatim, in a shell in the test node's network namespace.
 
 import { copyFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,15 +14,15 @@ const lostNode = 'lost';
 
 it(clusterScene.name, async (context) => {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-manual-'));
-  const login = path.join(folder, 'kubeconfig');
+  const kubeconfig = path.join(folder, 'kubeconfig');
   context.after(async () => {
     await kubectl('delete', 'namespace', namespace, 'team', 'team-a', 'team-b', '--wait=false', '--ignore-not-found');
     await kubectl('delete', 'node', lostNode, '--ignore-not-found');
     await rm(folder, { recursive: true });
   });
-  await copyFile(clusterEnvironment.KUBECONFIG as string, login);
-  await kubectl('--kubeconfig', login, 'config', 'set-context', '--current', '--namespace', namespace);
+  await copyFile(clusterEnvironment.KUBECONFIG as string, kubeconfig);
+  await kubectl('--kubeconfig', kubeconfig, 'config', 'set-context', '--current', '--namespace', namespace);
   await kubectl('create', 'namespace', namespace);
-  const env = { PATH: clusterEnvironment.PATH, KUBECONFIG: login, NODE: lostNode };
+  const env = { PATH: clusterEnvironment.PATH, KUBECONFIG: kubeconfig, NODE: lostNode };
   await play(context, clusterScene, { network: networkOf(nodeProcess()), env });
 });

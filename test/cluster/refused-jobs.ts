@@ -1,9 +1,9 @@
-// Jobs that a cluster refuses, each with what its API server says to the person who sent it: the field, and what would be right.
-// The changes are made to a valid job; test/proof/cluster/lifecycle.ts sends them.
+// Jobs that the API server rejects, each with the expected message, which names the field and its valid values. Each
+// case modifies a valid job. test/proof/cluster/lifecycle.ts submits them.
 
 export interface RefusedJob {
   readonly what: string;
-  /** The new value of each field, by its path. Undefined takes the field away. */
+  /** New values by field path. Undefined removes the field. */
   readonly change: Readonly<Record<string, unknown>>;
   readonly says: RegExp;
 }
@@ -11,42 +11,42 @@ export interface RefusedJob {
 export const refusedJobs: readonly RefusedJob[] = [
   { what: 'a typo in a key', change: { 'spec.modle': {} }, says: /unknown field "spec\.modle"/ },
   {
-    what: 'a typo deep inside',
+    what: 'a typo in a nested key',
     change: { 'spec.train.optimizer': { adamw: { learningRat: 1e-3 } } },
     says: /unknown field "spec\.train\.optimizer\.adamw\.learningRat"/,
   },
   {
-    what: 'a task that there is not',
+    what: 'an unknown task',
     change: { 'spec.task': 'poetry' },
     says: /spec\.task: Unsupported value: "poetry": supported values: "imageClassification"/,
   },
   {
-    what: 'an engine that there is not',
+    what: 'an unknown engine',
     change: { 'spec.trainers.engine': 'torch' },
     says: /spec\.trainers\.engine: Unsupported value: "torch": supported values: "tensorflow"/,
   },
   {
-    what: 'a format that there is not',
+    what: 'an unknown format',
     change: { 'spec.output': { formats: ['pickle'] } },
     says: /spec\.output\.formats\[0\]: Unsupported value: "pickle": supported values: "tfjs"/,
   },
   {
     what: 'no trainers',
     change: { 'spec.trainers.replicas': 0 },
-    says: /trainers\.replicas is at least 1; for a job without pods set spec\.suspend to true/,
+    says: /trainers\.replicas must be at least 1; .*set spec\.suspend to true/,
   },
   {
     what: 'more trainers than shards',
     change: { 'spec.trainers.replicas': 9, 'spec.trainers.max': undefined },
-    says: /trainers\.replicas is at most data\.shards/,
+    says: /trainers\.replicas must be at most data\.shards/,
   },
   {
-    what: 'a largest number of trainers over the shards',
+    what: 'trainers.max above the number of shards',
     change: { 'spec.trainers.max': 9 },
-    says: /trainers\.max is at most data\.shards/,
+    says: /trainers\.max must be at most data\.shards/,
   },
   {
-    what: 'fewer trainers than the fewest',
+    what: 'fewer replicas than trainers.min',
     change: { 'spec.trainers.min': 3 },
     says: /trainers\.min <= trainers\.replicas <= trainers\.max is expected/,
   },
@@ -61,12 +61,12 @@ export const refusedJobs: readonly RefusedJob[] = [
     says: /spec\.train\.schedule: Invalid value: .*exactly one of preset, stages/,
   },
   {
-    what: 'a stage without an end',
+    what: 'a stage without epochs or steps',
     change: { 'spec.train.schedule': { stages: [{ name: 'head', trainable: ['head/**'] }] } },
     says: /spec\.train\.schedule\.stages\[0\]: Invalid value: .*exactly one of epochs, steps/,
   },
   {
-    what: 'a mistyped selection',
+    what: 'a mistyped selector',
     change: { 'spec.train.schedule': { stages: [{ name: 'head', trainable: ['lst(1)'], epochs: 1 }] } },
     says: /trainable\[0\]: Invalid value: "lst\(1\)"/,
   },
@@ -82,12 +82,12 @@ export const refusedJobs: readonly RefusedJob[] = [
     says: /spec\.train\.optimizer\.adamw\.learningRate: Invalid value: 0.* greater than 0/,
   },
   {
-    what: 'a text for a number',
+    what: 'a string instead of a number',
     change: { 'spec.data.shards': 'eight' },
     says: /spec\.data\.shards: Invalid value: "string".*integer/,
   },
   {
-    what: 'a quantity that Kubernetes does not know',
+    what: 'an invalid Kubernetes quantity',
     change: { 'spec.trainers.resources': { limits: { memory: '4GB' } } },
     says: /spec\.trainers\.resources\.limits\.memory: Invalid value: "4GB"/,
   },
@@ -108,7 +108,7 @@ export const refusedJobs: readonly RefusedJob[] = [
   },
 ];
 
-/** Of a job that is there. */
+/** Rejected updates to an existing job. */
 export const refusedChanges: readonly RefusedJob[] = [
   {
     what: 'another data source',
@@ -131,22 +131,22 @@ export const refusedChanges: readonly RefusedJob[] = [
     says: /trainers\.resources cannot be changed; create another job/,
   },
   {
-    what: 'another cache of trainers',
+    what: 'different trainer cache settings',
     change: { 'spec.trainers.cache': { disk: '0' } },
     says: /trainers\.cache cannot be changed; create another job/,
   },
   {
-    what: 'other times of snapshots',
+    what: 'a different checkpoint interval',
     change: { 'spec.snapshot.everySeconds': 5 },
     says: /snapshot cannot be changed; create another job/,
   },
 ];
 
-/** The job with the change made. */
+/** Returns a copy of the job with the change applied. */
 export function changed(job: object, change: RefusedJob['change']): object {
   const copy = structuredClone(job) as Record<string, unknown>;
-  for (const [place, value] of Object.entries(change)) {
-    const keys = place.split('.');
+  for (const [field, value] of Object.entries(change)) {
+    const keys = field.split('.');
     const last = keys.pop() ?? '';
     const parent = keys.reduce((inside, key) => {
       inside[key] ??= {};

@@ -1,5 +1,5 @@
-// A job for the cluster: the digits of the example, with a schedule that takes a minute or two and no early end, so that there
-// is time to do something to it.
+// The digits example as a cluster job. It trains for a minute or two without early stopping, which leaves time to
+// disrupt it.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -21,7 +21,7 @@ export async function smallJob(
     { name: 'head', trainable: ['head/**'], epochs: 3 },
     { name: 'last-block', trainable: ['head/**', 'last(1)'], epochs: 6, learningRate: 2e-3 },
   ];
-  // The node has few processors, and several jobs.
+  // Several jobs share the node's few CPUs.
   const requests = { cpu: '100m', memory: '512Mi', 'ephemeral-storage': '200Mi' };
   const trainers = { ...(digits.spec.trainers as object), resources: { requests, ...resources } };
   const train = { ...(digits.spec.train as object), schedule: { stages } };

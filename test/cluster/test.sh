@@ -1,14 +1,15 @@
 #!/bin/bash
-# `npm run test:cluster`: starts the node where none runs, loads the images of this checkout, runs the tests on it, and ends the
-# node that it has started. With --if-built it does nothing, and says so, where the node's programs are not there yet.
+# `npm run test:cluster`: starts the test node if necessary, loads this checkout's images, runs the tests, and stops the
+# node if this script started it. With --if-built, it prints a notice and exits if the node's binaries are not built
+# yet.
 set -euo pipefail
 here=$(dirname -- "$(readlink -f -- "$0")")
 . "$here/node/settings"
 
 if [ "${1-}" = --if-built ] && [ ! -x "$programs/kubelet" ]; then
   echo >&2
-  echo "NOT TESTED on Kubernetes: the programs of the test node are not in $cache." >&2
-  echo "\`npm run test:cluster\` gets them once, which takes some minutes, and runs the tests." >&2
+  echo "NOT TESTED on Kubernetes: the binaries of the test node are not in $cache." >&2
+  echo "\`npm run test:cluster\` builds them once, which takes a few minutes, and runs the tests." >&2
   exit 0
 fi
 first >/dev/null || trap '"$here/node/down"' EXIT

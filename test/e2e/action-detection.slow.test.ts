@@ -1,4 +1,4 @@
-// A network that finds when something happens in long videos, as a user trains, tests and asks it.
+// Action detection in long videos through the CLI: training, testing and prediction.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -11,12 +11,12 @@ import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 
 const videos = 10;
 const seconds = 30;
-/** Windows last 0.4 s, and a sample has 20 of them, so that each video has several. */
+/** A sample has 20 windows of 0.4 s, so each video yields several samples. */
 const job = (train: Fields = {}): string =>
   aTinyJob({
     spec: {
@@ -36,37 +36,37 @@ const job = (train: Fields = {}): string =>
 interface Light {
   readonly start: number;
   readonly end: number;
-  readonly colour: 'red' | 'blue';
+  readonly color: 'red' | 'blue';
 }
 
-/** Lights that go on in a video, at times of its own. */
+/** The segments in which a light is on. Their times differ between videos. */
 const lightsOf = (video: number): Light[] =>
   Array.from({ length: 4 }, (_, i) => {
     const start = 1.3 + 7 * i + ((3 * video + i) % 5) * 0.5;
-    return { start, end: start + 1.6 + ((video + 2 * i) % 4) * 0.4, colour: (video + i) % 2 === 0 ? 'red' : 'blue' };
+    return { start, end: start + 1.6 + ((video + 2 * i) % 4) * 0.4, color: (video + i) % 2 === 0 ? 'red' : 'blue' };
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   const rows = ['path,start,end,label'];
   for (let video = 0; video < videos; video++) {
     const lights = lightsOf(video);
-    const filters = lights.map(({ start, end, colour }) => {
-      return `drawbox=color=${colour}:t=fill:enable='between(t,${start},${end})'`;
+    const filters = lights.map(({ start, end, color }) => {
+      return `drawbox=color=${color}:t=fill:enable='between(t,${start},${end})'`;
     });
-    const grey = `color=gray:s=48x48:r=10:d=${seconds},${filters.join(',')}`;
-    await ffmpeg(['-f', 'lavfi', '-i', grey, '-pix_fmt', 'yuv420p', path.join(folder, `${video}.mp4`)]);
-    rows.push(...lights.map(({ start, end, colour }) => `${video}.mp4,${start},${end.toFixed(2)},${colour}`));
+    const gray = `color=gray:s=48x48:r=10:d=${seconds},${filters.join(',')}`;
+    await ffmpeg(['-f', 'lavfi', '-i', gray, '-pix_fmt', 'yuv420p', path.join(folder, `${video}.mp4`)]);
+    rows.push(...lights.map(({ start, end, color }) => `${video}.mp4,${start},${end.toFixed(2)},${color}`));
   }
   await writeFile(path.join(folder, 'lights.csv'), rows.join('\n'));
   await writeFile(path.join(folder, 'job.yaml'), job());
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
-it('finds when lights go on, to the same bits with one trainer and with three', async () => {
+it('detects when lights are on, with bitwise identical weights for 1 and 3 trainers', async () => {
   const reports: Report[] = [];
   for (const trainers of ['1', '3']) {
     const args = ['run', 'job.yaml', '--trainers', trainers, '--out', trainers];
@@ -80,14 +80,14 @@ it('finds when lights go on, to the same bits with one trainer and with three', 
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);
 });
 
-it('names the moments of a video with their times', async () => {
+it('predicts the action segments of a video with their times', async () => {
   const { stdout, said } = await runThaw(['predict', '1', '0.mp4', '--json'], { cwd: folder });
   const { moments } = JSON.parse(stdout) as { moments: { class: string; start: number; end: number }[] };
   const lights = lightsOf(0);
   assert.equal(moments.length, lights.length, said);
-  for (const [i, { start, end, colour }] of lights.entries()) {
+  for (const [i, { start, end, color }] of lights.entries()) {
     const found = moments[i] as (typeof moments)[number];
-    assert.equal(found.class, colour);
+    assert.equal(found.class, color);
     assert.ok(
       Math.abs(found.start - start) < 1 && Math.abs(found.end - end) < 1,
       `${JSON.stringify(found)}; ${start} to ${end}`,
@@ -95,10 +95,10 @@ it('names the moments of a video with their times', async () => {
   }
 });
 
-it('refuses to thaw what sees single windows, and says what to do instead', async () => {
+it('rejects training the per-window backbone, and suggests an alternative', async () => {
   const stages = [{ name: 'all', trainable: ['**'], epochs: 1 }];
   await writeFile(path.join(folder, 'thawed.yaml'), job({ schedule: { stages } }));
   const { status, stderr } = await runThaw(['validate', 'thawed.yaml'], { cwd: folder });
   assert.equal(status, 1);
-  assert.match(stderr, /stage "all" trains backbone\/.*, which sees one window at a time; expected the head alone/);
+  assert.match(stderr, /\[JobInvalid\].*stage "all" trains backbone\/.*window.*only the head.*videoClassification/);
 });

@@ -1,5 +1,5 @@
-// Small layers that learn beside frozen ones: the same bits whoever trains them and through kill -9, and a result like
-// its source.
+// Adapters on frozen layers: the weights are bitwise identical for any number of trainers and after kill -9, and the
+// trained model has the architecture of the pretrained one.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-/** The second stage says nothing of what it trains. */
+/** The second stage omits `trainable`. */
 const job: Fields = {
   spec: {
     model: { adapters: { rank: 2, layers: ['last(2)'] } },
@@ -41,14 +41,14 @@ describe('adapters', { skip: await skipWithoutEngine() }, () => {
   const reportIn = async (out: string): Promise<Report> =>
     JSON.parse(await readFile(resultFiles(path.join(folder, out)).report, 'utf8')) as Report;
 
-  it('have the same bits with one trainer, and with three that are killed and two that go on', async () => {
+  it('are bitwise identical with 1 trainer, and when a run of 3 is killed and resumed with 2', async () => {
     const whole = await runThaw(['run', 'job.yaml', '--out', 'whole', '--fresh'], { cwd: folder });
     assert.equal(whole.status, 0, whole.said);
     const run = ['run', 'job.yaml', '--trainers', '3', '--out', 'killed', '--fresh', '--json'];
     const killed = await startThaw(run, { cwd: folder });
-    const isOfAdapters = ({ kind, stage }: { kind: string; stage?: unknown }): boolean =>
+    const isAdapterEpoch = ({ kind, stage }: { kind: string; stage?: unknown }): boolean =>
       kind === 'epochEvaluated' && stage === 1;
-    await until(killed, () => eventsOf(killed.stdout()).find(isOfAdapters));
+    await until(killed, () => eventsOf(killed.stdout()).find(isAdapterEpoch));
     await killAll(killed);
     const resumed = await runThaw(['run', '--resume', 'killed', '--trainers', '2'], { cwd: folder });
     assert.equal(resumed.status, 0, resumed.said);
@@ -57,7 +57,7 @@ describe('adapters', { skip: await skipWithoutEngine() }, () => {
     assert.deepEqual(several.test, one.test);
   });
 
-  it('are merged: the result has the layers of its source, and knows the classes', async () => {
+  it('are merged: the trained model has the original layers and classifies accurately', async () => {
     const { graph } = resultFiles(path.join(folder, 'whole'));
     const found = JSON.parse(await readFile(graph, 'utf8')) as Graph;
     const backbone = ({ layers }: Graph): string[] =>

@@ -1,5 +1,5 @@
-// The processes of a job as a cluster starts them: by environment variables, with nobody who holds them together, and
-// again whenever they end.
+// Starts a job's processes as a cluster does: configured by environment variables, without a launcher, and restarted
+// whenever they exit.
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -25,7 +25,7 @@ const mains = {
   trainer: await compiledProgram('trainer'),
 };
 
-describe('processes that are started as pods are', { skip: await skipWithoutEngine() }, () => {
+describe('processes started like pods', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let address = '';
   let nats: Awaited<ReturnType<typeof startNatsServer>>;
@@ -41,7 +41,7 @@ describe('processes that are started as pods are', { skip: await skipWithoutEngi
   after(async () => {
     for (const child of started) child.kill('SIGKILL');
     await nats.stop();
-    // The search beside a coordinator that was killed writes its compiled source there until it notices.
+    // The search process of a killed coordinator keeps writing its compiled source here until it notices the kill.
     await rm(folder, { recursive: true, force: true, maxRetries: 20 });
   });
 
@@ -64,7 +64,7 @@ describe('processes that are started as pods are', { skip: await skipWithoutEngi
       THAW_LISTEN: address,
     });
 
-  it('coordinators take over from each other, and say how the job ended until they are sent away', async () => {
+  it('coordinators take over from each other, and report the final state until they are terminated', async () => {
     const first = coordinator('job-1');
     const trainer = start('trainer', { THAW_COORDINATOR: address, THAW_TRAINER_NAME: 'pod' });
     const training = await statusWhen(
@@ -73,14 +73,15 @@ describe('processes that are started as pods are', { skip: await skipWithoutEngi
     );
     assert.equal(training.uid, 'job-1');
     first.kill('SIGTERM');
-    assert.equal(await first.exit, 0, 'it leaves the job to the next one');
+    assert.equal(await first.exit, 0, 'the coordinator hands the job over to its successor');
     const second = coordinator('job-1');
     const ended = await statusWhen(address, ({ state }) => state === 'Succeeded' || state === 'Failed');
     assert.deepEqual([ended.state, trainer.exitCode], ['Succeeded', null]);
-    // What only a run that goes on needs goes once the folder says so, and the next coordinator does without it.
+    // The state needed only for resuming is deleted once the folder is marked as finished. The next coordinator must
+    // work without it.
     const { blobs } = resultFiles(path.join(folder, 'out'));
     for (let tries = 0; tries < 500 && existsSync(blobs); tries++) await delay(20);
-    assert.equal(existsSync(blobs), false, 'states of a finished job');
+    assert.equal(existsSync(blobs), false, 'a finished job keeps no training states');
     second.kill('SIGKILL');
     await second.exit;
     const third = coordinator('job-1');
@@ -89,7 +90,7 @@ describe('processes that are started as pods are', { skip: await skipWithoutEngi
     for (const child of [third, trainer]) child.kill('SIGTERM');
     assert.deepEqual(await Promise.all([third.exit, trainer.exit]), [0, 0]);
 
-    // Another job of the same name: the result of the one before is set aside.
+    // A new job with the same name moves the previous output folder aside.
     const next = coordinator('job-2');
     const begun = await statusWhen(address, () => true);
     assert.deepEqual([begun.uid, begun.state], ['job-2', 'Gathering']);
@@ -99,19 +100,19 @@ describe('processes that are started as pods are', { skip: await skipWithoutEngi
   });
 });
 
-const answerMilliseconds = 120_000;
+const timeoutMilliseconds = 120_000;
 
-/** Throws with the last status when none is it in time. */
-async function statusWhen(address: string, isIt: (status: JobStatus__Output) => boolean): Promise<JobStatus__Output> {
-  const until = performance.now() + answerMilliseconds;
+/** Polls for an accepted status. On timeout, throws an error that contains the last status. */
+async function statusWhen(address: string, accept: (status: JobStatus__Output) => boolean): Promise<JobStatus__Output> {
+  const until = performance.now() + timeoutMilliseconds;
   const client = connectJobs(address, { certificates: null, token });
   try {
     for (;;) {
       const status = await new Promise<JobStatus__Output | null>((resolve) => {
         client.get({}, (_error, reply) => resolve(reply ?? null));
       });
-      if (status && isIt(status)) return status;
-      if (performance.now() > until) assert.fail(`not seen in time; the last status: ${JSON.stringify(status)}`);
+      if (status && accept(status)) return status;
+      if (performance.now() > until) assert.fail(`timed out; last status: ${JSON.stringify(status)}`);
       await delay(100);
     }
   } finally {

@@ -1,5 +1,5 @@
-// `preset: auto` on real processes: the order is measured after the head, is the same for any number of trainers, and
-// is not measured again by a later run.
+// `preset: auto` on real processes: blocks are ranked after the head stage, the ranking is the same for any number of
+// trainers, and a later run reuses it.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { eventsOf, runThaw } from '../support/thaw-process.ts';
 
 const schedule = { preset: 'auto', epochs: 1, stages: undefined };
 
-describe('a job that measures which blocks to thaw', { skip: await skipWithoutEngine() }, () => {
+describe('a job that ranks the blocks to unfreeze', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let cache = '';
   before(async () => {
@@ -34,7 +34,7 @@ describe('a job that measures which blocks to thaw', { skip: await skipWithoutEn
     return { report, kinds, page: await readFile(files.page, 'utf8') };
   }
 
-  it('thaws them in the same order, to the same bits, with 1 and with 3 trainers, and only once', async () => {
+  it('has the same ranking and weights with 1 and 3 trainers, and ranks only once', async () => {
     const one = await run('one', [], { THAW_CACHE: cache });
     const { ranking } = one.report;
     assert.equal(ranking?.blocks.length, 3);

@@ -1,4 +1,4 @@
-// What people get wrong, and only a run can find: with the message that they see.
+// User errors that are detected only during a run, and their messages.
 
 import assert from 'node:assert/strict';
 import { access, chmod, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts'
 
 const endless = { name: 'head', trainable: ['head/**'], epochs: 100_000 };
 
-describe('thaw run says what is wrong, or leaves it out', { skip: await skipWithoutEngine() }, () => {
+describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine() }, () => {
   let root = '';
   let folders = 0;
 
@@ -30,12 +30,12 @@ describe('thaw run says what is wrong, or leaves it out', { skip: await skipWith
     return folder;
   }
 
-  it('an unreadable and a truncated image are left out, counted and named', async () => {
+  it('an unreadable and a truncated image are skipped, counted and listed', async () => {
     const folder = await aFolder({ spec: { data: { maxBadSamples: 0.1 } } });
-    await spoilImages(folder, 2);
+    await corruptImages(folder, 2);
     const { status, stdout, said } = await runThaw(['run', 'job.yaml'], { cwd: folder });
     assert.equal(status, 0, said);
-    assert.match(stdout, /2 unreadable samples left out/);
+    assert.match(stdout, /2 unreadable samples skipped/);
     const report = JSON.parse(await readFile(resultFiles(path.join(folder, 'out')).report, 'utf8')) as Report;
     assert.equal(
       Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0),
@@ -44,9 +44,9 @@ describe('thaw run says what is wrong, or leaves it out', { skip: await skipWith
     assert.deepEqual(report.badSamples.listed.map(({ id }) => id).sort(), ['circle/000.png', 'circle/001.png']);
   });
 
-  it('too many of them end the run and are listed', async () => {
+  it('too many unreadable images fail the run and are listed', async () => {
     const folder = await aFolder({});
-    await spoilImages(folder, 12);
+    await corruptImages(folder, 12);
     const { status, stderr } = await runThaw(['run', 'job.yaml'], { cwd: folder });
     assert.equal(status, 1);
     assert.match(
@@ -56,7 +56,7 @@ describe('thaw run says what is wrong, or leaves it out', { skip: await skipWith
     assert.match(stderr, /No model was written/);
   });
 
-  it('a learning rate that makes NaN, with stage, step and tensor', async () => {
+  it('a learning rate that causes NaN is reported with stage, step and tensor', async () => {
     const folder = await aFolder({
       spec: {
         train: {
@@ -69,25 +69,25 @@ describe('thaw run says what is wrong, or leaves it out', { skip: await skipWith
     assert.equal(status, 1);
     const failed = eventsOf(stdout).find(({ kind }) => kind === 'jobFailed');
     assert.equal(failed?.code, 'NonFinite', stderr);
-    assert.match(String(failed?.message), /stage "hot", step \d+: .*head\/\S+ .*NaN or infini/);
+    assert.match(String(failed?.message), /stage "hot", step \d+: .*NaN or infinity in .*head\/\S+/);
     assert.deepEqual([failed?.stage, typeof failed?.step], [0, 'number']);
     assert.match(String(failed?.tensor), /^head\//);
   });
 
-  it('an output folder that holds another job, or this one finished, or one that is running', async () => {
+  it('an output folder that contains another job, a finished run or an active run', async () => {
     const folder = await aFolder({});
     const run = (...args: string[]) => runThaw(['run', ...args], { cwd: folder });
     assert.equal((await run('job.yaml')).status, 0);
     assert.match(
       oneLine((await run('job.yaml')).stderr),
-      /\[OutputConflict\] .*out holds the finished result of just this job.*--overwrite/,
+      /\[OutputConflict\] .*out .*finished run of this job.*--overwrite/,
     );
     await writeFile(
       path.join(folder, 'other.yaml'),
       aTinyJob({ metadata: { name: 'other' }, spec: { train: { seed: 8 } } }),
     );
     const other = await run('other.yaml');
-    assert.match(oneLine(other.stderr), /\[OutputConflict\] .*out holds another job: found "tiny" .* expected "other"/);
+    assert.match(oneLine(other.stderr), /\[OutputConflict\] .*out .*another job: found "tiny" .* expected "other"/);
     await access(resultFiles(path.join(folder, 'out')).report);
     await writeFile(path.join(folder, 'long.yaml'), aTinyJob({ spec: { train: { schedule: { stages: [endless] } } } }));
     const long = await startThaw(['run', 'long.yaml', '--overwrite', '--json'], { cwd: folder });
@@ -98,21 +98,18 @@ describe('thaw run says what is wrong, or leaves it out', { skip: await skipWith
     assert.equal((await long.ended).status, 130);
   });
 
-  it('an output folder that may not be written', {
-    skip: process.getuid?.() === 0 ? false : 'needs root, to run as somebody else',
+  it('an output folder without write permission', {
+    skip: process.getuid?.() === 0 ? false : 'needs root to run as another user',
   }, async () => {
     const folder = await aFolder({});
     await chmod(folder, 0o755);
     await chmod(root, 0o755);
     const { status, stderr } = await runThaw(['run', 'job.yaml'], { cwd: folder, user: 65534 });
     assert.equal(status, 1);
-    assert.match(
-      oneLine(stderr),
-      /\[StorageFailed\] .*failed at .*out.*: permission denied; the user that runs thaw needs to be able to write there/,
-    );
+    assert.match(oneLine(stderr), /\[StorageFailed\] .*failed at .*out.*: permission denied; .*write access/);
   });
 
-  it('a disk that is full, and one that is read-only', async (context) => {
+  it('a full disk and a read-only disk', async (context) => {
     const folder = await aFolder({});
     const disk = await mountSmallDisk(path.join(folder, 'disk'), 1);
     if (!disk) return context.skip('this user may not mount a tmpfs');
@@ -134,8 +131,8 @@ describe('thaw run says what is wrong, or leaves it out', { skip: await skipWith
   });
 });
 
-/** The first is no image, the others end early. */
-async function spoilImages(folder: string, count: number): Promise<void> {
+/** Replaces the first image with text and truncates the others. */
+async function corruptImages(folder: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     const file = path.join(folder, 'images', 'circle', `${String(i).padStart(3, '0')}.png`);
     if (i === 0) await writeFile(file, 'not an image');

@@ -1,5 +1,5 @@
-// What people get wrong, as they would: each through `thaw run`, with the message that they see. What can be found before
-// training is found before anything is started or written. bad-input.slow.test.ts has what only a run can find.
+// User errors in `thaw run`, and their messages. Errors that are detectable before training must be reported before any
+// process starts or any file is written. bad-input.slow.test.ts covers errors that only a run can detect.
 
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
@@ -16,11 +16,11 @@ import { runThaw } from '../support/thaw-process.ts';
 
 interface Case {
   readonly what: string;
-  /** Over the tiny job; or the whole text. */
+  /** Overrides for the tiny job, or the complete job file. */
   readonly job: Fields | string;
   readonly args?: readonly string[];
   readonly message: RegExp;
-  /** Makes the folder as the case wants it; model and images are there. */
+  /** Modifies the case's folder, which already contains the model and images. */
   readonly prepare?: (folder: string) => Promise<void>;
 }
 
@@ -31,7 +31,7 @@ const stage = (changes: Fields): Fields => ({
 
 const cases: readonly Case[] = [
   {
-    what: 'a misspelt key',
+    what: 'a misspelled key',
     job: spec({ train: { optimiser: { sgd: { learningRate: 0.1 } } } }),
     message:
       /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.train\.optimiser: found the unknown key "optimiser"; did you mean "optimizer"\?/,
@@ -47,18 +47,18 @@ const cases: readonly Case[] = [
     message: /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.train\.microBatch: found "many"; expected a number/,
   },
   {
-    what: 'YAML that is none',
+    what: 'invalid YAML',
     job: 'spec: [1, 2\nkind: x\n',
     message: /error \[JobInvalid\] job\.yaml:\d+:\d+: /,
   },
   {
-    what: 'a task that is not built yet',
+    what: 'an unsupported task',
     job: spec({ task: 'speechRecognition' }),
     message:
       /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.task: found "speechRecognition"; expected imageClassification, /,
   },
   {
-    what: 'an unknown version of the format',
+    what: 'an unknown apiVersion',
     job: { apiVersion: 'thaw.dev/v9' },
     message: /error \[JobInvalid\] job\.yaml:1:13: apiVersion: found "thaw\.dev\/v9"; expected thaw\.dev\/v1alpha1/,
   },
@@ -66,13 +66,13 @@ const cases: readonly Case[] = [
     what: 'a selector that matches nothing',
     job: stage({ trainable: ['head/**', 'backbone/block9_*'] }),
     message:
-      /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.train\.schedule\.stages\[0\]\.trainable\[1\]: .*"backbone\/block9_\*" matches no layer with trainable tensors; there are for example backbone\/block1_bn/,
+      /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.train\.schedule\.stages\[0\]\.trainable\[1\]: .*"backbone\/block9_\*" matches no layer.*; .*backbone\/block1_bn/,
   },
   {
-    what: 'one class only',
+    what: 'only one class',
     job: {},
     message:
-      /error \[DataInvalid\] job\.yaml:\d+:\d+: spec\.data\.source: .*one class only \("circle"\); expected two or more/,
+      /error \[DataInvalid\] job\.yaml:\d+:\d+: spec\.data\.source: .*only one class \("circle"\); expected two or more/,
     async prepare(folder) {
       for (const name of ['square', 'stripes']) await rm(path.join(folder, 'images', name), { recursive: true });
     },
@@ -88,13 +88,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    what: 'data that is not there',
+    what: 'a missing dataset',
     job: spec({ data: { source: 'file:imagse' } }),
     message:
-      /error \[SourceNotFound\] job\.yaml:\d+:\d+: spec\.data\.source: .*file:imagse does not exist \(looked at .*imagse\)/,
+      /error \[SourceNotFound\] job\.yaml:\d+:\d+: spec\.data\.source: .*file:imagse does not exist \(.*\/imagse\)/,
   },
   {
-    what: 'a model that is not there',
+    what: 'a missing model',
     job: spec({ model: { source: 'file:modle' } }),
     message: /error \[SourceNotFound\] job\.yaml:\d+:\d+: spec\.model\.source: .*file:modle does not exist/,
   },
@@ -107,20 +107,18 @@ const cases: readonly Case[] = [
   {
     what: 'missing preprocessing',
     job: spec({ model: { input: undefined } }),
-    message:
-      /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.model\.input: found no preset.*expected how its pixels were prepared/,
+    message: /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.model\.input: found no preset.*normalization.*caffe/,
   },
   {
-    what: 'a head that does not fit',
+    what: 'an incompatible head',
     job: spec({ model: { head: [{ dense: { units: 4 } }] } }),
     message:
       /error \[HeadMismatch\] job\.yaml:\d+:\d+: spec\.model\.head\[0\]: head\/dense \(Dense\): found an input of shape \[6,6,16\]; expected a vector\. Put globalAveragePooling or flatten before it/,
   },
   {
-    what: 'a cut that is no layer',
+    what: 'a cut at an unknown layer',
     job: spec({ model: { cut: 'block3_convv' } }),
-    message:
-      /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.model\.cut: there is no layer "block3_convv"; there are for example block3_conv/,
+    message: /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.model\.cut: .*no layer "block3_convv"; .*block3_conv\b/,
   },
   {
     what: 'more trainers than shards',
@@ -129,15 +127,15 @@ const cases: readonly Case[] = [
     message: /error \[JobInvalid\] --trainers: found 9 trainers for 8 shards; expected at most data\.shards/,
   },
   {
-    what: 'no number of trainers',
+    what: 'zero trainers',
     job: {},
     args: ['--trainers', '0'],
-    message: /found "0"; expected a whole number from 1/,
+    message: /found "0"; expected a positive integer/,
   },
   {
-    what: 'a folder with files of somebody else',
+    what: 'an output folder with unrelated files',
     job: {},
-    message: /error \[OutputConflict\] .*out is not empty \(it holds "thesis\.txt"\) and no result of Thaw/,
+    message: /error \[OutputConflict\] .*out is not empty \(.*"thesis\.txt"\).*not a Thaw output folder/,
     async prepare(folder) {
       await mkdir(path.join(folder, 'out'));
       await writeFile(path.join(folder, 'out', 'thesis.txt'), 'mine');
@@ -153,7 +151,7 @@ const cases: readonly Case[] = [
 
 const needsEngine = await skipWithoutEngine();
 
-describe('thaw run says what is wrong', { skip: needsEngine }, () => {
+describe('thaw run reports bad input', { skip: needsEngine }, () => {
   let template = '';
   let folders = 0;
 
@@ -185,13 +183,13 @@ describe('thaw run says what is wrong', { skip: needsEngine }, () => {
     });
   }
 
-  it('a job file that is not there', async () => {
+  it('a missing job file', async () => {
     const { status, stderr } = await runThaw(['run', 'jbo.yaml'], { cwd: await aFolder({}) });
     assert.equal(status, 1);
-    assert.match(stderr, /error \[SourceNotFound\] .*jbo\.yaml: there is no such file; expected a job file/);
+    assert.match(stderr, /error \[SourceNotFound\] .*jbo\.yaml: no such file; expected a job file/);
   });
 
-  it('a job file that is wrong, said to a program too', async () => {
+  it('an invalid job file, with --json', async () => {
     const folder = await aFolder('kind: {');
     const { status, stdout, stderr } = await runThaw(['run', 'job.yaml', '--json'], { cwd: folder });
     const { kind, outcome, code } = JSON.parse(stdout) as Record<string, unknown>;
@@ -199,14 +197,14 @@ describe('thaw run says what is wrong', { skip: needsEngine }, () => {
   });
 });
 
-/** Runs the command in this process: a process for each message would take longer than all that they check. */
+/** Runs the command in this process, because starting one process per case would dominate the test time. */
 async function refusal(folder: string, cacheDirectory: string, args: readonly string[]) {
   const world = capturedWorld({ cwd: folder, cacheDirectory });
   const env = { ...process.env, THAW_CACHE: cacheDirectory };
   const command = runCommand({ ...world, env }).exitOverride();
   command.configureOutput({ writeErr: (text) => world.stderr.write(text) });
-  process.chdir(folder); // messages name files from here
-  const isUnderstood = await command.parseAsync(['job.yaml', ...args], { from: 'user' }).then(
+  process.chdir(folder); // messages show paths relative to the working directory
+  const isParsed = await command.parseAsync(['job.yaml', ...args], { from: 'user' }).then(
     () => true,
     (thrown: Error) => {
       assert.equal(thrown.name, 'CommanderError', thrown.stack);
@@ -214,10 +212,10 @@ async function refusal(folder: string, cacheDirectory: string, args: readonly st
     },
   );
   process.chdir(tmpdir());
-  return { isRefused: !isUnderstood || world.status() !== 0, stdout: world.stdoutText(), stderr: world.stderrText() };
+  return { isRefused: !isParsed || world.status() !== 0, stdout: world.stdoutText(), stderr: world.stderrText() };
 }
 
-/** Everything in the folder, without what the test itself leaves there. */
+/** Lists the folder recursively, excluding the test's own temporary files. */
 async function listing(folder: string): Promise<string[]> {
   return (await readdir(folder, { recursive: true })).filter((name) => !name.startsWith('tmp-')).sort();
 }

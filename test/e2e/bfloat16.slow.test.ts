@@ -1,4 +1,4 @@
-// A job whose matrices are multiplied in bfloat16.
+// A job with bfloat16 matmuls.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -11,10 +11,10 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the processor has no bfloat16';
-const skip = (await skipWithoutEngine()) || lacksThem;
+const unsupported = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
+const skip = (await skipWithoutEngine()) || unsupported;
 
-test('learns as in float32, with bits of its own that no cache and no trainer changes', { skip }, async (context) => {
+test('matches the float32 loss; its weights differ, but not by cache or trainer count', { skip }, async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const args = ['--set', 'trainers.products=bfloat16'];

@@ -1,4 +1,4 @@
-// A network for pictures that learns from videos, as a user trains it: a list names stretches, and one file is damaged.
+// Video classification with an image model through the CLI. A CSV file lists the segments, and one video is corrupt.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -14,29 +14,29 @@ import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 
 const videos = 12;
 const broken = 5;
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   const rows = ['path,start,end,label'];
   for (let i = 0; i < videos; i++) {
-    // Lighter from frame to frame, so that early and late differ.
+    // Brightness increases with every frame, so early and late segments differ.
     const video = await smallVideo(folder, { name: `${i}.mp4`, filter: `drawbox=x=${3 * i}:w=9:color=red:t=fill` });
     if (i === broken) await writeFile(path.join(folder, `${i}.mp4`), video.subarray(0, video.length / 2));
     rows.push(`${i}.mp4,0,0.8,early`, `${i}.mp4,1.2,2,late`);
   }
-  await writeFile(path.join(folder, 'stretches.csv'), rows.join('\n'));
+  await writeFile(path.join(folder, 'segments.csv'), rows.join('\n'));
   const job = aTinyJob({
     spec: {
       task: 'videoClassification',
       model: { input: { frames: 4, framesPerSecond: 10 } },
       data: {
-        source: 'file:stretches.csv',
+        source: 'file:segments.csv',
         maxBadSamples: 0.5,
         augment: [{ moment: {} }, { crop: { area: [0.8, 1] } }],
         views: 2,
@@ -47,10 +47,10 @@ before(async () => {
   await writeFile(path.join(folder, 'job.yaml'), job);
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
-it('tells early stretches from late ones, to the same bits with one trainer and with three', async () => {
+it('classifies early and late segments, with bitwise identical weights for 1 and 3 trainers', async () => {
   const reports: Report[] = [];
   for (const trainers of ['1', '3']) {
     const args = ['run', 'job.yaml', '--trainers', trainers, '--out', trainers];
@@ -62,16 +62,16 @@ it('tells early stretches from late ones, to the same bits with one trainer and 
   assert.equal(one.weightsDigest, three.weightsDigest);
   assert.deepEqual(
     one.badSamples.listed.map(({ id, reason }) => [id, reason]).sort(),
-    ['0-0.8', '1.2-2'].map((stretch) => [
-      `${broken}.mp4 ${stretch}`,
-      'it is cut short: copy it again (moov atom not found)',
+    ['0-0.8', '1.2-2'].map((segment) => [
+      `${broken}.mp4 ${segment}`,
+      'the file is truncated: copy it again (moov atom not found)',
     ]),
   );
   const { accuracy } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('tells them apart with a network made for videos, first its head, then its last block too', async () => {
+it('classifies the segments with a video model, training first its head and then its last block', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {
@@ -81,23 +81,23 @@ it('tells them apart with a network made for videos, first its head, then its la
         input: { preset: undefined, frames: 4, size: 24, framesPerSecond: 10 },
         head: [{ attentivePooling: { heads: 4 } }],
       },
-      data: { source: 'file:stretches.csv', maxBadSamples: 0.5 },
+      data: { source: 'file:segments.csv', maxBadSamples: 0.5 },
       train: { microBatch: 2 },
     },
   });
   await writeFile(path.join(folder, 'vjepa.yaml'), job);
-  const [{ test }] = await trainedTwice(folder, 'vjepa.yaml', 'told');
+  const [{ test }] = await trainedTwice(folder, 'vjepa.yaml', 'vjepa-out');
   const { accuracy } = test as unknown as Readonly<Record<string, number>>;
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('stores a coarse grid in 16 bits that every head reads, with the same bits from the rows of a finer job', async () => {
+it('caches a coarse 16-bit grid for any head, and derives identical features from a finer cache', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {
       task: 'videoClassification',
       model: { source: 'file:vjepa', input: { preset: undefined, frames: 4, size: 24, framesPerSecond: 10 } },
-      data: { source: 'file:stretches.csv', maxBadSamples: 0.5 },
+      data: { source: 'file:segments.csv', maxBadSamples: 0.5 },
       train: { microBatch: 2, schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 2 }] } },
     },
   });

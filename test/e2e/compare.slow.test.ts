@@ -1,4 +1,5 @@
-// Compares tiny networks as a user does: on pictures, clips and texts, twice, with Ctrl-C, and with the run that follows.
+// `thaw model compare` with tiny models: on images, clips and texts, repeated, interrupted by Ctrl-C, and followed by a
+// run.
 
 import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
@@ -15,40 +16,40 @@ import { writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { runThaw, startThaw, type ThawOptions, until } from '../support/thaw-process.ts';
 
-async function aPlace(context: TestContext): Promise<ThawOptions> {
+async function aWorkspace(context: TestContext): Promise<ThawOptions> {
   const cwd = await temporaryFolder(context);
   return { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')), THAW_COMMAND: 'thaw' } };
 }
 
-async function compare(args: readonly string[], place: ThawOptions): Promise<Comparison> {
-  const { status, stdout, said } = await runThaw(['model', 'compare', ...args, '--json'], place);
+async function compare(args: readonly string[], options: ThawOptions): Promise<Comparison> {
+  const { status, stdout, said } = await runThaw(['model', 'compare', ...args, '--json'], options);
   assert.equal(status, 0, said);
   return JSON.parse(stdout) as Comparison;
 }
 
-it('finds the network that sees pictures, goes on after Ctrl-C, and leaves its features to the run', async (context) => {
-  const place = await aPlace(context);
-  const { cwd } = place;
+it('recommends the working image model, resumes after Ctrl-C, and caches features for the run', async (context) => {
+  const options = await aWorkspace(context);
+  const { cwd } = options;
   await writeImages(path.join(cwd, 'photos'), { perClass: 100 });
   await writeTinyModel(path.join(cwd, 'seeing'));
   await writeTinyModel(path.join(cwd, 'blind'));
   await writeFile(path.join(cwd, 'blind', 'weights.bin'), new Uint8Array(tinyModel().weightData.length));
   const args = ['photos', 'blind', 'seeing', '--set', 'model.input.preset=unit'];
 
-  const stopped = await startThaw(['model', 'compare', ...args], place);
+  const stopped = await startThaw(['model', 'compare', ...args], options);
   await until(stopped, () => (stopped.stderr().includes('1 of 2') ? true : undefined));
   stopped.kill('SIGINT');
   const { status, stdout, stderr } = await stopped.ended;
   assert.deepEqual([status, stdout, await stopped.family()], [130, '', []], stderr);
-  assert.match(stderr, /stopped; the same command goes on/);
+  assert.match(stderr, /stopped; .*same command to resume/);
 
-  const first = await compare([...args, '--processes', '2'], place);
+  const first = await compare([...args, '--processes', '2'], options);
   const [seeing, blind] = first.networks;
   assert.deepEqual([first.samples, first.recommended], [270, 'file:seeing']);
   assert.ok((seeing?.mean ?? 0) > 0.9 && (blind?.mean ?? 1) < 0.4, JSON.stringify(first));
   assert.deepEqual([blind?.isLikeBest, blind?.computed, seeing?.computed], [false, 0, 270]);
 
-  const second = await compare([...args, '--processes', '1'], place);
+  const second = await compare([...args, '--processes', '1'], options);
   assert.deepEqual(
     second.networks.map(({ figures, computed }) => [figures, computed]),
     first.networks.map(({ figures }) => [figures, 0]),
@@ -56,23 +57,23 @@ it('finds the network that sees pictures, goes on after Ctrl-C, and leaves its f
 
   assert.equal(first.command, "thaw run photos.yaml --set 'model={source: file:seeing}' --set model.input.preset=unit");
   const fields = ['--set', 'model={source: file:seeing}', '--set', 'model.input.preset=unit'];
-  const run = await runThaw(['run', 'photos.yaml', ...fields, '--epochs', '1', '--trainers', '1'], place);
+  const run = await runThaw(['run', 'photos.yaml', ...fields, '--epochs', '1', '--trainers', '1'], options);
   assert.equal(run.status, 0, run.said);
   const { featureCache } = JSON.parse(await readFile(path.join(cwd, 'out/photos/report.json'), 'utf8')) as Report;
-  assert.equal(featureCache?.computed, 30, 'the test set alone');
+  assert.equal(featureCache?.computed, 30, 'only the test set is computed');
 });
 
-it('compares a network for pictures with one for clips, with videos whole and a damaged one left out', async (context) => {
-  const place = await aPlace(context);
-  const { cwd } = place;
+it('compares an image model with a video model, grouping by video and skipping a corrupt one', async (context) => {
+  const options = await aWorkspace(context);
+  const { cwd } = options;
   await writeTinyModel(path.join(cwd, 'model'));
   await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');
   const rows = ['path,start,end,label,split'];
   for (let i = 0; i < 12; i++) {
     const video = await smallVideo(cwd, { name: `${i}.mp4`, filter: `drawbox=x=${3 * i}:w=9:color=red:t=fill` });
     if (i === 5) await writeFile(path.join(cwd, `${i}.mp4`), video.subarray(0, video.length / 2));
-    const set = ['test', 'validation'][i] ?? 'train';
-    rows.push(`${i}.mp4,0,0.8,early,${set}`, `${i}.mp4,1.2,2,late,${set}`);
+    const split = ['test', 'validation'][i] ?? 'train';
+    rows.push(`${i}.mp4,0,0.8,early,${split}`, `${i}.mp4,1.2,2,late,${split}`);
   }
   const model = '{source: model, input: {preset: unit, frames: 4, framesPerSecond: 10}}';
   const data = '{source: clips.csv, augment: [{moment: {}}]}';
@@ -80,16 +81,16 @@ it('compares a network for pictures with one for clips, with videos whole and a 
     'clips.csv': rows.join('\n'),
     'job.yaml': `task: videoClassification\nmodel: ${model}\ndata: ${data}`,
   });
-  const { samples, groups, networks } = await compare(['job.yaml', 'model', 'vjepa', '--folds', '3'], place);
+  const { samples, groups, networks } = await compare(['job.yaml', 'model', 'vjepa', '--folds', '3'], options);
   assert.deepEqual([samples, groups, networks.map(({ badSamples }) => badSamples)], [22, 11, [2, 2]]);
   assert.ok((networks[0]?.mean ?? 0) > 0.75, JSON.stringify(networks));
 });
 
-it('cannot tell a network for texts from its copy', async (context) => {
-  const place = await aPlace(context);
-  await writeTinyTexts(place.cwd);
-  await cp(path.join(place.cwd, 'bert'), path.join(place.cwd, 'copy'), { recursive: true });
-  const { status, stdout, said } = await runThaw(['model', 'compare', 'texts', 'bert', 'copy'], place);
+it('reports a tie between a text model and its copy', async (context) => {
+  const options = await aWorkspace(context);
+  await writeTinyTexts(options.cwd);
+  await cp(path.join(options.cwd, 'bert'), path.join(options.cwd, 'copy'), { recursive: true });
+  const { status, stdout, said } = await runThaw(['model', 'compare', 'texts', 'bert', 'copy'], options);
   assert.equal(status, 0, said);
   assert.match(stdout, /s\/text.*\n\* +file:bert +([7-9]\d|100)\.\d %.*\n= +file:copy +\1/);
   assert.match(stdout, /\n {2}thaw run texts\.yaml --set model=file:(bert|copy)\n$/);

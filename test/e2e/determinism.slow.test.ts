@@ -1,4 +1,4 @@
-// The same bits as in same-bits.test.ts, for more trainers, smaller gradients, and everything that fights overfitting.
+// Extends determinism.test.ts to more trainers, lower gradient precision and all regularization options.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import { assertBitwiseIdentical, trainedBy } from '../support/determinism.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 
-/** Everything that draws random numbers is on: augmentation over two views, and dropout in the head. */
+/** Enables every source of randomness: augmentation with two views, and dropout in the head. */
 const augmented = {
   spec: {
     data: {
@@ -21,8 +21,8 @@ const augmented = {
   },
 };
 
-/** Losses, weights, mixing at either place, averages, drawn augmentation. */
-const regularised = {
+/** Focal loss, class weights, mixing of both features and pixels, EMA and RandAugment. */
+const regularized = {
   spec: {
     data: { augment: [{ randAugment: {} }], views: 2 },
     train: {
@@ -41,14 +41,14 @@ const regularised = {
   },
 };
 
-describe('the same bits', { skip: await skipWithoutEngine() }, () => {
+describe('bitwise identical weights', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let plain: Report;
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-more-bits-'));
     await writeTinyJob(folder, { changes: augmented });
-    await writeTinyJob(path.join(folder, 'regularised'), { changes: regularised });
+    await writeTinyJob(path.join(folder, 'regularized'), { changes: regularized });
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
@@ -58,21 +58,21 @@ describe('the same bits', { skip: await skipWithoutEngine() }, () => {
     assertBitwiseIdentical(await trainedBy([1, 2, 3, 4], folder, { out: 'again' }), plain);
   });
 
-  it('with gradients that are added up in 16 bits, for one trainer and for three', async () => {
+  it('with 16-bit gradient sums, for 1 and 3 trainers', async () => {
     const args = ['--set', 'train.gradientPrecision=int16'];
     const { weightsDigest, test } = await trainedBy([1, 3], folder, { out: 'int16', args });
     assert.notEqual(weightsDigest, plain.weightsDigest);
     assert.ok(Math.abs(test.loss - plain.test.loss) < 0.1, `${test.loss} and ${plain.test.loss}`);
   });
 
-  it('with another seed, other bits', async () => {
+  it('but not with a different seed', async () => {
     const args = ['--set', 'train.seed=8'];
     const { weightsDigest } = await trainedBy([1], folder, { out: 'seed', args });
     assert.notEqual(weightsDigest, plain.weightsDigest);
   });
 
-  it('with everything that fights overfitting', async () => {
-    const { loss } = await trainedBy([1, 3], path.join(folder, 'regularised'));
+  it('with all regularization options', async () => {
+    const { loss } = await trainedBy([1, 3], path.join(folder, 'regularized'));
     assert.equal(loss.kind, 'focal');
   });
 });

@@ -1,5 +1,5 @@
-// The promise that everything rests on: the final weights are the same bits for any number of trainers, through every
-// turn that a schedule can take. same-bits.slow.test.ts has more trainers, and more of what a job may ask for.
+// Thaw's core guarantee: the final weights are bitwise identical for any number of trainers, across every kind of stage
+// transition. determinism.slow.test.ts covers more trainers and more job options.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -14,17 +14,17 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, startThaw } from '../support/thaw-process.ts';
 
 /**
- * What draws random numbers, a thawed block that is frozen again, the best state put back, another micro-batch, an
- * epoch that ends early.
+ * Covers random augmentation, refreezing a block, restoring the best state, changing the micro-batch size and a partial
+ * epoch.
  */
-const turning = {
+const variedSchedule = {
   spec: {
     data: {
       augment: [{ flip: { axis: 'horizontal' } }, { crop: { area: [0.7, 1] } }, { brightness: { amount: 0.2 } }],
       views: 2,
       maxBadSamples: 0.2,
     },
-    // What does not fit in memory is computed again.
+    // Features that do not fit in memory are recomputed.
     trainers: { cache: { disk: '0' } },
     train: {
       schedule: {
@@ -40,8 +40,8 @@ const turning = {
   },
 };
 
-/** A head that moves its statistics, a backbone that adapts them, then both, from a state that holds them. */
-const normalising = {
+/** Updates batch norm statistics in the backbone, then the head, then both after restoring a state with them. */
+const normalizing = {
   spec: {
     model: {
       head: [{ globalAveragePooling: {} }, { batchNormalization: { momentum: 0.9 } }, { dropout: { rate: 0.1 } }],
@@ -59,17 +59,17 @@ const normalising = {
   },
 };
 
-describe('the same bits whoever trains', { skip: await skipWithoutEngine() }, () => {
+describe('bitwise identical weights for any number of trainers', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let first: Report | null = null;
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-bits-'));
-    await writeTinyJob(folder, { changes: turning });
-    // No pictures; which set a sample belongs to follows from its id.
+    await writeTinyJob(folder, { changes: variedSchedule });
+    // Corrupts three images. A sample's id determines its split.
     for (const name of ['007', '019', '031'])
       await writeFile(path.join(folder, 'images', 'square', `${name}.png`), 'bad');
-    await writeTinyJob(path.join(folder, 'normalising'), { changes: normalising });
+    await writeTinyJob(path.join(folder, 'normalizing'), { changes: normalizing });
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
@@ -104,12 +104,12 @@ describe('the same bits whoever trains', { skip: await skipWithoutEngine() }, ()
     });
   }
 
-  it('with statistics of batch normalisation that move', async () => {
-    await trainedBy([1, 3], path.join(folder, 'normalising'));
+  it('with batch norm statistics that are updated', async () => {
+    await trainedBy([1, 3], path.join(folder, 'normalizing'));
   });
 });
 
-/** True when some trainer wrote that its features do not fit in memory. */
+/** Whether any trainer logged that its features do not fit in memory. */
 async function overflowed(out: string): Promise<boolean> {
   const { logs } = resultFiles(out);
   const texts = await Promise.all((await readdir(logs)).map((name) => readFile(path.join(logs, name), 'utf8')));

@@ -1,5 +1,5 @@
-// The example that the README starts with, word for word: a real network on real digits in three stages, from the
-// checkout's own script to a result that other commands read.
+// Runs the README's first example verbatim with the checkout's `thaw` script: a real model trains on real digits in
+// three stages, and other commands load the trained model.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -21,8 +21,8 @@ import { ownCache } from '../support/own-cache.ts';
 const run = promisify(execFile);
 const thaw = path.join(repositoryRoot, 'thaw');
 const job = path.join(repositoryRoot, 'examples', 'digits.yaml');
-/** The network that the example had before, whose head alone does worse, so that thawing brings more. */
-const earlierNetwork = 'example:nsfwjs-mobilenet-v2';
+/** The example's previous model. Its head-only accuracy is lower, so unfreezing gains more. */
+const earlierModel = 'example:nsfwjs-mobilenet-v2';
 
 describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
@@ -40,27 +40,27 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('reaches the accuracy that it promises, with a third fewer wrong answers than the head alone', (context) => {
-    const { accuracy, ofHead } = accuraciesIn(report);
-    context.diagnostic(`test accuracy ${accuracy}, head stage ${ofHead}, training ${report.seconds.training} s`);
+  it('reaches the documented accuracy, with a third fewer errors than the head alone', (context) => {
+    const { accuracy, headAccuracy } = accuraciesIn(report);
+    context.diagnostic(`test accuracy ${accuracy}, head stage ${headAccuracy}, training ${report.seconds.training} s`);
     assert.ok(accuracy >= 0.94, `${accuracy}`);
-    assert.ok(1 - accuracy <= (1 - ofHead) * (2 / 3), `${accuracy} against ${ofHead} of the head alone`);
+    assert.ok(1 - accuracy <= (1 - headAccuracy) * (2 / 3), `${accuracy} vs. ${headAccuracy} for the head alone`);
   });
 
-  it('thaws as well with the network that it had before', async () => {
-    await run(thaw, ['run', job, '--set', `model.source=${earlierNetwork}`, '--out', 'earlier'], { cwd: folder, env });
+  it('also gains from unfreezing with the previous model', async () => {
+    await run(thaw, ['run', job, '--set', `model.source=${earlierModel}`, '--out', 'earlier'], { cwd: folder, env });
     const earlier = JSON.parse(await readFile(resultFiles(path.join(folder, 'earlier')).report, 'utf8')) as Report;
-    const { accuracy, ofHead } = accuraciesIn(earlier);
+    const { accuracy, headAccuracy } = accuraciesIn(earlier);
     assert.ok(accuracy >= 0.92, `${accuracy}`);
-    assert.ok(accuracy >= ofHead + 0.04, `${accuracy} against ${ofHead} of the head alone`);
+    assert.ok(accuracy >= headAccuracy + 0.04, `${accuracy} vs. ${headAccuracy} for the head alone`);
   });
 
-  it('says accuracy and the next command at the end', () => {
+  it('prints the accuracy and the next command at the end', () => {
     assert.match(stdout, /accuracy 9\d\.\d %/);
     assert.match(stdout, /next: \S*thaw predict out\/digits FILE/);
   });
 
-  it('leaves every frozen tensor as it was, bit for bit', async () => {
+  it('leaves every frozen tensor bitwise unchanged', async () => {
     const source = await openModelSource(exampleModelSource, {
       baseDirectory: folder,
       cacheDirectory: cacheDirectory(env),
@@ -76,7 +76,7 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
     assert.ok(result.size - changed.length > 200, `${changed.length} of ${result.size} tensors changed`);
   });
 
-  it('gives a model that predict reads', async () => {
+  it('writes a model that `thaw predict` loads', async () => {
     const digit = path.join(folder, 'seven.png');
     await copyFile(path.join(await exampleDigits(cacheDirectory(env)), '7', '0000.png'), digit);
     const predicted = await run(thaw, ['predict', 'out/digits', 'seven.png', '--json'], { cwd: folder, env });
@@ -90,9 +90,9 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
   });
 });
 
-/** Test accuracy of the result, and validation accuracy of the first stage, which trains the head alone. */
+/** Test accuracy of the trained model, and validation accuracy of the first stage, which trains only the head. */
 function accuraciesIn({ stages: [head], test: { accuracy = Number.NaN } }: Report) {
-  return { accuracy, ofHead: head?.validation?.accuracy ?? Number.NaN };
+  return { accuracy, headAccuracy: head?.validation?.accuracy ?? Number.NaN };
 }
 
 function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Buffer {

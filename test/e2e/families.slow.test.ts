@@ -1,4 +1,4 @@
-// Networks whose layers Keras lacks go through a whole run, and their result is a source again.
+// Complete runs of models with layers that Keras lacks. The trained model can be the source of another job.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -11,8 +11,8 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-describe('families by name', { skip: await skipWithoutTensorflow() }, () => {
-  it('a Swin thaws to the same bits by one and three trainers, and goes back to transformers', async (context) => {
+describe('model families', { skip: await skipWithoutTensorflow() }, () => {
+  it('Swin trains deterministically with 1 and 3 trainers, and exports to transformers', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFamilyJob(folder, 'Swin', unfreezingStages(3));
     await trainedBy([1, 3], folder);
@@ -21,7 +21,7 @@ describe('families by name', { skip: await skipWithoutTensorflow() }, () => {
     assert.ok(existsSync(resultFiles(path.join(folder, 'out-1')).classifierWeights), said);
   });
 
-  it('a ConvNeXt learns by adapters, and another job goes on from its result', async (context) => {
+  it('ConvNeXt trains with adapters, and another job starts from the trained model', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFamilyJob(folder, 'ConvNeXtV2', adapterStages);
     await trainedBy([1], folder, { out: 'adapted' });

@@ -1,6 +1,6 @@
-// How a run ends when somebody ends it: with a sentence, and with nothing left behind. How long it takes after a signal
-// is printed. (A killed process ends no run: that is killed-processes.test.ts, and with the bits
-// chaos/chaos.slow.test.ts; resume.slow.test.ts takes runs up again.)
+// A run that is stopped by a signal prints a message and cleans up. The tests print the shutdown time. Killing a child
+// process does not stop a run: see killed-processes.test.ts, and chaos/chaos.slow.test.ts for determinism.
+// resume.slow.test.ts covers resuming.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -14,10 +14,10 @@ import { aRunUnderWay, assertNothingLeft, type EndlessRun, markOf, writeEndlessJ
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { type Ended, eventsOf, type Relative, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
-/** Finds a run that waits for something that does not come, on a busy machine too. How soon it ends is a figure. */
+/** Detects a hang, with enough slack for a busy machine. The actual shutdown time is only reported. */
 const endedMilliseconds = 20_000;
 
-describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
+describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let runCount = 0;
 
@@ -29,7 +29,7 @@ describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
 
   const aRun = (): Promise<EndlessRun> => aRunUnderWay(folder, `out-${runCount++}`);
 
-  /** Waits for the end of a run that was just asked to end, and checks how long that took. */
+  /** Waits for a run that was just signaled to exit, and checks the shutdown time. */
   async function endedSoon(thaw: ThawProcess, context: TestContext): Promise<Ended> {
     const asked = performance.now();
     const ended = await thaw.ended;
@@ -40,15 +40,15 @@ describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
   }
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`by ${signal} says what was kept`, async (context) => {
+    it(`by ${signal} lists the saved files`, async (context) => {
       const { thaw, out } = await aRun();
       thaw.kill(signal);
       const { status, stderr, stdout } = await endedSoon(thaw, context);
       assert.equal(status, 130);
-      assert.match(stderr, /stopping.*: storing what was trained; Ctrl-C again ends it at once/);
+      assert.match(stderr, /stopping.*: saving a checkpoint; Ctrl-C again/);
       assert.match(
         stdout + stderr,
-        /events in .*events\.jsonl, logs in .*No model was written; .*run --resume .* goes on after step \d+/,
+        /events in .*events\.jsonl, logs in .*No model was written; .*run --resume .* after step \d+/,
       );
       await assertNothingLeft(thaw);
       assert.deepEqual(await markOf(out).then(({ pid, state }) => [pid, state]), [null, 'Cancelled']);
@@ -57,7 +57,7 @@ describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
     });
   }
 
-  it('goes on without a terminal where nohup was asked for, with every process of it', async () => {
+  it('by a hangup continues under nohup, with all its processes', async () => {
     const { thaw } = await aRunUnderWay(folder, 'out-nohup', { THAW_NOHUP: '1' });
     const kinds = (): string[] => eventsOf(thaw.stdout()).map(({ kind }) => kind);
     const epochs = (): number => kinds().filter((kind) => kind === 'epochEvaluated').length;
@@ -72,7 +72,7 @@ describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
 
   const runs = (role: Relative['role']) => async (thaw: ThawProcess) =>
     (await thaw.family()).some((relative) => relative.role === role);
-  const moments: readonly {
+  const phases: readonly {
     when: string;
     reached: (thaw: ThawProcess, begun: string) => Promise<boolean>;
   }[] = [
@@ -81,7 +81,7 @@ describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
     { when: 'nats-server runs', reached: runs('nats-server') },
     { when: 'the trainers start', reached: runs('trainer') },
   ];
-  for (const [i, { when, reached }] of moments.entries()) {
+  for (const [i, { when, reached }] of phases.entries()) {
     it(`by Ctrl-C before training, as soon as ${when}, leaves nothing`, async (context) => {
       const begun = path.join(folder, `begun-${i}`);
       const out = path.join(folder, `out-early-${i}`);
@@ -100,12 +100,12 @@ describe('a run that is ended', { skip: await skipWithoutEngine() }, () => {
     await thaw.ended;
     const since = performance.now();
     while ((await thaw.family()).length > 0) {
-      assert.ok(performance.now() - since < 10_000, `still there: ${JSON.stringify(await thaw.family())}`);
+      assert.ok(performance.now() - since < 10_000, `still running: ${JSON.stringify(await thaw.family())}`);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   });
 
-  it('can be begun anew in the same folder by who says so', async () => {
+  it('can be restarted in the same folder with --overwrite', async () => {
     const { thaw, out } = await aRun();
     thaw.kill('SIGINT');
     await thaw.ended;

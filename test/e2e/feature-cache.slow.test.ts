@@ -1,5 +1,5 @@
-// The result of a job does not depend on its feature cache: on, off, too small, warm, left half-filled by a killed run,
-// damaged. The budgets hold, and what they hold is computed once.
+// The trained weights do not depend on the state of the feature cache: on, off, too small, warm, partly filled by a
+// killed run, or corrupt. The cache stays within its budgets, and cached features are computed only once.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
@@ -26,7 +26,7 @@ const plenty: Budgets = { memory: '64Mi', disk: '64Mi' };
 const perClass = 80;
 const samples = 3 * perClass;
 
-/** Plain JavaScript takes far longer to compute a row than to read it. */
+/** With the plain JavaScript engine, computing a sample's features is much slower than reading them. */
 const slowlyComputed: Fields = {
   spec: {
     train: { schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 2 }] } },
@@ -34,7 +34,7 @@ const slowlyComputed: Fields = {
   },
 };
 
-describe('the same bits whatever the feature cache holds', { skip: await skipWithoutEngine() }, () => {
+describe('bitwise identical weights for any feature cache state', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let first: string | null = null;
 
@@ -46,11 +46,11 @@ describe('the same bits whatever the feature cache holds', { skip: await skipWit
 
   const features = (): string => path.join(folder, 'cache', 'features', 'v1');
 
-  /** Runs the job over two trainers and returns what their logs say. */
+  /** Runs the job with two trainers and returns their logs. */
   const run = async (name: string, cache: Budgets): Promise<string> => {
     const cwd = path.join(folder, name);
     await writeTinyJob(cwd, { changes: { spec: { trainers: { replicas: 2, cache } } } });
-    // Stages that were kept would be reused, and compute nothing.
+    // Disables the stage cache, because a reused stage computes no features.
     const env = { THAW_CACHE: path.join(folder, 'cache'), THAW_STAGE_BYTES: '0' };
     const { status, said } = await runThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd, env });
     assert.equal(status, 0, said);
@@ -62,25 +62,25 @@ describe('the same bits whatever the feature cache holds', { skip: await skipWit
     return (await Promise.all(files.map((file) => readFile(path.join(logs, file), 'utf8')))).join('');
   };
 
-  it('off: everything is computed again, and nothing lies on disk', async () => {
+  it('off: recomputes all features and writes none to disk', async () => {
     assert.match(await run('off', { memory: '0', disk: '0' }), /features of 0 of \d+ samples fit/);
     assert.equal(await bytesUnder(features()), 0);
   });
 
-  it('too small: the budgets hold', async () => {
+  it('too small: stays within the budgets', async () => {
     assert.match(await run('small', { memory: '1k', disk: '8Ki' }), /features of \d+ of \d+ samples fit/);
     const bytes = await bytesUnder(features());
     assert.ok(bytes > 0 && bytes <= 8 * 1024, `${bytes} bytes`);
   });
 
-  it('on, and on disk alone', async () => {
+  it('on, and disk only', async () => {
     await rm(features(), { recursive: true });
     assert.doesNotMatch(await run('on', plenty), /samples fit|damaged/);
-    // What the run before has left is read or computed again, whichever this machine does faster just now.
+    // The previous run's features are read or recomputed, whichever is currently faster on this machine.
     assert.doesNotMatch(await run('disk', { ...plenty, memory: '0' }), /damaged/);
   });
 
-  it('warm: what lies on disk is proved or left alone, with both times', async () => {
+  it('warm: verifies or ignores the features on disk, and logs the read and compute times', async () => {
     await forgetWriters(features());
     assert.match(
       await run('warm', plenty),
@@ -93,7 +93,7 @@ describe('the same bits whatever the feature cache holds', { skip: await skipWit
     assert.ok(choices.length > 0 && choices.every(({ otherBits }) => !otherBits), JSON.stringify(choices));
   });
 
-  it('half-written and damaged: said, and computed again', async () => {
+  it('truncated and corrupt: logs a warning and recomputes', async () => {
     const packs = (await readdir(features(), { recursive: true })).filter((file) => file.endsWith('.pack'));
     assert.ok(packs.length >= 4, packs.join());
     for (const [i, name] of packs.entries()) {
@@ -110,7 +110,7 @@ describe('the same bits whatever the feature cache holds', { skip: await skipWit
   });
 });
 
-describe('the frozen part of a job of three stages', { skip: await skipWithoutEngine() }, () => {
+describe('the frozen prefix of a three-stage job', { skip: await skipWithoutEngine() }, () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2 },
     { name: 'last-block', trainable: ['head/**', 'last(1)'], epochs: 2, learningRate: 0.002 },
@@ -120,15 +120,15 @@ describe('the frozen part of a job of three stages', { skip: await skipWithoutEn
     ['in memory', { ...plenty, disk: '0' }],
     ['on disk', { ...plenty, memory: '0' }],
   ] as const) {
-    it(`runs once for each sample, and is read ${where} from then on`, async () => {
+    it(`runs once per sample, and its features are then cached ${where}`, async () => {
       const folder = await mkdtemp(path.join(tmpdir(), 'thaw-once-'));
       try {
         const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, cache } };
         await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
         const { computed, fromMemory, fromDisk } = await finished(folder, 'out', {});
         assert.equal(computed, samples);
-        // Each stage has two epochs, each of which trains on four fifths of the samples and validates on a tenth; the last
-        // tenth is tested once.
+        // Each stage has two epochs, which train on 80% of the samples and validate on 10%. The remaining 10% are
+        // tested once.
         const read = where === 'in memory' ? fromMemory : fromDisk;
         assert.equal(read, 3 * 2 * (samples - samples / 10) + samples / 10);
       } finally {
@@ -145,31 +145,31 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('uses the rows that are whole, computes the others, and has the bits of an undisturbed run', async () => {
+  it('reuses the complete entries, computes the rest, and matches an uninterrupted run bitwise', async () => {
     await writeTinyJob(folder, { changes: slowlyComputed, images: { perClass } });
     const cache = await ownCache(path.join(folder, 'cache'));
     const env = { THAW_CACHE: cache, THAW_STAGE_BYTES: '0' };
     const image = await anImageReadLast(folder, cache);
-    // A pipe that nobody writes to is in the picture's place once the data is listed: filling waits there for the kill.
+    // After the dataset is indexed, a FIFO without a writer replaces the image, so extraction blocks until the kill.
     const PATH = await pathWithBroker(folder, `mv '${image}' '${image}.away'\nmkfifo '${image}'`);
     const args = ['run', 'job.yaml', '--out', 'killed', '--json'];
     const killed = await startThaw(args, { cwd: folder, env: { ...env, PATH } });
-    await until(killed, async () => (await wholeRows(cache)) > 0);
+    await until(killed, async () => (await completeEntries(cache)) > 0);
     await killAll(killed);
     await rename(`${image}.away`, image);
-    const whole = await wholeRows(cache);
-    assert.ok(whole > 0 && whole < samples - samples / 10, `${whole} rows of ${samples} were whole`);
+    const complete = await completeEntries(cache);
+    assert.ok(complete > 0 && complete < samples - samples / 10, `${complete} of ${samples} entries were complete`);
 
     const again = await finished(folder, 'again', env);
     const undisturbed = await finished(folder, 'undisturbed', { THAW_STAGE_BYTES: '0' });
     assert.deepEqual([undisturbed.computed, undisturbed.fromDisk], [samples, 0]);
-    assert.deepEqual([again.computed, again.fromDisk], [samples - whole, whole]);
+    assert.deepEqual([again.computed, again.fromDisk], [samples - complete, complete]);
     assert.equal(again.weightsDigest, undisturbed.weightsDigest);
   });
 });
 
-describe('features that another job will begin with', { skip: skipWithoutNatsServer() }, () => {
-  it('are kept by the first pass where a job says what the other one trains', async () => {
+describe('features that another job needs', { skip: skipWithoutNatsServer() }, () => {
+  it('are cached in the first pass if alsoFor lists the trainable layers of that job', async () => {
     const folder = await mkdtemp(path.join(tmpdir(), 'thaw-also-for-'));
     try {
       const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
@@ -190,8 +190,8 @@ describe('features that another job will begin with', { skip: skipWithoutNatsSer
   });
 });
 
-describe('a trainer that is lost', { skip: skipWithoutNatsServer() }, () => {
-  it('leaves the features of its samples to those who go on', async () => {
+describe('a lost trainer', { skip: skipWithoutNatsServer() }, () => {
+  it('leaves its cached features to the remaining trainers', async () => {
     const folder = await mkdtemp(path.join(tmpdir(), 'thaw-left-features-'));
     try {
       const stages = [{ name: 'head', trainable: ['head/**'], epochs: 12 }];
@@ -210,7 +210,7 @@ describe('a trainer that is lost', { skip: skipWithoutNatsServer() }, () => {
   });
 });
 
-/** Of the validation set: a stage is filled with what it trains on first. */
+/** Returns a validation image, because a stage extracts the features of its training set first. */
 async function anImageReadLast(folder: string, cacheDirectory: string): Promise<string> {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
   const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory });
@@ -219,7 +219,7 @@ async function anImageReadLast(folder: string, cacheDirectory: string): Promise<
   return path.resolve(prepared.dataRoot, image);
 }
 
-/** Runs the job to its end; what its cache did, and the digest of its weights. */
+/** Runs the job to completion. Returns its cache statistics and weights digest. */
 async function finished(cwd: string, out: string, env: NodeJS.ProcessEnv) {
   const { status, said } = await runThaw(['run', 'job.yaml', '--out', out, '--json'], { cwd, env });
   assert.equal(status, 0, said);
@@ -233,8 +233,8 @@ async function reported(cwd: string, out: string) {
   return { weightsDigest, ...featureCache };
 }
 
-/** Rows in all packs of a cache folder, as another process would find them. */
-async function wholeRows(cache: string): Promise<number> {
+/** Counts the entries that another process would find in all pack files of a cache folder. */
+async function completeEntries(cache: string): Promise<number> {
   const root = path.join(cache, 'features', 'v1');
   const files = await readdir(root, { recursive: true }).catch(() => []);
   let rows = 0;

@@ -1,5 +1,5 @@
-// A run whose trainers do not have the job's data, as on machines of their own: samples come from the coordinator, and
-// the result is that of a run with the data beside every trainer, also when the coordinator is killed on the way.
+// Trainers without the dataset, as on separate machines, fetch samples from the coordinator. The weights match a run
+// with local data, even if the coordinator is killed during training.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -20,28 +20,28 @@ describe('trainers without the data', { skip: await skipWithoutEngine() }, () =>
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-fetched-'));
     const data = { augment: [{ flip: { axis: 'horizontal' } }], views: 2, maxBadSamples: 0.2 };
     await writeTinyJob(folder, { changes: { spec: { data } } });
-    // No pictures; which set a sample belongs to follows from its id.
+    // Corrupts three images. A sample's id determines its split.
     for (const name of ['007', '019', '031'])
       await writeFile(path.join(folder, 'images', 'square', `${name}.png`), 'bad');
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('come to the same weights and the same bad samples, with another coordinator too', async () => {
-    const beside = runThaw(['run', 'job.yaml', '--out', 'beside'], { cwd: folder });
-    const run = ['run', 'job.yaml', '--trainers', '2', '--out', 'apart', '--json'];
-    const apart = await startThaw(run, { cwd: folder, env: { THAW_DATA: path.join(folder, 'not-here') } });
-    await until(apart, () => eventsOf(apart.stdout()).find(({ kind }) => kind === 'generationStarted'));
-    process.kill(await oneOf(apart, 'coordinator'), 'SIGKILL');
-    const [here, there] = await Promise.all([beside, apart.ended]);
+  it('produce the same weights and bad samples, even across a coordinator restart', async () => {
+    const local = runThaw(['run', 'job.yaml', '--out', 'local'], { cwd: folder });
+    const run = ['run', 'job.yaml', '--trainers', '2', '--out', 'remote', '--json'];
+    const remote = await startThaw(run, { cwd: folder, env: { THAW_DATA: path.join(folder, 'not-here') } });
+    await until(remote, () => eventsOf(remote.stdout()).find(({ kind }) => kind === 'generationStarted'));
+    process.kill(await oneOf(remote, 'coordinator'), 'SIGKILL');
+    const [here, there] = await Promise.all([local, remote.ended]);
     assert.deepEqual([here.status, there.status], [0, 0], here.said + there.said);
     assert.ok(eventsOf(there.stdout).some(({ kind }) => kind === 'coordinatorReplaced'));
-    const [one, other] = await Promise.all([reportIn('beside'), reportIn('apart')]);
+    const [one, other] = await Promise.all([reportIn('local'), reportIn('remote')]);
     assert.equal(other.weightsDigest, one.weightsDigest);
     assert.ok(one.badSamples.counts.train > 0, 'there is a bad sample to count');
     assert.deepEqual(other.badSamples.counts, one.badSamples.counts);
     assert.deepEqual(reasons(other), reasons(one));
     for (const trainer of ['trainer-0', 'trainer-1']) {
-      const log = await readFile(path.join(resultFiles(path.join(folder, 'apart')).logs, `${trainer}.jsonl`), 'utf8');
+      const log = await readFile(path.join(resultFiles(path.join(folder, 'remote')).logs, `${trainer}.jsonl`), 'utf8');
       assert.match(log, /"sets":\["train","validation","test"\],"msg":"samples that are not on this machine come from/);
     }
   });
@@ -51,7 +51,7 @@ describe('trainers without the data', { skip: await skipWithoutEngine() }, () =>
   }
 });
 
-/** The order is that in which trainers met them. */
+/** Sorted, because the report lists bad samples in the order in which trainers found them. */
 function reasons({ badSamples }: Report): string[] {
   return badSamples.listed.map(({ id, reason }) => `${id}: ${reason}`).sort();
 }

@@ -1,5 +1,5 @@
-// Cross-validation as a user runs it: stopped on the way and taken up again, it tests each sample once, computes no
-// frozen feature twice, and one fold alone has the same bits.
+// Cross-validation through the CLI. After a kill and a resume, each sample is tested once and no frozen feature is
+// computed twice. A fold that runs alone has bitwise identical weights.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -10,20 +10,20 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 let env: Readonly<Record<string, string>> = {};
 const perClass = 20;
 const stages = [{ name: 'head', trainable: ['head/**'], epochs: 2 }];
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   env = { THAW_CACHE: path.join(folder, 'cache') };
   const changes = { spec: { train: { microBatch: 2, schedule: { stages } }, output: { uri: undefined } } };
   await writeTinyJob(folder, { images: { perClass }, changes });
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
 const reportIn = async (out: string): Promise<Report> =>
@@ -36,7 +36,7 @@ interface SweepEnded {
 }
 
 describe('cross-validation', () => {
-  it('goes on after kill -9, and tests each sample once', async () => {
+  it('resumes after kill -9, and tests each sample once', async () => {
     const first = await startThaw(['run', 'job.yaml', '--folds', '3', '--json'], { cwd: folder, env });
     await until(first, () => (first.stdout().includes('"trialCompared"') ? true : undefined));
     await killAll(first);
@@ -47,18 +47,18 @@ describe('cross-validation', () => {
     const classes = reports[0]?.test.classes?.length ?? 0;
     const ended = eventsOf(second.stdout).at(-1) as unknown as SweepEnded;
     assert.deepEqual([ended.kind, ended.together.count], ['sweepEnded', classes * perClass]);
-    const right = reports.reduce((sum, { test }) => sum + (test.accuracy ?? 0) * test.count, 0);
-    assert.ok(Math.abs(ended.together.accuracy - right / (classes * perClass)) < 1e-9);
+    const correct = reports.reduce((sum, { test }) => sum + (test.accuracy ?? 0) * test.count, 0);
+    assert.ok(Math.abs(ended.together.accuracy - correct / (classes * perClass)) < 1e-9);
     const mean = reports.reduce((sum, { test }) => sum + (test.accuracy ?? 0) / 3, 0);
     assert.ok(Math.abs((ended.tested.find(({ name }) => name === 'accuracy')?.mean ?? 0) - mean) < 1e-9);
     assert.deepEqual(
       reports.slice(1).map(({ featureCache }) => featureCache?.computed),
       [0, 0],
     );
-    assert.match(await readFile(path.join(folder, 'out/tiny-folds/report.html'), 'utf8'), /All answers/);
+    assert.match(await readFile(path.join(folder, 'out/tiny-folds/report.html'), 'utf8'), /<section id="together"/);
   });
 
-  it('has the bits of a fold in a run of that fold alone', async () => {
+  it('produces bitwise identical weights when a fold runs alone', async () => {
     const alone = await runThaw(['run', 'job.yaml', '--set', 'data.split.fold=2/3', '--fresh', '--out', 'alone'], {
       cwd: folder,
     });
@@ -70,7 +70,7 @@ describe('cross-validation', () => {
     ['1', /spec\.data\.split\.fold: found 1\/1; expected two folds or more/],
     ['100', /spec\.data\.split\.fold: found \d+ samples for 100 folds; expected at most \d+ folds/],
   ] as const) {
-    it(`refuses ${folds} folds`, async () => {
+    it(`rejects ${folds} folds`, async () => {
       const { status, said } = await runThaw(['run', 'job.yaml', '--folds', folds, '--out', 'no'], {
         cwd: folder,
         env,

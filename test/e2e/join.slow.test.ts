@@ -1,5 +1,5 @@
-// `thaw join`: a device that nobody has started for the run trains in it for a while, then another one until it is
-// over. Each command has a cache folder of its own, as on a machine of its own.
+// `thaw join`: an external trainer joins a run for a while, then another one joins until the run finishes. Each command
+// has its own cache folder, as on separate machines.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 
-describe('a run that others join', { skip: await skipWithoutEngine() }, () => {
+describe('a run that other trainers join', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
 
   before(async () => {
@@ -21,8 +21,8 @@ describe('a run that others join', { skip: await skipWithoutEngine() }, () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('has the same bits; who joins leaves when asked to, or when it is over', async () => {
-    const calm = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'calm'], { cwd: folder });
+  it('has bitwise identical weights; a joined trainer leaves on request or when the run ends', async () => {
+    const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline'], { cwd: folder });
     const run = await startThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'joined', '--json'], { cwd: folder });
     const address = await until(run, async () => (await readRunAddress(path.join(folder, 'joined')))?.address);
     await writeFile(path.join(folder, 'wrong'), 'x'.repeat(64));
@@ -30,7 +30,7 @@ describe('a run that others join', { skip: await skipWithoutEngine() }, () => {
     assert.deepEqual([refused.status, /AccessDenied/.test(refused.stderr)], [1, true], refused.stderr);
 
     const join = ['join', address, '--token', 'joined/.thaw/token'];
-    // Who comes before the run has begun computes with the others from the start.
+    // Waits for training to start, because an earlier joiner would take part from the beginning.
     await trainTogether(run, 1);
     const first = await startThaw(join, { cwd: folder });
     await trainTogether(run, 2);
@@ -38,18 +38,18 @@ describe('a run that others join', { skip: await skipWithoutEngine() }, () => {
     const left = await first.ended;
     assert.deepEqual([left.status, left.stderr], [0, '']);
     const [joins, computes, leaves] = left.stdout.trimEnd().split('\n');
-    assert.match(joins ?? '', /^\S+ joins chaos at /);
-    assert.match(computes ?? '', /^\S+ computes its features by itself .* trainers\.cache\.shared /);
-    assert.match(leaves ?? '', /^\S+ has left; chaos goes on without it$/);
+    assert.match(joins ?? '', /^\S+ is joining chaos at /);
+    assert.match(computes ?? '', /^\S+ computes its own features .* trainers\.cache\.shared /);
+    assert.match(leaves ?? '', /^\S+ has left; chaos continues/);
     await trainTogether(run, 1);
 
-    // As on a machine that does not have the job's data.
+    // Simulates a machine without the dataset.
     const second = await startThaw(join, { cwd: folder, env: { THAW_DATA: path.join(folder, 'not-here') } });
-    const [joined, undisturbed, stayed] = await Promise.all([run.ended, calm, second.ended]);
+    const [joined, undisturbed, stayed] = await Promise.all([run.ended, baseline, second.ended]);
     assert.deepEqual([joined.status, undisturbed.status, stayed.status], [0, 0, 0], joined.said + stayed.said);
-    assert.equal(await digestIn('joined'), await digestIn('calm'));
+    assert.equal(await digestIn('joined'), await digestIn('baseline'));
     const late = await runThaw(join, { cwd: folder });
-    assert.match(late.stderr, /^error \[NotRunning\] .*: no coordinator answers there/);
+    assert.match(late.stderr, /^error \[NotRunning\] .*: no coordinator responds/);
   });
 
   async function digestIn(out: string): Promise<string> {
@@ -58,7 +58,7 @@ describe('a run that others join', { skip: await skipWithoutEngine() }, () => {
   }
 });
 
-/** The newest generation has so many trainers. */
+/** Waits until the latest generation has this many trainers. */
 async function trainTogether(run: ThawProcess, trainers: number): Promise<void> {
   await until(run, () => {
     const newest = eventsOf(run.stdout()).findLast(({ kind }) => kind === 'generationStarted');

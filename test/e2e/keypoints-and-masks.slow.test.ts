@@ -1,4 +1,4 @@
-// Networks that tell the points or the pixels of each object, as a user trains and asks them.
+// Keypoint detection and instance segmentation through the CLI: training and prediction.
 
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
@@ -15,8 +15,8 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
-describe('more of an object than its box', { skip: await skipWithoutEngine() }, () => {
-  const endings: (() => Promise<void>)[] = [];
+describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, () => {
+  const cleanups: (() => Promise<void>)[] = [];
   let folder = '';
   const thaw = async (...args: string[]): Promise<string> => {
     const { status, stdout, said } = await runThaw(args, { cwd: folder });
@@ -32,15 +32,15 @@ describe('more of an object than its box', { skip: await skipWithoutEngine() }, 
   };
 
   before(async () => {
-    folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+    folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
     await writeTinyModel(path.join(folder, 'model'));
     await writeShapes(folder);
   });
   after(async () => {
-    for (const ending of endings) await ending();
+    for (const cleanup of cleanups) await cleanup();
   });
 
-  it('learns points of pictures that are flipped, to the same bits when a trainer is killed', async () => {
+  it('learns keypoints on flipped images, with bitwise identical weights after a trainer is killed', async () => {
     await writeJob('keypointDetection');
     await trainedTwice(folder, 'keypointDetection.yaml', 'points');
     const { keypointMap50 } = JSON.parse(await thaw('evaluate', 'points', 'shapes', '--json'));
@@ -52,20 +52,20 @@ describe('more of an object than its box', { skip: await skipWithoutEngine() }, 
     assert.equal((await readdir(path.join(folder, 'drawn'))).length, 1);
   });
 
-  it('refuses to evaluate on other points', async () => {
-    const list = await readFile(path.join(folder, 'shapes', '_annotations.coco.json'), 'utf8');
+  it('refuses to evaluate on different keypoints', async () => {
+    const json = await readFile(path.join(folder, 'shapes', '_annotations.coco.json'), 'utf8');
     await writeShapes(path.join(folder, 'other'));
-    await writeFile(path.join(folder, 'other', 'shapes', '_annotations.coco.json'), list.replaceAll('"top"', '"tip"'));
+    await writeFile(path.join(folder, 'other', 'shapes', '_annotations.coco.json'), json.replaceAll('"top"', '"tip"'));
     const { stderr } = await runThaw(['evaluate', 'points', 'other/shapes'], { cwd: folder });
-    assert.match(stderr, /found "tip" as point 3; expected "top" as in the model/);
+    assert.match(stderr, /\[DataInvalid\].*found "tip" as keypoint 3; expected "top" as in the model/);
   });
 
-  it('learns outlines to the same bits when a trainer is killed, and writes them as runs and as a mask', async () => {
+  it('learns instance masks deterministically despite a killed trainer, and writes RLE and a mask', async () => {
     await writeJob('instanceSegmentation');
-    await trainedTwice(folder, 'instanceSegmentation.yaml', 'outlines');
-    const { maskMap50 } = JSON.parse(await thaw('evaluate', 'outlines', 'shapes', '--json'));
+    await trainedTwice(folder, 'instanceSegmentation.yaml', 'instances');
+    const { maskMap50 } = JSON.parse(await thaw('evaluate', 'instances', 'shapes', '--json'));
     assert.ok(maskMap50 > 0.3, `mask mAP50 ${maskMap50}`);
-    const [{ area, segmentation }] = await objectsOf('outlines', '--masks', 'masks');
+    const [{ area, segmentation }] = await objectsOf('instances', '--masks', 'masks');
     assert.deepEqual(segmentation.size, [shapeHeight, shapeWidth]);
     assert.equal(
       decodeCocoRle(segmentation.counts).reduce((sum, count, i) => sum + (i % 2) * count, 0),

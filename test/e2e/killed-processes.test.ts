@@ -1,5 +1,4 @@
-// What becomes of a run when its processes are killed, one after the other: it goes on, and the launcher starts others
-// in their place.
+// Kills the processes of a run one after another. The run continues, and the launcher replaces them.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -27,15 +26,13 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
   });
 
   const events = (kind: string) => eventsOf(thaw.stdout()).filter((event) => event.kind === kind);
-  /** How many trained together, one after the other. */
+  /** The number of trainers in each generation, in order. */
   const generationSizes = (): number[] =>
     events('generationStarted').map(({ trainers }) => (trainers as readonly string[]).length);
 
-  /** Without brokers, which the launcher knows by the process that started them. */
+  /** Excludes brokers, which the launcher identifies by the pid of their parent process. */
   const killedProcesses: number[] = [];
-  /**
-   * Returns once two epochs have ended after the kill: by the time of their events, as reading these may lag behind.
-   */
+  /** Returns once two epochs have ended after the kill. Uses event timestamps, because reading events may lag. */
   async function kill(...roles: Parameters<typeof oneOf>[1][]): Promise<number> {
     let killed = 0;
     for (const role of roles) {
@@ -48,7 +45,7 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     return killed;
   }
 
-  it('goes on without its coordinator: another one takes over, and the trainers train on', async () => {
+  it('survives a killed coordinator: a new one takes over, and the trainers continue', async () => {
     const trainers = async () => (await thaw.family()).filter(({ role }) => role === 'trainer');
     const before = await trainers();
     const page = String(eventsOf(thaw.stdout())[0]?.page);
@@ -64,11 +61,11 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     assert.match(
       shown,
       /another coordinator has taken over \(term 2\).*trainer-1 ready/s,
-      'the page has the whole run',
+      'the page shows the whole run',
     );
   });
 
-  it('goes on without its broker, and without both: each is started again', async () => {
+  it('survives a killed broker, alone and together with the coordinator: each is restarted', async () => {
     await kill('nats-server');
     assert.equal(events('coordinatorReplaced').length, 1);
     await kill('nats-server', 'coordinator');
@@ -76,21 +73,21 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     assert.deepEqual(generationSizes(), [2]);
   });
 
-  it('goes on without one of its trainers: the other trains on, and another one takes the place', async () => {
+  it('survives a killed trainer: the other one continues, and a replacement joins', async () => {
     const killed = await kill('trainer');
     await until(thaw, () => generationSizes().length >= 3);
     assert.deepEqual(generationSizes(), [2, 1, 2]);
     assert.deepEqual(
       events('trainerLost').map(({ pid, reason }) => [pid, reason]),
-      [[killed, 'was ended by SIGKILL']],
+      [[killed, 'was killed by SIGKILL']],
     );
   });
 
-  it('says which it has started again, has told every event once, and leaves nothing', async () => {
+  it('logs every restart, emits every event once, and cleans up', async () => {
     thaw.kill('SIGINT');
     const { status, stderr, stdout } = await thaw.ended;
     assert.equal(status, 130);
-    const restarted = [...stderr.matchAll(/([a-z]+)\S* \(pid (\d+)\) was ended by SIGKILL; starting it again/g)];
+    const restarted = [...stderr.matchAll(/([a-z]+)\S* \(pid (\d+)\) was killed by SIGKILL; restarting/g)];
     assert.deepEqual(
       new Set(restarted.flatMap(([, role, pid]) => (role === 'nats' ? [] : [Number(pid)]))),
       new Set(killedProcesses),

@@ -1,4 +1,4 @@
-// Trainers that join a job whose state takes many steps to reach them: it passes in parts, while the others train.
+// Trainers join a job whose state takes many steps to transfer. The state is sent in parts while training continues.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { stepLog } from '../support/step-log.ts';
 import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-/** 1.7 million weights and the optimizer's two slots of each: 20 MB. */
+/** 1.7 million weights with two optimizer slots each: 20 MB. */
 const dense = { dense: { units: 1300, activation: 'relu' } };
 
 describe('a run with a large state', { skip: await skipWithoutEngine() }, () => {
@@ -37,7 +37,7 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('takes in others while it trains, to the same bits', async (test) => {
+  it('adds trainers during training, with bitwise identical weights', async (test) => {
     const env = { THAW_LOG_LEVEL: 'debug' };
     const run = await startThaw(['run', 'job.yaml', '--out', 'scaled', '--json'], { cwd: folder, env });
     const log = stepLog(resultFiles(path.join(folder, 'scaled')).logs);
@@ -50,14 +50,16 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
     assert.equal(scaled.status, 0, scaled.said);
     await log.read();
     const joined = log.lines.filter(({ trainer }) => trainer !== 'trainer-0');
-    test.diagnostic(`joined from step ${Math.min(...joined.map(({ step }) => step))} of ${log.newest} on`);
-    assert.ok(joined.length > 20, `${joined.length} steps of those who joined`);
+    test.diagnostic(`joined at step ${Math.min(...joined.map(({ step }) => step))} of ${log.newest}`);
+    assert.ok(joined.length > 20, `the new trainers ran ${joined.length} steps`);
     const stored = eventsOf(scaled.stdout).find(({ kind }) => kind === 'stateStored');
-    assert.ok(Number(stored?.bytes) > handOverBytes, `a state of ${stored?.bytes} bytes passes in one part`);
-    const calm = await runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'calm', '--fresh'], { cwd: folder });
-    assert.equal(calm.status, 0, calm.stderr);
-    assert.equal(await digestIn('scaled'), await digestIn('calm'));
-    assert.equal(existsSync(resultFiles(path.join(folder, 'calm')).blobs), false, 'states of a finished run');
+    assert.ok(Number(stored?.bytes) > handOverBytes, `a state of ${stored?.bytes} bytes is sent in one part`);
+    const baseline = await runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--fresh'], {
+      cwd: folder,
+    });
+    assert.equal(baseline.status, 0, baseline.stderr);
+    assert.equal(await digestIn('scaled'), await digestIn('baseline'));
+    assert.equal(existsSync(resultFiles(path.join(folder, 'baseline')).blobs), false, 'no training states remain');
   });
 
   async function digestIn(out: string): Promise<string> {

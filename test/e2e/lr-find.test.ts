@@ -1,4 +1,5 @@
-// The range test of a real job: the loss falls, then breaks; the same twice; and nothing is left of it.
+// The learning-rate range test on a real job: the loss falls and then diverges, the test is reproducible, and it leaves
+// no files.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
@@ -43,14 +44,14 @@ describe('thaw lr-find', () => {
     assert.ok(suggestion !== null && suggestion > 1e-4 && suggestion < (points[least]?.learningRate ?? 0));
   });
 
-  it('finds the same in the same steps of another run, and prints it', async () => {
+  it('reproduces the step count and suggestion in a second run, and prints them', async () => {
     const { status, stdout } = await runThaw(['lr-find', 'job.yaml', '--to', '1e4'], { cwd: folder, env });
     assert.equal(status, 0);
     assert.match(stdout, new RegExp(`${found?.points.length} of 100 steps of 32 samples`));
     assert.match(stdout, new RegExp(`Suggestion: learningRate ${found?.suggestion},`));
   });
 
-  it('is stopped by Ctrl-C without a trace', async () => {
+  it('cleans up after Ctrl-C', async () => {
     const thaw = await startThaw(['lr-find', 'job.yaml', '--steps', '10000', '--to', '1e-6'], { cwd: folder, env });
     await until(thaw, async () => ((await thaw.family()).length > 0 ? true : undefined));
     thaw.kill('SIGINT');

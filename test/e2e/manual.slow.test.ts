@@ -1,5 +1,5 @@
-// The commands in the blocks of the manual, typed into a shell as they stand. test/cluster/manual.cluster.ts has those
-// for Kubernetes, and test/proof/manual/downloads.ts those that download much. test/integration/manual.test.ts fails for one that
+// Runs the manual's code blocks verbatim in a shell. test/cluster/manual.cluster.ts runs the Kubernetes commands, and
+// test/proof/manual/downloads.ts those with large downloads. test/integration/manual.test.ts fails for a command that
 // is neither in a scene nor listed as not run.
 
 import { describe, it } from 'node:test';

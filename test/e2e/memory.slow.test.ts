@@ -1,4 +1,4 @@
-// 2,000 steps: no process grows, and the engine holds the same tensors at the end of every epoch.
+// Over 2,000 steps, no process's memory grows, and the engine has the same number of tensors after every epoch.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -12,11 +12,9 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, startThaw, until } from '../support/thaw-process.ts';
 
 const steps = 2000;
-/**
- * Small heaps, so that garbage is collected often and does not look like growth: V8 lets 100 MB of it gather otherwise.
- */
+/** A small heap forces frequent GC. Otherwise V8 accumulates 100 MB of garbage, which looks like a leak. */
 const smallHeap = '--max-old-space-size=96 --max-semi-space-size=2';
-/** What a leak of 25 kB a step would add to a trainer. */
+/** The relative growth of a trainer that leaks 25 kB per step. */
 const growthMax = 0.05;
 const megabyte = 1e6;
 
@@ -62,7 +60,7 @@ describe('2,000 steps', { skip: await skipWithoutEngine() }, () => {
   });
 });
 
-/** Ports by process, as their logs say. */
+/** Reads each process's metrics port from its log. */
 async function metricsPorts(out: string): Promise<Map<string, number>> {
   const ports = new Map<string, number>();
   for (const name of ['coordinator', 'trainer-0', 'trainer-1']) {
@@ -72,7 +70,7 @@ async function metricsPorts(out: string): Promise<Map<string, number>> {
       .split('\n')
       .map((line) => JSON.parse(line) as { msg: string; metricsPort?: number });
     const port = lines.find(({ msg }) => msg === 'ready')?.metricsPort;
-    assert.ok(port, `${name} does not say its metrics port`);
+    assert.ok(port, `${name} did not log its metrics port`);
     ports.set(name, port);
   }
   return ports;
@@ -101,10 +99,10 @@ function assertFlat(context: { diagnostic(message: string): void }, name: string
   const [early, late] = [between(0.25, 0.5), between(0.75, 1.01)];
   assert.ok(early.length > 1 && late.length > 1, `${name}: ${all.length} readings`);
   const tensors = new Set([...early, ...late].map((reading) => reading.tensors));
-  const figures = [largest(early), largest(late)].map((bytes) => (bytes / megabyte).toFixed(1));
+  const peaks = [largest(early), largest(late)].map((bytes) => (bytes / megabyte).toFixed(1));
   context.diagnostic(
-    `${name}: ${figures[0]} MB by step ${steps / 2}, ${figures[1]} MB by step ${steps}, tensors ${[...tensors]}`,
+    `${name}: ${peaks[0]} MB by step ${steps / 2}, ${peaks[1]} MB by step ${steps}, tensors ${[...tensors]}`,
   );
   assert.equal(tensors.size, 1, `${name} holds ${[...tensors].join(', ')} tensors`);
-  assert.ok(largest(late) <= largest(early) * (1 + growthMax), `${name} grew from ${figures[0]} to ${figures[1]} MB`);
+  assert.ok(largest(late) <= largest(early) * (1 + growthMax), `${name} grew from ${peaks[0]} to ${peaks[1]} MB`);
 }

@@ -1,4 +1,4 @@
-"""Talks to `thaw serve` with OpenAI's own library, and prints what it has heard as JSON."""
+"""Queries `thaw serve` with the official OpenAI client, and prints the responses as JSON."""
 
 import json
 import sys
@@ -13,7 +13,7 @@ def ask(*messages, **options):
     return client.chat.completions.create(model=model, messages=messages, temperature=0, **options)
 
 
-def told(completion):
+def summary(completion):
     [choice] = completion.choices
     return [choice.message.content, choice.finish_reason]
 
@@ -25,25 +25,25 @@ def refused(*messages, **options):
         return [error.param, error.code]
 
 
-loud, quiet = {"role": "user", "content": "BEAD"}, {"role": "user", "content": [{"type": "text", "text": "bead"}]}
-first = ask(loud)
-second = ask(loud, first.choices[0].message, quiet, max_tokens=1)
+upper, lower = {"role": "user", "content": "BEAD"}, {"role": "user", "content": [{"type": "text", "text": "bead"}]}
+first = ask(upper)
+second = ask(upper, first.choices[0].message, lower, max_tokens=1)
 with client.chat.completions.stream(
-    model=model, messages=[loud], temperature=0, stream_options={"include_usage": True}
+    model=model, messages=[upper], temperature=0, stream_options={"include_usage": True}
 ) as stream:
     pieces = [event.delta for event in stream if event.type == "content.delta"]
     streamed = stream.get_final_completion()
-heard = {
+responses = {
     "model": client.models.retrieve(model).id,
-    "answers": [told(first), told(ask(quiet, seed=7, top_p=0.5)), told(streamed)],
+    "answers": [summary(first), summary(ask(lower, seed=7, top_p=0.5)), summary(streamed)],
     "pieces": [piece for piece in pieces if piece],
     "usage": [[one.usage.prompt_tokens, one.usage.completion_tokens] for one in (first, streamed)],
     "cached": second.usage.prompt_tokens_details.cached_tokens,
-    "ended": [told(ask(loud, stop=["es"])), told(ask(loud, max_completion_tokens=2))],
+    "ended": [summary(ask(upper, stop=["es"])), summary(ask(upper, max_completion_tokens=2))],
     "refused": [
-        refused(loud, n=2),
-        refused(loud, tools=[{"type": "function", "function": {"name": "look_up"}}]),
+        refused(upper, n=2),
+        refused(upper, tools=[{"type": "function", "function": {"name": "look_up"}}]),
         refused({"role": "user", "content": "a" * 99}, stream=True),
     ],
 }
-print(json.dumps(heard))
+print(json.dumps(responses))

@@ -1,6 +1,6 @@
-// What no stage's key holds changes no bit of a stage: all such fields at once, in a run of its own, against a run with
-// none of them; and a run that finds the stages of the first one has nothing to train. Which fields these are is
-// checked against the schema in services/common/job/every-field.test.ts.
+// Fields outside the stage keys do not affect a stage's weights. A run that changes all of them is compared with a run
+// that changes none, and a run that shares the first one's stage cache trains nothing.
+// services/common/job/every-field.test.ts checks the list of these fields against the schema.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -33,7 +33,7 @@ const changes = {
   },
 };
 
-describe('a job with every field changed that is in no stage key', { skip: await skipWithoutEngine() }, () => {
+describe('a job that changes every field outside the stage keys', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let first: Run;
 
@@ -65,7 +65,7 @@ describe('a job with every field changed that is in no stage key', { skip: await
     return { report, reused: eventsOf(stdout).filter(({ kind }) => kind === 'stageReused').length };
   }
 
-  it('has the bits of the job without the changes, in every epoch', async () => {
+  it('is bitwise identical to the unchanged job in every epoch', async () => {
     const { report, reused } = await finished('changed.yaml');
     assert.equal(reused, 0);
     assert.equal(report.weightsDigest, first.report.weightsDigest);
@@ -73,7 +73,7 @@ describe('a job with every field changed that is in no stage key', { skip: await
     assert.equal(report.trainers.length, 2);
   });
 
-  it('finds every stage where the job without the changes has kept them, also for its last weights', async () => {
+  it('reuses every cached stage of the unchanged job, even with `weights: last`', async () => {
     const { report, reused } = await finished('last.yaml', path.join(folder, 'cache'));
     assert.equal(reused, stages.length);
     assert.deepEqual(statesOf(report), statesOf(first.report));

@@ -1,5 +1,5 @@
-// The npm package, as somebody has it who has never seen a checkout: it trains from an empty folder, and writes nothing
-// but results and the cache folder.
+// Installs the npm package without a checkout. It trains from an empty folder, and writes only to the output and cache
+// folders.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -17,7 +17,7 @@ import { ownCache } from '../support/own-cache.ts';
 const run = promisify(execFile);
 const timeout = 300_000;
 
-/** Stops a run by leaving the loop, goes on with it, meets a refusal, and asks the model. */
+/** Stops a run by leaving the loop, resumes it, catches an output conflict, and runs predictions. */
 const program = `
 import { readdir } from 'node:fs/promises';
 import { load, resume, run } from 'thaw';
@@ -31,27 +31,27 @@ try {
 }
 const model = await load('again');
 const folder = 'images/' + (await readdir('images'))[0];
-const [picture] = await readdir(folder);
-const { label, probabilities } = await model.predict(folder + '/' + picture);
+const [image] = await readdir(folder);
+const { label, probabilities } = await model.predict(folder + '/' + image);
 const total = Object.values(probabilities).reduce((sum, one) => sum + one, 0);
 console.log(label, total.toFixed(0));
-const [one, two] = await model.predictAll([folder + '/' + picture, folder + '/' + picture]);
+const [one, two] = await model.predictAll([folder + '/' + image, folder + '/' + image]);
 console.log(JSON.stringify(one) === JSON.stringify(two) ? 'same' : 'other');
 await model.close();
-await load('again'); // never closed: it ends with this program
+await load('again'); // never closed: its process must exit with this program
 process.exit();
 `;
 
-/** Command lines of servers that still run in the folder, once those that are ending had time for it. */
+/** Returns the command lines of servers that still run in the folder after a grace period. */
 async function servingIn(folder: string): Promise<string[]> {
   const running = async (): Promise<string[]> => {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
     const found = pids.map(async (pid) => {
-      const [place, command] = await Promise.all([
+      const [cwd, command] = await Promise.all([
         readlink(`/proc/${pid}/cwd`),
         readFile(`/proc/${pid}/cmdline`, 'utf8'),
       ]);
-      return place === folder && command.includes('serve') ? [command] : [];
+      return cwd === folder && command.includes('serve') ? [command] : [];
     });
     return (await Promise.all(found.map((one) => one.catch(() => [])))).flat();
   };
@@ -70,11 +70,11 @@ describe('the npm package', { skip: await skipWithoutEngine(), timeout }, () => 
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('brings one command, which trains from an empty folder', async () => {
+  it('installs one command, which trains from an empty folder', async () => {
     const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: repositoryRoot });
     const archive = path.join(folder, stdout.trim().split('\n').at(-1) ?? '');
     const prefix = path.join(folder, 'installed');
-    // With another prefix npm does not read the settings of the machine, such as a company's certificates.
+    // With a custom prefix, npm ignores the machine's settings, such as corporate CA certificates.
     const { stdout: certificates } = await run('npm', ['config', 'get', 'cafile']);
     const settings = certificates.trim() === 'null' ? {} : { npm_config_cafile: certificates.trim() };
     await run('npm', ['install', '--global', '--prefix', prefix, '--ignore-scripts', archive], {
@@ -89,20 +89,20 @@ describe('the npm package', { skip: await skipWithoutEngine(), timeout }, () => 
     const cache = await ownCache(path.join(folder, 'cache'));
     const trained = await run('thaw', ['run', 'job.yaml'], { cwd: work, env: { ...env, THAW_CACHE: cache } });
     assert.match(trained.stdout, /\nnext: thaw predict out FILE/);
-    await writeFile(path.join(folder, 'node'), '#!/bin/sh\necho "heeds $THAW_NOHUP"\n', { mode: 0o755 });
+    await writeFile(path.join(folder, 'node'), '#!/bin/sh\necho "nohup $THAW_NOHUP"\n', { mode: 0o755 });
     const withNohup = await run('/bin/sh', ['-c', "trap '' HUP; exec thaw"], {
       env: { PATH: `${folder}:${env.PATH}` },
     });
-    assert.equal(withNohup.stdout, 'heeds 1\n');
+    assert.equal(withNohup.stdout, 'nohup 1\n');
     assert.deepEqual((await readdir(installed, { recursive: true })).sort(), files.sort());
     await mkdir(path.join(work, 'node_modules'));
     await symlink(installed, path.join(work, 'node_modules', 'thaw'));
     await writeFile(path.join(work, 'program.mjs'), program);
-    const { stdout: said } = await run(process.execPath, ['program.mjs'], {
+    const { stdout: output } = await run(process.execPath, ['program.mjs'], {
       cwd: work,
       env: { ...env, THAW_CACHE: cache },
     });
-    assert.match(said, /^stopped\nsucceeded\nOutputConflict\n(\w+) 1\nsame\n$/);
+    assert.match(output, /^stopped\nsucceeded\nOutputConflict\n(\w+) 1\nsame\n$/);
     assert.deepEqual(await servingIn(work), []);
   });
 });

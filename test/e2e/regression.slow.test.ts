@@ -1,4 +1,4 @@
-// A network that tells a number of a picture, as a user trains and asks it.
+// Image regression through the CLI: training and prediction.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 
 const job = (train: Fields = {}): string =>
@@ -25,16 +25,16 @@ const job = (train: Fields = {}): string =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   await writeDiscs(folder);
   await writeFile(path.join(folder, 'job.yaml'), job());
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
-it('learns how much of a picture a disc covers, to the same bits with one trainer and with three', async () => {
+it('learns the area that a disc covers, with bitwise identical weights for 1 and 3 trainers', async () => {
   const reports: Report[] = [];
   for (const trainers of ['1', '3']) {
     const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', trainers, '--out', trainers], {
@@ -55,17 +55,17 @@ it('learns how much of a picture a disc covers, to the same bits with one traine
 
 for (const [what, train, message] of [
   [
-    'a loss of classes',
+    'a classification loss',
     { loss: { crossEntropy: {} } },
     /spec\.train\.loss\.crossEntropy: found crossEntropy; expected mse, mae, huber/,
   ],
   [
-    'weights of classes',
+    'class weights',
     { classWeights: { balanced: {} } },
-    /spec\.train\.classWeights: found weights of classes; expected none/,
+    /spec\.train\.classWeights: found class weights; expected none/,
   ],
 ] as const) {
-  it(`refuses ${what}, with its place`, async () => {
+  it(`rejects ${what}, with the field path`, async () => {
     await writeFile(path.join(folder, 'wrong.yaml'), job(train));
     const { status, stderr } = await runThaw(['validate', 'wrong.yaml'], { cwd: folder });
     assert.equal(status, 1);
@@ -73,9 +73,9 @@ for (const [what, train, message] of [
   });
 }
 
-it('refuses a label that is no number, with what was found', async () => {
-  const list = await readFile(path.join(folder, 'discs.csv'), 'utf8');
-  await writeFile(path.join(folder, 'words.csv'), list.replace(/0003\.png,.*/, '0003.png,large'));
+it('rejects a non-numeric label, and quotes it', async () => {
+  const csv = await readFile(path.join(folder, 'discs.csv'), 'utf8');
+  await writeFile(path.join(folder, 'words.csv'), csv.replace(/0003\.png,.*/, '0003.png,large'));
   await writeFile(path.join(folder, 'words.yaml'), job().replace('discs.csv', 'words.csv'));
   const { status, stderr } = await runThaw(['validate', 'words.yaml'], { cwd: folder });
   assert.equal(status, 1);

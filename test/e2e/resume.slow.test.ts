@@ -1,5 +1,5 @@
-// A run that is killed, all of it, at a moment that nobody chose, and taken up again with another number of trainers:
-// the same bits as an undisturbed run, no epoch twice, no step lost. SEED=n repeats a run's moments.
+// Kills all processes of a run at a random time, and resumes with a different number of trainers. The weights are
+// bitwise identical to an uninterrupted run's, with no repeated epoch and no lost step. SEED=n reproduces the timing.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { type Ended, eventsOf, killAll, runThaw, startThaw, type ThawProcess, un
 
 const seed = Number(process.env.SEED ?? Date.now() % 1_000_000);
 
-/** All that a state may hold: averages, statistics that move, slots that are kept; and a sample that cannot be read. */
+/** Covers all parts of the state (EMA, batch norm statistics, retained optimizer slots) and an unreadable sample. */
 const job: Fields = {
   spec: {
     model: {
@@ -40,7 +40,7 @@ const job: Fields = {
 
 type Event = ReturnType<typeof eventsOf>[number];
 
-describe('a run that is taken up again', { skip: await skipWithoutEngine() }, () => {
+describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let out = '';
 
@@ -55,15 +55,15 @@ describe('a run that is taken up again', { skip: await skipWithoutEngine() }, ()
   const start = (...args: string[]): Promise<ThawProcess> => startThaw(['run', ...args, '--json'], { cwd: folder });
   const resume = (...args: string[]): Promise<ThawProcess> => start('--resume', out, ...args);
 
-  /** Kills everything a while after the first such event. */
-  async function killAfter(thaw: ThawProcess, isIt: (event: Event) => boolean, milliseconds: number): Promise<Event[]> {
-    await until(thaw, () => eventsOf(thaw.stdout()).find(isIt));
+  /** Kills all processes a given time after the first matching event. */
+  async function killAfter(thaw: ThawProcess, when: (event: Event) => boolean, milliseconds: number): Promise<Event[]> {
+    await until(thaw, () => eventsOf(thaw.stdout()).find(when));
     await delay(milliseconds);
     await killAll(thaw);
     return eventsOf(thaw.stdout());
   }
 
-  it('after kill -9 of everything, and after Ctrl-C, has the bits of one that nobody disturbed', async (context) => {
+  it('matches an uninterrupted run bitwise after kill -9 of all processes and after Ctrl-C', async (context) => {
     context.diagnostic(`SEED=${seed}`);
     const whole = await runThaw(['run', 'job.yaml', '--out', 'whole', '--json'], { cwd: folder });
     assert.equal(whole.status, 0, whole.said);
@@ -72,46 +72,46 @@ describe('a run that is taken up again', { skip: await skipWithoutEngine() }, ()
 
     const second = await resume('--trainers', '3');
     const secondEvents = await killAfter(second, isInLaterStage, (7 * seed) % 600);
-    assertGoesOn(secondEvents, first);
+    assertResumes(secondEvents, first);
 
     const third = await resume('--trainers', '2');
     await until(third, () => eventsOf(third.stdout()).find(isInLaterStage));
     third.kill('SIGINT');
     const stopped = await third.ended;
     assertStopped(stopped, out);
-    assertGoesOn(eventsOf(stopped.stdout), secondEvents);
+    assertResumes(eventsOf(stopped.stdout), secondEvents);
 
     const last = await (await resume()).ended;
     assert.equal(last.status, 0, last.said);
-    assertGoesOn(eventsOf(last.stdout), eventsOf(stopped.stdout));
+    assertResumes(eventsOf(last.stdout), eventsOf(stopped.stdout));
     const [resumed] = eventsOf(last.stdout).filter(({ kind }) => kind === 'jobResumed');
-    assert.equal(resumed?.stepsRedone, 0, 'an ordered end loses nothing');
+    assert.equal(resumed?.stepsRedone, 0, 'a graceful shutdown loses no steps');
 
     const report = await reportIn(out);
-    assert.deepEqual(figures(report), figures(await reportIn(path.join(folder, 'whole'))));
+    assert.deepEqual(deterministicFields(report), deterministicFields(await reportIn(path.join(folder, 'whole'))));
     assert.equal(report.resumes?.times, 3);
     await assertNothingTwice(out, report);
-    for (const set of ['train', 'validation', 'test']) {
-      assert.deepEqual(await epochCurves(out, set), await epochCurves(path.join(folder, 'whole'), set));
+    for (const split of ['train', 'validation', 'test']) {
+      assert.deepEqual(await epochCurves(out, split), await epochCurves(path.join(folder, 'whole'), split));
     }
     const again = await runThaw(['run', '--resume', out], { cwd: folder });
     assert.equal(again.status, 1);
-    assert.match(again.said, /the run of "tiny" .* is finished, see .*report\.json/);
+    assert.match(again.said, /the run of "tiny" .* is finished.*report\.json/);
   });
 
-  it('makes a model of its best epoch with --finish, after Ctrl-C in a stage that has none yet', async () => {
+  it('exports the best epoch with --finish, after Ctrl-C in a stage without a completed epoch', async () => {
     const half = path.join(folder, 'half');
     const thaw = await start('job.yaml', '--out', half, '--set', 'train.schedule.stages[1].epochs=100000');
     await until(thaw, () => eventsOf(thaw.stdout()).find(isInLaterStage));
     thaw.kill('SIGINT');
-    assert.match((await thaw.ended).said, /with --finish makes a model of the best epoch so far/);
+    assert.match((await thaw.ended).said, /--finish .*best epoch/);
 
     const finished = await (await start('--resume', half, '--finish')).ended;
     assert.equal(finished.status, 0, finished.said);
     assert.ok(!eventsOf(finished.stdout).some(({ kind }) => kind === 'epochTrained'));
     const { stages, test } = await reportIn(half);
-    // Ctrl-C may come before the second stage has an epoch; then the first one is the last of the result.
-    assert.equal(stages.at(-1)?.ended, stages.length === 1 ? 'all 27 steps are done' : 'the run was to finish here');
+    // If Ctrl-C arrives before the second stage completes an epoch, the report ends with the first stage.
+    assert.equal(stages.at(-1)?.ended, stages.length === 1 ? 'all 27 steps are done' : 'finished early on request');
     assert.equal(test.epoch, stages.at(-1)?.best.epoch);
     const { stdout } = await runThaw(['predict', half, 'images/square/001.png', '--json'], { cwd: folder });
     assert.match(stdout, /"label":"/);
@@ -119,11 +119,11 @@ describe('a run that is taken up again', { skip: await skipWithoutEngine() }, ()
 });
 
 const stored = ({ kind }: Event): boolean => kind === 'snapshotStored';
-/** Comes after any resume: the stage's start may lie before it. */
+/** Matches an event that follows every resume, unlike the start of the stage, which may precede it. */
 const isInLaterStage = (event: Event): boolean => stored(event) && Number(event.stage) >= 1;
 
-/** It begins after the newest snapshot that was announced before, or a newer one. */
-function assertGoesOn(events: readonly Event[], before: readonly Event[]): void {
+/** Asserts that the run resumes from the latest checkpoint announced in `before`, or from a newer one. */
+function assertResumes(events: readonly Event[], before: readonly Event[]): void {
   const [resumed] = events.filter(({ kind }) => kind === 'jobResumed');
   const newest = Math.max(...before.filter(stored).map(({ step }) => Number(step)));
   assert.ok(Number(resumed?.step) >= newest, `resumed after step ${resumed?.step}; step ${newest} was stored`);
@@ -132,10 +132,10 @@ function assertGoesOn(events: readonly Event[], before: readonly Event[]): void 
 function assertStopped({ status, said, stdout }: Ended, out: string): void {
   assert.equal(status, 130, said);
   const last = eventsOf(stdout).findLast(stored);
-  assert.match(said, new RegExp(`run --resume ${path.basename(out)}\` goes on after step ${last?.step}`));
+  assert.match(said, new RegExp(`run --resume ${path.basename(out)}\` .*after step ${last?.step}\\b`));
 }
 
-/** The log goes on where it was, and the report has each epoch once. */
+/** Asserts that the event log has consecutive sequence numbers, and that the report lists each epoch once. */
 async function assertNothingTwice(out: string, { stages }: Report): Promise<void> {
   const lines = (await readFile(resultFiles(out).events, 'utf8')).trimEnd().split('\n');
   const sequences = lines.map((line) => (JSON.parse(line) as { sequence: number }).sequence);
@@ -150,9 +150,9 @@ async function assertNothingTwice(out: string, { stages }: Report): Promise<void
   );
 }
 
-/** The curves over epochs that the run has left for TensorBoard; those over steps depend on the moments at which somebody looked. */
-async function epochCurves(out: string, set: string): Promise<Curves> {
-  const curves = await curvesIn(path.join(resultFiles(out).tensorboard, set));
+/** The run's per-epoch TensorBoard curves. Per-step curves are excluded, because they depend on sampling times. */
+async function epochCurves(out: string, split: string): Promise<Curves> {
+  const curves = await curvesIn(path.join(resultFiles(out).tensorboard, split));
   assert.ok(curves.epoch_loss);
   return Object.fromEntries(Object.entries(curves).filter(([tag]) => tag.startsWith('epoch_')));
 }
@@ -161,12 +161,12 @@ async function reportIn(out: string): Promise<Report> {
   return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
 }
 
-/** All that is the same however often it was stopped: no times, no names. */
-function figures({ weightsDigest, jobDigest, steps, stages, test, badSamples }: Report) {
-  const told = stages.map(({ seconds: _s, history, ...stage }) => ({
+/** The report fields that do not depend on interruptions, which excludes times and names. */
+function deterministicFields({ weightsDigest, jobDigest, steps, stages, test, badSamples }: Report) {
+  const untimedStages = stages.map(({ seconds: _s, history, ...stage }) => ({
     ...stage,
     history: history.map(({ trainSeconds: _t, seconds: _p, reducedBytes: _b, ...epoch }) => epoch),
   }));
   assert.ok(badSamples.counts.train > 0, 'there is a bad sample to count');
-  return { weightsDigest, jobDigest, steps, told, test, counts: badSamples.counts };
+  return { weightsDigest, jobDigest, steps, untimedStages, test, counts: badSamples.counts };
 }

@@ -1,4 +1,4 @@
-// What is left of the old task: a result of Thaw learns another task and is asked about its own in every epoch.
+// Retention: a model trained by Thaw learns a new task, and is evaluated on its previous task in every epoch.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -15,10 +15,10 @@ import { eventsOf, runThaw } from '../support/thaw-process.ts';
 
 const images = { perClass: 24 };
 
-describe('a job that keeps an eye on its old task', { skip: await skipWithoutEngine() }, () => {
+describe('a job that monitors its previous task', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
-  /** The accuracy that `thaw evaluate` finds for the source on the old samples. */
-  let known = 0;
+  /** The source model's accuracy on the previous task, according to `thaw evaluate`. */
+  let sourceAccuracy = 0;
   let watched: Report | null = null;
 
   before(async () => {
@@ -27,8 +27,8 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
     await thaw(['run', 'job.yaml']);
     await writeImages(path.join(folder, 'new'), { ...images, classes: ['no', 'yes'], seed: 2 });
     const evaluated = await thaw(['evaluate', 'source', 'file:images', '--json']);
-    known = (JSON.parse(evaluated) as { accuracy: number }).accuracy;
-    assert.ok(known > 0.6, `the source knows its task: ${known}`);
+    sourceAccuracy = (JSON.parse(evaluated) as { accuracy: number }).accuracy;
+    assert.ok(sourceAccuracy > 0.6, `accuracy of the source model: ${sourceAccuracy}`);
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
@@ -38,7 +38,7 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
     return stdout;
   }
 
-  interface How {
+  interface RunOptions {
     readonly args?: readonly string[];
     readonly env?: NodeJS.ProcessEnv;
   }
@@ -46,7 +46,7 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
   async function next(
     name: string,
     spec: Fields,
-    { args = [], env }: How = {},
+    { args = [], env }: RunOptions = {},
   ): Promise<{ report: Report; events: Fields[] }> {
     const model = { source: 'file:source', input: undefined };
     const data = { source: 'file:new' };
@@ -57,18 +57,18 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
     return { report: JSON.parse(text) as Report, events: eventsOf(stdout) };
   }
 
-  it('measures it with the source as it is, then with its classifier on the backbone of each epoch', async () => {
+  it('evaluates the source model, then its classifier on the backbone of each epoch', async () => {
     const { report, events } = await next('watched', { retention: { source: 'file:images' } });
     watched = report;
     const { oldTask, stages } = report;
-    assert.equal(oldTask?.before.accuracy, known);
+    assert.equal(oldTask?.before.accuracy, sourceAccuracy);
     assert.equal(oldTask?.before.count, 3 * images.perClass);
     const [head = [], blocks = []] = stages.map(({ history }) => history.map(({ retention }) => retention));
-    assert.deepEqual(new Set(head.map((one) => one?.drop)), new Set([0]), 'a head on a frozen backbone costs nothing');
+    assert.deepEqual(new Set(head.map((one) => one?.drop)), new Set([0]), 'a frozen backbone forgets nothing');
     assert.deepEqual(new Set(head.map((one) => one?.loss)), new Set([oldTask?.before.loss]));
     for (const one of blocks) {
-      assert.notEqual(one?.loss, oldTask?.before.loss, 'a trained backbone is another one');
-      assert.equal(one?.drop, known - (one?.accuracy ?? 0));
+      assert.notEqual(one?.loss, oldTask?.before.loss, 'training changes the backbone');
+      assert.equal(one?.drop, sourceAccuracy - (one?.accuracy ?? 0));
     }
     const kinds = events.map(({ kind }) => kind);
     assert.ok(kinds.indexOf('oldTaskMeasured') < kinds.indexOf('stageStarted'));
@@ -76,7 +76,7 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
     assert.match(page, /<section id="forgetting"/);
   });
 
-  it('finds the same with 3 trainers, and trains the same weights', async () => {
+  it('produces the same metrics and weights with 3 trainers', async () => {
     const args = ['--trainers', '3', '--overwrite'];
     const { report } = await next('watched', { retention: { source: 'file:images' } }, { args });
     assert.equal(report.weightsDigest, watched?.weightsDigest);
@@ -85,18 +85,18 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
     assert.deepEqual(retained(report), retained(watched as Report));
   });
 
-  it('ends a stage that forgets more than it may, with its best epoch from before', async () => {
+  it('ends a stage that exceeds maxDrop, and keeps its best earlier epoch', async () => {
     const stages = [{ name: 'all', trainable: ['head/**', 'backbone/**'], epochs: 8, learningRate: 0.02 }];
     const retention = { source: 'file:images', maxDrop: 0.1 };
     const { report } = await next('ruled', { train: { schedule: { stages } }, retention });
     const [stage] = report.stages;
-    assert.match(stage?.ended ?? '', /^the old task's accuracy fell by [\d.]+ points; retention.maxDrop allows 10$/);
+    assert.match(stage?.ended ?? '', /accuracy .*fell by [\d.]+ points; retention\.maxDrop allows 10$/);
     const drops = stage?.history.map(({ retention: found }) => found?.drop ?? 0) ?? [];
     assert.ok((drops.at(-1) ?? 0) > 0.1 && drops.slice(0, -1).every((drop) => drop <= 0.1), drops.join());
     assert.ok(drops.length === 1 || stage?.best.epoch !== drops.length - 1);
   });
 
-  it('undoes such a stage where the job says so, with any number of trainers, and reuses that', async () => {
+  it('rolls such a stage back on request, with any number of trainers, and reuses the rollback', async () => {
     const stages = [
       { name: 'head', trainable: ['head/**'], epochs: 1 },
       { name: 'all', trainable: ['head/**', 'backbone/**'], epochs: 8, learningRate: 0.02, onEnter: 'restoreBest' },
@@ -104,15 +104,15 @@ describe('a job that keeps an eye on its old task', { skip: await skipWithoutEng
     const retention = { source: 'file:images', maxDrop: 0.1, onExceed: 'rollback' };
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
     const run = async (name: string, used: readonly Fields[], ...args: string[]) => {
-      const how = { train: { schedule: { stages: used } }, retention };
-      return next(name, how, { env, args });
+      const spec = { train: { schedule: { stages: used } }, retention };
+      return next(name, spec, { env, args });
     };
     const { report, events } = await run('undone', stages, '--trainers', '3');
     const [, all] = report.stages;
     assert.ok(all?.rolledBack && (all.rolledBack.drop ?? 0) > 0.1 && all.rolledBack.toEpoch === 0, JSON.stringify(all));
     assert.equal(report.oldTask?.after?.drop, 0);
-    const told = events.filter(({ kind }) => kind === 'stageEnded').map(({ rolledBack }) => rolledBack);
-    assert.deepEqual(told, [undefined, all.rolledBack]);
+    const emitted = events.filter(({ kind }) => kind === 'stageEnded').map(({ rolledBack }) => rolledBack);
+    assert.deepEqual(emitted, [undefined, all.rolledBack]);
     const { report: alone } = await run('head-only', stages.slice(0, 1), '--fresh');
     assert.equal(report.weightsDigest, alone.weightsDigest, 'the weights are those of a job without the stage');
     const again = await run('undone', stages, '--overwrite');

@@ -1,4 +1,4 @@
-// What a machine keeps of large weights spares a second run work, and never changes what it trains or answers.
+// Cached information about large weights saves work in a second run, and never changes training or predictions.
 
 import assert from 'node:assert/strict';
 import { cp, open, readdir, readFile, rm } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-/** Changes a number in the middle of a file, where a ResNet-18 has a large kernel. */
+/** Changes a value in the middle of the file, which is inside a large kernel of ResNet-18. */
 async function changeWeight(file: string): Promise<void> {
   const handle = await open(file, 'r+');
   const { size } = await handle.stat();
@@ -21,7 +21,7 @@ async function changeWeight(file: string): Promise<void> {
   await handle.close();
 }
 
-it('a second run proves nothing again, and finds out where weights have changed', {
+it('a second run skips feature verification, and detects changed weights', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const cwd = await temporaryFolder(context);
@@ -44,7 +44,7 @@ it('a second run proves nothing again, and finds out where weights have changed'
   };
 
   const first = await trained();
-  // The coordinator only offers the weights now, and a trainer asks for them after all.
+  // The coordinator now only offers the weights. Removing the cached blobs makes a trainer request them anyway.
   await rm(path.join(cache, 'blobs'), { recursive: true });
   const second = await trained();
   assert.equal(second.weightsDigest, first.weightsDigest);
@@ -53,11 +53,11 @@ it('a second run proves nothing again, and finds out where weights have changed'
   const [name = ''] = (await readdir(path.join(cwd, 'images'), { recursive: true })).filter((one) =>
     /\.\w+$/.test(one),
   );
-  const asked = () => thaw('predict', 'out', path.join('images', name), '--json');
-  const [answer, again] = [await asked(), await asked()];
-  assert.deepEqual([answer.status, again.stdout], [0, answer.stdout]);
+  const predict = () => thaw('predict', 'out', path.join('images', name), '--json');
+  const [prediction, again] = [await predict(), await predict()];
+  assert.deepEqual([prediction.status, again.stdout], [0, prediction.stdout]);
   await changeWeight(files.safetensors);
-  assert.match((await asked()).said, /The file was changed, or belongs to another run/);
+  assert.match((await predict()).said, /The file was changed, or belongs to another run/);
 
   await changeWeight(path.join(cwd, 'resnet', 'model.safetensors'));
   const changed = await trained();

@@ -1,4 +1,4 @@
-// Networks that say what is where in a picture, as a user trains and asks them.
+// Object detection and semantic segmentation through the CLI: training and prediction.
 
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
@@ -18,8 +18,8 @@ interface FoundObject {
   readonly box: readonly [number, number, number, number];
 }
 
-describe('labels with places', { skip: await skipWithoutEngine() }, () => {
-  const endings: (() => Promise<void>)[] = [];
+describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
+  const cleanups: (() => Promise<void>)[] = [];
   let folder = '';
   const thaw = async (...args: string[]): Promise<string> => {
     const { status, stdout, said } = await runThaw(args, { cwd: folder });
@@ -30,17 +30,17 @@ describe('labels with places', { skip: await skipWithoutEngine() }, () => {
     JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8'));
 
   before(async () => {
-    folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+    folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
     await writeTinyModel(path.join(folder, 'model'));
     await writeShapes(folder);
     for (const task of ['objectDetection', 'semanticSegmentation'] as const)
       await writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: shapeChanges(task) }));
   });
   after(async () => {
-    for (const ending of endings) await ending();
+    for (const cleanup of cleanups) await cleanup();
   });
 
-  it('finds objects, to the same bits with one trainer and with three', async () => {
+  it('detects objects, with bitwise identical weights for 1 and 3 trainers', async () => {
     for (const trainers of ['1', '3'])
       await thaw('run', 'objectDetection.yaml', '--trainers', trainers, '--out', `boxes-${trainers}`, '--fresh');
     const [one, three] = [await reportOf('boxes-1'), await reportOf('boxes-3')];
@@ -49,14 +49,14 @@ describe('labels with places', { skip: await skipWithoutEngine() }, () => {
     assert.equal(one.test.tables?.[0]?.rows.length, 2);
   });
 
-  it('says what it finds in pixels of the picture, and draws it', async () => {
-    const said = await thaw('predict', 'boxes-1', 'shapes', '--json', '--score', '0.3', '--draw', 'drawn');
-    const answers = said
+  it('predicts boxes in the pixel coordinates of the image, and draws them', async () => {
+    const stdout = await thaw('predict', 'boxes-1', 'shapes', '--json', '--score', '0.3', '--draw', 'drawn');
+    const predictions = stdout
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as { objects: FoundObject[] });
-    const objects = answers.flatMap((answer) => answer.objects);
-    assert.equal(answers.length, 60);
+    const objects = predictions.flatMap((prediction) => prediction.objects);
+    assert.equal(predictions.length, 60);
     assert.ok(objects.length > 30, `${objects.length} objects`);
     for (const {
       class: name,
@@ -69,7 +69,7 @@ describe('labels with places', { skip: await skipWithoutEngine() }, () => {
     assert.equal((await readdir(path.join(folder, 'drawn'))).length, 60);
   });
 
-  it('tells the class of each place, and evaluates as the run did', async () => {
+  it('learns semantic segmentation, and `thaw evaluate` agrees with the run', async () => {
     await thaw('run', 'semanticSegmentation.yaml', '--out', 'masks');
     const { test, samples } = await reportOf('masks');
     assert.ok((test.meanIou as number) > 0.35, `mean IoU ${test.meanIou}`);
@@ -81,7 +81,7 @@ describe('labels with places', { skip: await skipWithoutEngine() }, () => {
     assert.ok(Math.abs((evaluated.meanIou as number) - (test.meanIou as number)) < 0.2);
   });
 
-  it('refuses a head without places, and what moves pixels without their labels', async () => {
+  it('rejects a head without spatial dimensions, and mixing that moves pixels without their labels', async () => {
     const job = aTinyJob({ spec: shapeChanges('semanticSegmentation') });
     await writeFile(
       path.join(folder, 'pooled.yaml'),

@@ -1,4 +1,4 @@
-// Features that one machine has computed are read by all others: a cache folder of its own stands for a machine.
+// Features computed on one machine are read by all others. Separate cache folders simulate the machines.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { eventsOf, runThaw } from '../support/thaw-process.ts';
 
 const perClass = 20;
 const samples = 3 * perClass;
-/** Computed here to prove what lies in the folder. */
+/** The number of samples that a machine recomputes to verify the shared features. */
 const blockSize = 32;
 
 describe('shared features', { skip: skipWithoutNatsServer() }, () => {
@@ -25,7 +25,7 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-shared-'));
     const stages = [{ name: 'head', trainable: ['head/**'], epochs: 2 }];
-    // Plain JavaScript takes far longer to compute a row than to read it.
+    // With the plain JavaScript engine, computing a sample's features is much slower than reading them.
     const trainers = { replicas: 1, engine: 'cpu', cache: { shared: 'file:features' } };
     await writeTinyJob(folder, {
       changes: { spec: { data: { shards: 1 }, train: { schedule: { stages } }, trainers } },
@@ -65,7 +65,7 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
     assert.deepEqual([Math.max(...generations), generations.at(-1)], [3, 1]);
   });
 
-  it('lie in a bucket too, which trainers have no keys of', async (context) => {
+  it('can be stored in a bucket for which trainers have no credentials', async (context) => {
     const server = await startS3Server(path.join(folder, 'buckets'), { 'videos/about.txt': 'a bucket with files' });
     if (typeof server === 'string') return context.skip(server);
     context.after(() => server.stop());

@@ -1,5 +1,5 @@
-// Nothing is trained twice: runs of one job and of its forks over one cache, with real processes, a real kill, and the
-// bits of a run that reuses nothing as the measure.
+// No stage is trained twice. A job and its forks share one cache, with real processes and a real kill, and must be
+// bitwise identical to a run that reuses nothing.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -13,19 +13,19 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { eventsOf, killAll, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
-/** All that a stage's state may hold: averages of the weights, and statistics that move. */
+/** Covers the optional parts of a stage's state: EMA weights and batch norm statistics. */
 const everything = {
   model: { head: [{ globalAveragePooling: {} }, { batchNormalization: { momentum: 0.9 } }] },
   train: { ema: { decay: 0.9 } },
   lastBlock: { batchNorm: 'train' },
 } as const;
 const plain = { model: {}, train: {}, lastBlock: {} } as const;
-/** The second stage goes on for hours. */
+/** The second stage would run for hours. */
 const endless = { ...plain, lastBlock: { epochs: 100_000 } } as const;
 
 type Variant = typeof everything | typeof plain | typeof endless;
 
-/** Each border is another one: the best state put back, the optimizer's slots kept, a tensor frozen again. */
+/** The stage transitions differ: they restore the best state, keep the optimizer slots and refreeze a tensor. */
 function stages(lastRate: number, { model, train, lastBlock }: Variant): Fields {
   return {
     metadata: { name: `rate-${String(lastRate).replace('.', '-')}` },
@@ -46,7 +46,7 @@ function stages(lastRate: number, { model, train, lastBlock }: Variant): Fields 
   };
 }
 
-describe('a job that was trained in part before', { skip: await skipWithoutEngine() }, () => {
+describe('a job with cached stages', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let runs = 0;
 
@@ -75,14 +75,14 @@ describe('a job that was trained in part before', { skip: await skipWithoutEngin
     return { report, out: thaw.out, ...done(stdout) };
   }
 
-  /** Kills everything once the second stage has trained an epoch, and returns what was done until then. */
+  /** Kills all processes once the second stage has trained an epoch, and returns the progress until then. */
   async function killInSecondStage(job: string, cache: string) {
     const thaw = await start(job, cache);
     await until(thaw, () => eventsOf(thaw.stdout()).some(({ kind, stage }) => kind === 'epochTrained' && stage === 1));
     return done((await killAll(thaw)).stdout);
   }
 
-  it('begins where it differs, with the bits of a run that trains all of it', async (context) => {
+  it('starts at the first changed stage, and is bitwise identical to a fresh run', async (context) => {
     const cache = await ownCache(path.join(folder, 'cache'));
     const first = await finish('job.yaml', cache);
     assert.deepEqual([first.reused, first.started], [[], [0, 1, 2]]);
@@ -100,26 +100,26 @@ describe('a job that was trained in part before', { skip: await skipWithoutEngin
     const { choices = [] } = fork.report.featureCache ?? {};
     assert.ok(
       choices.length > 0 && choices.every(({ otherBits }) => !otherBits),
-      'features of the first run lie on disk',
+      'features of the first run are on disk',
     );
     assert.match(await readFile(resultFiles(fork.out).page, 'utf8'), /trained by rate-0-01 on /);
 
     const fresh = await finish('fork.yaml', cache, '--fresh');
     assert.deepEqual([fresh.reused, fresh.trained], [[], [0, 1, 2, 3, 4, 5]]);
-    assert.deepEqual(figures(fork.report), figures(fresh.report));
+    assert.deepEqual(deterministicFields(fork.report), deterministicFields(fresh.report));
     assert.notEqual(fresh.report.weightsDigest, first.report.weightsDigest);
 
     const again = await finish('fork.yaml', cache);
     assert.deepEqual([again.reused, again.started, again.trained], [[0, 1, 2], [], []]);
-    assert.deepEqual(figures(again.report), figures(fresh.report));
-    assert.equal(again.report.stages[0]?.reused?.uid, fresh.report.uid, 'a fresh run keeps its stages too');
+    assert.deepEqual(deterministicFields(again.report), deterministicFields(fresh.report));
+    assert.equal(again.report.stages[0]?.reused?.uid, fresh.report.uid, 'a fresh run caches its stages too');
     const { seconds } = again.report;
     context.diagnostic(
       `fresh ${fresh.report.seconds.total} s, fork ${fork.report.seconds.total} s, all reused ${seconds.total} s`,
     );
   });
 
-  it('goes on at the stage in which everything was killed', async () => {
+  it('resumes at the stage in which all processes were killed', async () => {
     const cache = await ownCache(path.join(folder, 'cache-of-the-killed'));
     const killed = await killInSecondStage('endless.yaml', cache);
     assert.deepEqual([killed.reused, killed.started], [[], [0, 1]]);
@@ -129,7 +129,7 @@ describe('a job that was trained in part before', { skip: await skipWithoutEngin
     const resumed = await finish('plain.yaml', cache);
     assert.deepEqual([resumed.reused, resumed.started, resumed.trained], [[0], [1, 2], [2, 3, 4, 5]]);
     const fresh = await finish('plain.yaml', cache, '--fresh');
-    assert.deepEqual(figures(resumed.report), figures(fresh.report));
+    assert.deepEqual(deterministicFields(resumed.report), deterministicFields(fresh.report));
 
     const longer = ['--set', 'train.schedule.stages[2].epochs=4'];
     const more = await finish('plain.yaml', cache, ...longer);
@@ -139,14 +139,14 @@ describe('a job that was trained in part before', { skip: await skipWithoutEngin
         [0, 1],
         [6, 7],
       ],
-      'the last stage goes on after its first two epochs',
+      'the last stage continues after its first two epochs',
     );
     const whole = await finish('plain.yaml', cache, ...longer, '--fresh');
-    assert.deepEqual(figures(more.report), figures(whole.report));
+    assert.deepEqual(deterministicFields(more.report), deterministicFields(whole.report));
   });
 });
 
-/** Stages that were reused and begun, and epochs that were trained, by the events. */
+/** Extracts the reused stages, started stages and trained epochs from the events. */
 function done(stdout: string) {
   const events = eventsOf(stdout);
   const stagesOf = (wanted: string) => events.filter(({ kind }) => kind === wanted).map(({ stage }) => stage);
@@ -158,12 +158,12 @@ function withoutReuse(stage: Report['stages'][number]): Report['stages'][number]
   return { ...stage, reused: null };
 }
 
-/** All that is the same however much was reused: no times, no names. */
-function figures({ weightsDigest, jobDigest, steps, stages: trained, test, badSamples }: Report) {
-  const told = trained.map(({ seconds: _s, reused: _r, history, ...stage }) => ({
+/** The report fields that do not depend on reuse, which excludes times and names. */
+function deterministicFields({ weightsDigest, jobDigest, steps, stages: trained, test, badSamples }: Report) {
+  const untimedStages = trained.map(({ seconds: _s, reused: _r, history, ...stage }) => ({
     ...stage,
     history: history.map(({ trainSeconds: _t, seconds: _p, reducedBytes: _b, ...epoch }) => epoch),
   }));
   assert.ok(badSamples.counts.train > 0, 'there is a bad sample to count');
-  return { weightsDigest, jobDigest, steps, told, test, counts: badSamples.counts };
+  return { weightsDigest, jobDigest, steps, untimedStages, test, counts: badSamples.counts };
 }

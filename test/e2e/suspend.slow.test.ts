@@ -1,5 +1,5 @@
-// Commands and signals to a run of real processes: one of its trainers is asked to leave, it is suspended and resumed,
-// and then all its trainers are asked to leave. The bits of an undisturbed run beside it, and no trainer is lost.
+// Sends commands and signals to a real run: one trainer is asked to leave, the run is suspended and resumed, and then
+// all trainers are asked to leave. The weights are bitwise identical to an undisturbed run's, and no trainer is lost.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { stepLog } from '../support/step-log.ts';
 import { type Ended, eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { stepsPerEpoch, writeChaosJob } from './chaos/chaos-job.ts';
 
-describe('a run under way', { skip: await skipWithoutEngine() }, () => {
+describe('an active run', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
 
   before(async () => {
@@ -21,45 +21,45 @@ describe('a run under way', { skip: await skipWithoutEngine() }, () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('is suspended and resumed, and goes on when its trainers are asked to leave, with the same bits', async () => {
-    const calm = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'calm', '--json'], { cwd: folder });
-    const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'struck', '--json'];
+  it('has bitwise identical weights after suspend, resume and the departure of its trainers', async () => {
+    const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--json'], { cwd: folder });
+    const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'disturbed', '--json'];
     const run = await startThaw(args, { cwd: folder, env: { THAW_LOG_LEVEL: 'debug' } });
-    await happened(run, 'snapshotStored', 1);
+    await waitForEvent(run, 'snapshotStored', 1);
     const steps = await stepsAfterAskedToLeave(run);
-    assert.ok(steps < stepsPerEpoch, `found ${steps} steps; expected the trainer to go before an epoch's end`);
+    assert.ok(steps < stepsPerEpoch, `found ${steps} steps; expected the trainer to leave within an epoch`);
 
-    const suspended = await thaw('suspend', 'struck');
-    assert.match(suspended.stdout, /^chaos: suspended after step \d+; `.* resume struck` goes on\n$/);
+    const suspended = await thaw('suspend', 'disturbed');
+    assert.match(suspended.stdout, /^chaos: suspended after step \d+; .*`.* resume disturbed`\n$/);
     await until(run, async () => (await trainersOf(run)).length === 0);
     assert.match(
-      (await thaw('status', 'struck')).stdout,
-      /^chaos suspended: its user asked for it\n[\s\S]*0 of 0 ready/,
+      (await thaw('status', 'disturbed')).stdout,
+      /^chaos suspended: requested by the user\n[\s\S]*0 of 0 ready/,
     );
-    const resumed = await thaw('resume', 'struck');
-    assert.match(resumed.stdout, /^chaos: goes on after step \d+ with 2 trainers\n$/);
-    assert.match((await thaw('resume', 'struck')).stderr, /JobInvalid.* not suspended/);
+    const resumed = await thaw('resume', 'disturbed');
+    assert.match(resumed.stdout, /^chaos: resumed after step \d+ with 2 trainers\n$/);
+    assert.match((await thaw('resume', 'disturbed')).stderr, /JobInvalid.* not suspended/);
     const { length: trained } = eventsOf(run.stdout()).filter(({ kind }) => kind === 'epochTrained');
-    await happened(run, 'epochTrained', trained + 1);
+    await waitForEvent(run, 'epochTrained', trained + 1);
 
     for (const pid of await trainersOf(run)) process.kill(pid, 'SIGTERM');
 
-    const [struck, undisturbed] = await Promise.all([run.ended, calm]);
-    assert.deepEqual([struck.status, undisturbed.status], [0, 0], struck.said);
-    const events = eventsOf(struck.stdout);
+    const [disturbed, undisturbed] = await Promise.all([run.ended, baseline]);
+    assert.deepEqual([disturbed.status, undisturbed.status], [0, 0], disturbed.said);
+    const events = eventsOf(disturbed.stdout);
     const asked = events.filter(({ kind }) => kind === 'trainerLeaving').map(({ pid }) => pid);
     assert.equal(asked.length, 3);
     const lost = events.filter(({ kind }) => kind === 'trainerLost');
-    assert.deepEqual(lost, [], 'who is asked to leave is let go');
-    assert.equal(await digestIn('struck'), await digestIn('calm'));
+    assert.deepEqual(lost, [], 'a trainer that leaves on request is not reported as lost');
+    assert.equal(await digestIn('disturbed'), await digestIn('baseline'));
   });
 
   /**
-   * Asks one trainer to leave, and counts its steps until its process is gone. Both train by then: the only one that
-   * does has to stay until the other can.
+   * Asks one trainer to leave, and counts its steps until it exits. First waits until both trainers are training,
+   * because the only active trainer must stay until the other is ready.
    */
   async function stepsAfterAskedToLeave(run: ThawProcess): Promise<number> {
-    const log = stepLog(resultFiles(path.join(folder, 'struck')).logs);
+    const log = stepLog(resultFiles(path.join(folder, 'disturbed')).logs);
     await until(run, async () => {
       await log.read();
       return new Set(log.lines.map(({ pid }) => pid)).size === 2;
@@ -80,8 +80,8 @@ describe('a run under way', { skip: await skipWithoutEngine() }, () => {
   }
 });
 
-/** The nth event of a kind. */
-async function happened(run: ThawProcess, kind: string, nth: number): Promise<void> {
+/** Waits for the nth event of a kind. */
+async function waitForEvent(run: ThawProcess, kind: string, nth: number): Promise<void> {
   await until(run, () => eventsOf(run.stdout()).filter((event) => event.kind === kind).length >= nth || undefined);
 }
 

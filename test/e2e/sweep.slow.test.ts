@@ -1,5 +1,5 @@
-// A sweep as a user runs it: killed on the way and taken up again, it loses no trial, and the best one has the bits of
-// its own job file.
+// A sweep through the CLI. It loses no trial when killed and resumed, and the best trial's job file reproduces its
+// weights bitwise.
 
 import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 
 const sweep = `
@@ -24,7 +24,7 @@ spec:
   parameters:
     train.schedule.stages[1].learningRate: {values: [1e-4, 0.01]}
     train.l2: {values: [0, 0.01]}
-`; // The head depends on l2, so that the order is by l2 first.
+`; // The head stage depends on l2, so trials are ordered by l2 first.
 const job = {
   spec: {
     train: {
@@ -41,12 +41,12 @@ const job = {
 };
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyJob(folder, { images: { perClass: 20 }, changes: job });
   await writeFile(path.join(folder, 'rates.yaml'), sweep);
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
 interface Compared {
@@ -56,8 +56,8 @@ interface Compared {
 const compared = (text: string): readonly Compared[] =>
   eventsOf(text).filter(({ kind }) => (kind as string) === 'trialCompared') as unknown as readonly Compared[];
 
-/** Kills the sweep in the middle and takes it up again. Returns every comparison of a trial, in both runs. */
-async function killedOnTheWay(file: string, env: Readonly<Record<string, string>>): Promise<readonly Compared[]> {
+/** Kills the sweep midway and resumes it. Returns the trial comparisons of both runs. */
+async function killAndResume(file: string, env: Readonly<Record<string, string>>): Promise<readonly Compared[]> {
   const first = await startThaw(['run', file, '--json'], { cwd: folder, env });
   await until(first, () => compared(first.stdout()).length >= 2 || undefined);
   await killAll(first);
@@ -73,14 +73,14 @@ const reportIn = async (out: string): Promise<Report> =>
   JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8')) as Report;
 
 describe('a sweep', () => {
-  it('goes on after kill -9, and its best trial has the bits that its job has alone', async () => {
+  it('resumes after kill -9, and its best trial is bitwise identical to a standalone run', async () => {
     const env = { THAW_CACHE: path.join(folder, 'cache') };
-    const numbers = (await killedOnTheWay('rates.yaml', env)).map(({ number }) => number);
+    const numbers = (await killAndResume('rates.yaml', env)).map(({ number }) => number);
     assert.deepEqual([...new Set(numbers)].toSorted(), [1, 2, 3, 4], 'every trial was compared');
     assert.equal(
       numbers.length,
       new Set(numbers).size + 2 + 1,
-      'the better half once more, the best of them to its end',
+      'the better half is promoted once, and the best trial runs to completion',
     );
 
     const best = await reportIn('out/rates/best');
@@ -96,12 +96,12 @@ describe('a sweep', () => {
     await cp(resultFiles(trial(4)).jobMark, resultFiles(path.join(folder, 'out', 'damaged')).jobMark);
     const sweeps = await runThaw(['runs'], { cwd: folder, env });
     assert.match(sweeps.stdout, /out\/rates +Succeeded .*accuracy.*\n +the best of \d+ trials: [\s\S]*\n1 run;/);
-    assert.match(sweeps.stderr, /warning: .*damaged holds no run/);
+    assert.match(sweeps.stderr, /warning: .*damaged contains no run/);
   });
 
-  it('takes up trials that were killed side by side, and trains none twice', async () => {
-    await writeFile(path.join(folder, 'beside.yaml'), sweep.replace('atOnce: 1', 'atOnce: 2'));
-    const all = await killedOnTheWay('beside.yaml', { THAW_CACHE: path.join(folder, 'cache-beside') });
+  it('resumes parallel trials after a kill, and trains none twice', async () => {
+    await writeFile(path.join(folder, 'parallel.yaml'), sweep.replace('atOnce: 1', 'atOnce: 2'));
+    const all = await killAndResume('parallel.yaml', { THAW_CACHE: path.join(folder, 'cache-parallel') });
     assert.deepEqual([...new Set(all.map(({ number }) => number))].toSorted(), [1, 2, 3, 4]);
     const rungs = all.map(({ number, standings }) => `trial ${number}, rung ${standings.length}`);
     assert.deepEqual(rungs, [...new Set(rungs)]);
@@ -113,7 +113,7 @@ describe('a sweep', () => {
 
   for (const [what, text, message] of [
     [
-      'a value that makes no job',
+      'a value that makes the job invalid',
       sweep.replace('0.01]}\n    train', '-1]}\n    train'),
       /rates\.yaml:8:\d+: .*learningRate: -1: found -1; expected/,
     ],
@@ -125,11 +125,11 @@ describe('a sweep', () => {
     [
       'a range in a grid',
       `${sweep}    train.seed: {uniform: {min: 0, max: 1}}\n  search: {grid: {}}\n`,
-      /found a range of numbers in a grid/,
+      /rates\.yaml:10:\d+: .*grid search .*continuous range/,
     ],
     ['no parameters', 'kind: FineTuneSweep\nspec: {job: job.yaml}\n', /spec\.parameters: found nothing/],
   ] as const) {
-    it(`refuses ${what}, with its place`, async () => {
+    it(`rejects ${what}, with the location`, async () => {
       await writeFile(path.join(folder, 'rates.yaml'), text);
       const { status, said } = await runThaw(['run', 'rates.yaml', '--out', 'refused'], { cwd: folder });
       assert.equal(status, 1);

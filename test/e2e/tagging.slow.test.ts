@@ -1,4 +1,4 @@
-// A network that tells several labels of a picture, as a user trains and asks it.
+// Multi-label classification through the CLI: training and prediction.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { textClassChanges, writeTinyTexts } from '../support/fixtures/tiny-texts
 import { runThaw } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 
 const job = (changes: Fields = {}): string =>
@@ -33,20 +33,20 @@ const job = (changes: Fields = {}): string =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   await writeSpots(folder);
   await writeFile(path.join(folder, 'job.yaml'), job());
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
 async function readJson<T>(...names: readonly string[]): Promise<T> {
   return JSON.parse(await readFile(path.join(folder, ...names), 'utf8')) as T;
 }
 
-it('learns which colours a picture has, to the same bits with one trainer and with three', async () => {
+it('learns the colors in an image, with bitwise identical weights for 1 and 3 trainers', async () => {
   const reports: Report[] = [];
   for (const trainers of ['1', '3']) {
     const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', trainers, '--out', trainers], {
@@ -63,29 +63,29 @@ it('learns which colours a picture has, to the same bits with one trainer and wi
   assert.ok((averagePrecision as number) > 0.9, `mean average precision ${averagePrecision}, micro-F1 ${microF1}`);
 });
 
-it('names the labels above their thresholds, and evaluates by the same', async () => {
+it('predicts the labels above their thresholds, and evaluates with the same thresholds', async () => {
   const { thresholds } = await readJson<{ readonly thresholds: Readonly<Record<string, number>> }>('1/thresholds.json');
   const { stdout } = await runThaw(['predict', '1', 'spots', '--json'], { cwd: folder });
-  const answers = stdout
+  const predictions = stdout
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as { readonly file: string; readonly labels: readonly string[]; readonly probabilities: Readonly<Record<string, number>> }); // biome-ignore format: a type
-  const list = await readFile(path.join(folder, 'spots.csv'), 'utf8');
-  let [right, told, support] = [0, 0, 0];
-  for (const { file, labels, probabilities } of answers) {
+  const csv = await readFile(path.join(folder, 'spots.csv'), 'utf8');
+  let [correct, predicted, support] = [0, 0, 0];
+  for (const { file, labels, probabilities } of predictions) {
     const above = spotColors.filter((one) => (probabilities[one] ?? 0) >= (thresholds[one] ?? 1));
     assert.deepEqual([...labels].sort(), [...above].sort());
-    const truth = new RegExp(`${path.basename(file)},(.*)`).exec(list)?.[1]?.split('|').filter(Boolean) ?? [];
-    right += labels.filter((one) => truth.includes(one)).length;
-    told += labels.length;
+    const truth = new RegExp(`${path.basename(file)},(.*)`).exec(csv)?.[1]?.split('|').filter(Boolean) ?? [];
+    correct += labels.filter((one) => truth.includes(one)).length;
+    predicted += labels.length;
     support += truth.length;
   }
   const evaluated = await runThaw(['evaluate', '1', 'spots.csv', '--json'], { cwd: folder });
   const { microF1, count } = JSON.parse(evaluated.stdout) as { readonly microF1: number; readonly count: number };
-  assert.deepEqual([count, microF1], [answers.length, (2 * right) / (told + support)]);
+  assert.deepEqual([count, microF1], [predictions.length, (2 * correct) / (predicted + support)]);
 });
 
-it('tags texts of a list with a column for each label, and reads its own answers as labels again', async () => {
+it('tags texts from a CSV file with one column per label, and reads its predictions back as labels', async () => {
   await writeTinyTexts(folder);
   const stream = keyedStream(5, 'probe', 'tags');
   const rows = Array.from({ length: 80 }, () => {
@@ -106,17 +106,17 @@ it('tags texts of a list with a column for each label, and reads its own answers
   const [one] = await trainedTwice(folder, 'texts.yaml', 'texts-out');
   const { averagePrecision } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((averagePrecision as number) > 0.8, `mean average precision ${averagePrecision}`);
-  const said = await runThaw(['predict', 'texts-out', 'texts.csv', '--csv', 'answers.csv'], { cwd: folder });
-  assert.equal(said.status, 0, said.said);
-  const judged = await runThaw(['evaluate', 'texts-out', 'answers.csv', '--json'], { cwd: folder });
-  const { microF1 } = JSON.parse(judged.stdout) as { readonly microF1: number };
-  assert.equal(microF1, 1, 'what the model has said is right by its own answers');
+  const predicted = await runThaw(['predict', 'texts-out', 'texts.csv', '--csv', 'predictions.csv'], { cwd: folder });
+  assert.equal(predicted.status, 0, predicted.said);
+  const evaluated = await runThaw(['evaluate', 'texts-out', 'predictions.csv', '--json'], { cwd: folder });
+  const { microF1 } = JSON.parse(evaluated.stdout) as { readonly microF1: number };
+  assert.equal(microF1, 1, 'the model scores perfectly against its own predictions');
 });
 
-it('tags stretches of videos, whose rows each name a label', async () => {
+it('tags video segments from a CSV file with one label per row', async () => {
   const rows = ['path,start,end,label'];
   for (let i = 0; i < 12; i++) {
-    // Lighter from frame to frame, so that early and late differ.
+    // Brightness increases with every frame, so early and late segments differ.
     const isRed = i % 3 > 0;
     await smallVideo(folder, {
       name: `${i}.mp4`,
@@ -140,9 +140,9 @@ it('tags stretches of videos, whose rows each name a label', async () => {
   assert.ok((averagePrecision as number) > 0.7, `mean average precision ${averagePrecision}`);
 });
 
-it('refuses weights of classes, with their place', async () => {
+it('rejects class weights, with the field path', async () => {
   await writeFile(path.join(folder, 'wrong.yaml'), job({ classWeights: { balanced: {} } }));
   const { status, stderr } = await runThaw(['validate', 'wrong.yaml'], { cwd: folder });
   assert.equal(status, 1);
-  assert.match(stderr, /spec\.train\.classWeights: found weights of classes; expected none/);
+  assert.match(stderr, /spec\.train\.classWeights: found class weights; expected none/);
 });

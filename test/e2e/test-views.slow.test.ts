@@ -1,4 +1,4 @@
-// A job on videos that is tested in several views, after it was trained without them.
+// Multi-view testing of a video job that was first trained without test views.
 
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -13,14 +13,14 @@ import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
-/** The cache of the runs with one trainer. Each other command begins with an empty one. */
+/** The cache shared by single-trainer runs. Every other command starts with an empty cache. */
 let cache = '';
 
 /** The test set has two parts. */
-const sets = { train: 16, validation: 8, test: 34 };
-const colours = ['red', 'blue'];
+const splits = { train: 16, validation: 8, test: 34 };
+const colors = ['red', 'blue'];
 const views = ['--set', 'data.testViews={clips: 2, crops: 3}'];
 
 const job = (task: string, output: Fields): string =>
@@ -35,27 +35,27 @@ const job = (task: string, output: Fields): string =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   cache = await ownCache(path.join(folder, 'cache'));
   await writeTinyModel(path.join(folder, 'model'));
   const rows: string[] = [];
-  for (const [set, count] of Object.entries(sets)) {
-    await mkdir(path.join(folder, set));
+  for (const [split, count] of Object.entries(splits)) {
+    await mkdir(path.join(folder, split));
     for (let i = 0; i < count; i++) {
-      const [name, colour] = [`${set}/${i}.mp4`, colours[i % 2]];
-      const filter = `drawbox=x=${rows.length % 45}:w=${rows.length < 45 ? 12 : 18}:color=${colour}:t=fill`;
+      const [name, color] = [`${split}/${i}.mp4`, colors[i % 2]];
+      const filter = `drawbox=x=${rows.length % 45}:w=${rows.length < 45 ? 12 : 18}:color=${color}:t=fill`;
       await writeVideo(folder, { name, size: '64x32', seconds: 1, filter });
-      rows.push(`${name},${colour},${set}`);
+      rows.push(`${name},${color},${split}`);
     }
   }
   await writeFile(path.join(folder, 'videos.csv'), ['path,label,split', ...rows].join('\n'));
-  const tested = rows.slice(-sets.test).map((row) => row.replace(/,test$/, ''));
+  const tested = rows.slice(-splits.test).map((row) => row.replace(/,test$/, ''));
   await writeFile(path.join(folder, 'test.csv'), ['path,label', ...tested].join('\n'));
   await writeFile(path.join(folder, 'job.yaml'), job('videoClassification', { calibrate: 'temperature' }));
   await writeFile(path.join(folder, 'tags.yaml'), job('videoTagging', { metric: 'averagePrecision' }));
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
 async function thaw(...args: readonly string[]): Promise<string> {
@@ -72,8 +72,8 @@ async function reportOf(file: string, out: string, ...args: readonly string[]): 
   return JSON.parse(await textOf(out, 'report.json')) as Report;
 }
 
-/** Requires that `thaw evaluate` says of the test set what the report does. */
-async function requireEvaluatedAlike(out: string, { test }: Report): Promise<void> {
+/** Asserts that `thaw evaluate` reproduces the report's test metrics. */
+async function assertEvaluateMatches(out: string, { test }: Report): Promise<void> {
   const { loss, accuracy, microF1, testViews } = JSON.parse(await thaw('evaluate', out, 'test.csv', '--json'));
   const reported = test as unknown as Readonly<Record<string, number>>;
   assert.deepEqual([accuracy, microF1], [reported.accuracy, reported.microF1]);
@@ -81,7 +81,7 @@ async function requireEvaluatedAlike(out: string, { test }: Report): Promise<voi
   assert.deepEqual(testViews, { clips: 2, crops: 3 });
 }
 
-it('trains nothing again, and reports the same with one, two and four trainers', async () => {
+it('reuses the training, and reports the same metrics with 1, 2 and 4 trainers', async () => {
   const plain = await reportOf('job.yaml', 'plain', '--trainers', '1');
   const one = await reportOf('job.yaml', '1', '--trainers', '1', ...views);
   assert.deepEqual([one.stepsReused, one.weightsDigest], [plain.steps, plain.weightsDigest]);
@@ -96,27 +96,27 @@ it('trains nothing again, and reports the same with one, two and four trainers',
     assert.match(await textOf('1', file), /6 views \(2 clips x 3 crops\)/);
 });
 
-it('evaluates and predicts as it was tested', async () => {
+it('evaluates and predicts with the test views', async () => {
   const report = JSON.parse(await textOf('1', 'report.json')) as Report;
-  await requireEvaluatedAlike('1', report);
+  await assertEvaluateMatches('1', report);
   let loss = 0;
   for (const line of (await thaw('predict', '1', 'test', '--json')).trim().split('\n')) {
     const { file, probabilities } = JSON.parse(line);
-    loss -= Math.log(probabilities[colours[Number.parseInt(path.basename(file), 10) % 2] as string]) / sets.test;
+    loss -= Math.log(probabilities[colors[Number.parseInt(path.basename(file), 10) % 2] as string]) / splits.test;
   }
   assert.ok(Math.abs(loss - (report.test.calibrated?.crossEntropyAfter as number)) < 1e-5, `${loss}`);
 });
 
-it('chooses thresholds of labels for the averaged answers', async () => {
+it('tunes label thresholds on the averaged predictions', async () => {
   await reportOf('tags.yaml', 'plain-tags', '--trainers', '1');
-  await requireEvaluatedAlike('tags', await reportOf('tags.yaml', 'tags', '--trainers', '1', ...views));
+  await assertEvaluateMatches('tags', await reportOf('tags.yaml', 'tags', '--trainers', '1', ...views));
   assert.notEqual(await textOf('tags', 'thresholds.json'), await textOf('plain-tags', 'thresholds.json'));
 });
 
-it('plans the views, and refuses crops of pictures that are seen as a whole', async () => {
+it('plans the views, and rejects crops if the input is not cropped', async () => {
   const planOf = async (...args: string[]) => JSON.parse(await thaw('plan', 'job.yaml', '--json', ...args));
   const [plain, viewed]: PlanSummary[] = [await planOf(), await planOf(...views)];
-  const rows = 6 * (sets.validation + sets.test);
+  const rows = 6 * (splits.validation + splits.test);
   const cacheBytes = rows * (plain?.stages[0]?.boundaryBytesPerSample as number);
   assert.deepEqual([viewed?.testViews?.rows, viewed?.testViews?.cacheBytes], [rows, cacheBytes]);
   assert.equal(viewed?.trainer.scratchBytes, (plain?.trainer.scratchBytes as number) + cacheBytes);

@@ -1,4 +1,4 @@
-// Names in texts, answers to questions and answers in conversations, as a user trains and asks for them.
+// NER, question answering and chat through the CLI: training and inference.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -20,18 +20,18 @@ import { pythonWith } from '../support/python.ts';
 import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
-const endings: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyTexts(folder);
 });
 after(async () => {
-  for (const ending of endings) await ending();
+  for (const cleanup of cleanups) await cleanup();
 });
 
-it('finds names in texts, to the same bits with one trainer and three', async () => {
+it('finds named entities, with bitwise identical weights for 1 and 3 trainers', async () => {
   await writeTinyEntities(folder);
   await writeFile(path.join(folder, 'names.yaml'), aTinyJob({ spec: entityChanges }));
   await writeFile(path.join(folder, 'letter.txt'), 'DAB is in ce7.');
@@ -47,15 +47,15 @@ it('finds names in texts, to the same bits with one trainer and three', async ()
   assert.equal((JSON.parse(evaluated.stdout) as { readonly entityF1: number }).entityF1, 1);
 });
 
-it('answers questions, to the same bits with one trainer and three', async () => {
+it('answers questions, with bitwise identical weights for 1 and 3 trainers', async () => {
   await writeTinyQuestions(folder);
   await writeFile(path.join(folder, 'questions.yaml'), aTinyJob({ spec: questionChanges }));
   const [{ test }] = await trainedTwice(folder, 'questions.yaml', 'answered');
   assert.equal((test as unknown as Record<string, number>).exactMatch, 1);
-  const asked = ['predict', 'answered', '--question', 'where?', '--json', '--context'];
+  const args = ['predict', 'answered', '--question', 'where?', '--json', '--context'];
   const answers = [];
   for (const context of ['DAB is in ce7.', 'DAB is away.']) {
-    const { stdout } = await runThaw([...asked, context], { cwd: folder });
+    const { stdout } = await runThaw([...args, context], { cwd: folder });
     const { answer, start, end } = JSON.parse(stdout) as Record<string, unknown>;
     answers.push([answer, start, end]);
   }
@@ -64,7 +64,7 @@ it('answers questions, to the same bits with one trainer and three', async () =>
   assert.equal((JSON.parse(evaluated.stdout) as { readonly exactMatch: number }).exactMatch, 1);
 });
 
-it('learns to answer in conversations, to the same bits with one trainer and three', async (context) => {
+it('learns from conversations, with bitwise identical weights for 1 and 3 trainers', async (context) => {
   await writeTinyChat(folder);
   await writeFile(path.join(folder, 'chat.yaml'), aTinyJob({ spec: chatChanges }));
   const [{ test, completions }] = await trainedTwice(folder, 'chat.yaml', 'answers');
@@ -84,13 +84,13 @@ it('learns to answer in conversations, to the same bits with one trainer and thr
     assert.deepEqual([text, ended], [answer, true]);
   }
   const { said } = await runThaw(['generate', 'answers', ''], { cwd: folder });
-  assert.match(said, /found an empty question; expected some words/);
+  assert.match(said, /\[DataInvalid\].*empty question/);
   const evaluated = await runThaw(['evaluate', 'answers', 'chat.jsonl', '--json'], { cwd: folder });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly nextTokens: number }).nextTokens, 1);
-  await context.test("and is asked by OpenAI's library", askByClient);
+  await context.test('and serves the OpenAI client', queryWithOpenAiClient);
 });
 
-it('thaws a Gemma block by block, which then ends its answers at the end of a turn', async () => {
+it('unfreezes a Gemma block by block, which then stops generating at the end of a turn', async () => {
   await writeTinyChat(folder);
   await writeTinyDecoder(path.join(folder, 'gemma'), { ...tinyGemma, num_hidden_layers: 2, sliding_window_pattern: 2 });
   const stages = [
@@ -105,15 +105,15 @@ it('thaws a Gemma block by block, which then ends its answers at the end of a tu
   await writeFile(path.join(folder, 'gemma.yaml'), aTinyJob({ spec }));
   await trainedTwice(folder, 'gemma.yaml', 'thawed');
   for (const [question, answer] of Object.entries({ BEAD: 'yes', bead: 'no' })) {
-    const asked = ['generate', 'thawed', question, '--temperature', '0', '--json'];
-    const { text, ended } = JSON.parse((await runThaw(asked, { cwd: folder })).stdout);
+    const args = ['generate', 'thawed', question, '--temperature', '0', '--json'];
+    const { text, ended } = JSON.parse((await runThaw(args, { cwd: folder })).stdout);
     assert.deepEqual([text, ended], [answer, true]);
   }
   const { stdout, said } = await runThaw(['model', 'export', 'thawed', '--format', 'onnx'], { cwd: folder });
   assert.equal(stdout, 'thawed/model/onnx/model.onnx\n', said);
 });
 
-async function askByClient(context: TestContext): Promise<void> {
+async function queryWithOpenAiClient(context: TestContext): Promise<void> {
   const python = await pythonWith(['openai==3.76.1']);
   if (typeof python === 'string') return context.skip(python);
   const thaw = await startThaw(['serve', 'answers', '--json', '--listen', '127.0.0.1:0', '--processes', '1'], {
@@ -124,12 +124,12 @@ async function askByClient(context: TestContext): Promise<void> {
     return thaw.ended;
   });
   const url = await until(thaw, () => /"url":"(.*?)"/.exec(thaw.stdout())?.[1]);
-  const { model, ...heard } = JSON.parse(
+  const { model, ...responses } = JSON.parse(
     await python.run(path.join(import.meta.dirname, 'openai_client.py'), [`${url}v1`]),
   );
   assert.equal(model, JSON.parse(await readFile(path.join(folder, 'answers/report.json'), 'utf8')).name);
   // biome-ignore format: a table
-  assert.deepEqual(heard, {
+  assert.deepEqual(responses, {
     answers: [['yes', 'stop'], ['no', 'stop'], ['yes', 'stop']],
     pieces: ['y', 'e', 's'],
     usage: [[8, 3], [8, 3]],

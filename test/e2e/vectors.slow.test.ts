@@ -1,5 +1,5 @@
-// Embeds pictures, texts and clips with tiny networks as a user does: in one process and in several, with Ctrl-C, before
-// a run that takes the features, and with the page of the nearest ones in a browser.
+// `thaw embed` on images, texts and clips with tiny models: in one and several processes, interrupted by Ctrl-C,
+// followed by a run that reuses the features, and with the nearest-neighbor page in a browser.
 
 import assert from 'node:assert/strict';
 import { cp, readdir, readFile, rm } from 'node:fs/promises';
@@ -16,32 +16,32 @@ import { writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-async function aPlace(context: TestContext) {
+async function aWorkspace(context: TestContext) {
   const cwd = await temporaryFolder(context);
-  const place = { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) } };
+  const options = { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) } };
   return {
     cwd,
-    place,
+    options,
     bytesOf: (name: string) => readFile(path.join(cwd, name)),
-    forget: () => rm(path.join(cwd, 'cache', 'features'), { recursive: true }),
+    clearFeatures: () => rm(path.join(cwd, 'cache', 'features'), { recursive: true }),
     async thaw(line: string) {
-      const ended = await runThaw(line.split(' '), place);
+      const ended = await runThaw(line.split(' '), options);
       assert.equal(ended.status, 0, ended.said);
       return ended;
     },
   };
 }
 
-it('gives pictures the same bits in any number of processes, and leaves its features to a run', async (context) => {
-  const { cwd, thaw, bytesOf, forget } = await aPlace(context);
+it('embeds images bitwise identically in any number of processes, and caches features for a run', async (context) => {
+  const { cwd, thaw, bytesOf, clearFeatures } = await aWorkspace(context);
   await writeImages(path.join(cwd, 'photos'), { perClass: 130 });
   await writeTinyModel(path.join(cwd, 'model'));
   const embed = 'embed model photos --set model.input.preset=unit';
   await thaw(`${embed} --out one.npy --processes 1`);
-  await forget();
+  await clearFeatures();
   await thaw(`${embed} --out three.npy --processes 3`);
-  assert.match((await thaw(`${embed} --out kept.npy --processes 1`)).stderr, /358 of them were in the feature cache/);
-  for (const other of ['three.npy', 'kept.npy']) assert.deepEqual(await bytesOf(other), await bytesOf('one.npy'));
+  assert.match((await thaw(`${embed} --out cached.npy --processes 1`)).stderr, /358 of them were in the feature cache/);
+  for (const other of ['three.npy', 'cached.npy']) assert.deepEqual(await bytesOf(other), await bytesOf('one.npy'));
 
   const train = '{schedule: {stages: [{name: head, trainable: [head/**], epochs: 1}]}}';
   await writeFiles(cwd, {
@@ -62,15 +62,15 @@ it('gives pictures the same bits in any number of processes, and leaves its feat
   });
 });
 
-it('leaves nothing at Ctrl-C, and gives a text the same bits beside any others', async (context) => {
-  const { cwd, place, thaw, bytesOf, forget } = await aPlace(context);
+it('cleans up after Ctrl-C, and embeds a text bitwise identically in any batch', async (context) => {
+  const { cwd, options, thaw, bytesOf, clearFeatures } = await aWorkspace(context);
   await writeTinyTexts(cwd);
   const rows = Array.from({ length: 1600 }, (_, i) => `${i} ${'so '.repeat(i % 19)}`);
   await writeFiles(cwd, {
     'all.csv': ['text', ...rows].join('\n'),
     'last.csv': ['text', ...rows.slice(-5)].join('\n'),
   });
-  const stopped = await startThaw(['embed', 'bert', 'all.csv', '--out', 'sets/all.parquet'], place);
+  const stopped = await startThaw(['embed', 'bert', 'all.csv', '--out', 'sets/all.parquet'], options);
   await until(stopped, async () => ((await stopped.family()).length > 0 ? true : undefined));
   stopped.kill('SIGINT');
   const { status, stderr } = await stopped.ended;
@@ -78,18 +78,18 @@ it('leaves nothing at Ctrl-C, and gives a text the same bits beside any others',
   assert.deepEqual([status, ...left], [130, [], [], []], stderr);
 
   await thaw('embed bert all.csv --out all.npy --processes 3');
-  await forget();
+  await clearFeatures();
   await thaw('embed bert last.csv --out last.npy');
   const last = (await bytesOf('last.npy')).subarray(128);
   assert.deepEqual((await bytesOf('all.npy')).subarray(-last.length), last);
 });
 
-it('finds a clip by its copy, with a network for clips and with one for pictures', async (context) => {
-  const { cwd, thaw, bytesOf } = await aPlace(context);
+it('finds a clip from its copy, with a video model and with an image model', async (context) => {
+  const { cwd, thaw, bytesOf } = await aWorkspace(context);
   await writeTinyModel(path.join(cwd, 'model'));
   await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');
-  for (const colour of ['red', 'green', 'blue']) {
-    await writeVideo(cwd, { name: `${colour}.mp4`, filter: `drawbox=w=30:color=${colour}:t=fill` });
+  for (const color of ['red', 'green', 'blue']) {
+    await writeVideo(cwd, { name: `${color}.mp4`, filter: `drawbox=w=30:color=${color}:t=fill` });
   }
   await cp(path.join(cwd, 'green.mp4'), path.join(cwd, 'copy.mp4'));
   for (const model of ['vjepa', 'model --set model.input.preset=unit']) {

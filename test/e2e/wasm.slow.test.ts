@@ -1,5 +1,5 @@
-// A whole job on the engine of machines without TensorFlow: it says so, and its bits too are the same for any number of
-// trainers.
+// A complete job on the WebAssembly engine, the fallback without TensorFlow. The job prints a warning, and its weights
+// are also bitwise identical for any number of trainers.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -23,7 +23,7 @@ describe('a job on wasm', { skip: skipWithoutNatsServer() }, () => {
   after(() => rm(folder, { recursive: true, force: true }));
 
   for (const trainers of [1, 3]) {
-    it(`says so, and has the same bits with ${trainers} trainers`, async () => {
+    it(`warns, and has bitwise identical weights with ${trainers} trainers`, async () => {
       const out = path.join(folder, `out-${trainers}`);
       const { status, stderr, said } = await runThaw(['run', 'job.yaml', '--trainers', `${trainers}`, '--out', out], {
         cwd: folder,

@@ -1,5 +1,6 @@
-// Runs inside the trainer image: computes exp(x) on the GPU, whose kernel TensorFlow compiles at run time. Thaw's commands
-// hide TensorFlow's log, so this calls the C API directly. The arguments are the NVIDIA libraries in load order.
+// Runs inside the trainer image: computes exp(x) on the GPU, whose kernel TensorFlow compiles at run time. Thaw's
+// commands hide TensorFlow's log, so this calls the C API directly. The arguments are the NVIDIA libraries in load
+// order.
 
 const koffi = require('koffi');
 

@@ -82,7 +82,7 @@ it('refuses a GPU or a driver that is too old, with the reason', async (context)
   }
 });
 
-it('init writes gpus: 1 if there is a usable GPU, unless --gpus says otherwise', async (context) => {
+it('init writes gpus: 1 if there is a usable GPU, unless --gpus overrides it', async (context) => {
   const job = await aGpuJob(context, images);
   const file = path.join(job.cwd, 'images.yaml');
   for (const [args, settings, trainers] of [

@@ -1,5 +1,5 @@
-// `npm run null-gpu -- ARGS` runs `./thaw ARGS` under the null driver and prints the driver's counters. The cache and the
-// output of `run` contain only zeros, so they are written to a temporary folder and removed.
+// `npm run null-gpu -- ARGS` runs `./thaw ARGS` under the null driver and prints the driver's counters. The cache and
+// the output of `run` contain only zeros, so they are written to a temporary folder and removed.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

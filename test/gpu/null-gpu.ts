@@ -14,7 +14,7 @@ export interface NullGpu {
 }
 
 export interface Observed {
-  /** TensorFlow's errors (a missing kernel, a determinism refusal), ops placed on the CPU, and invalid kernel launches. */
+  /** TensorFlow errors (missing kernel, determinism refusal), ops placed on the CPU, and invalid kernel launches. */
   readonly problems: readonly string[];
   /** CUDA_VISIBLE_DEVICES of every process that ran a graph. */
   readonly devices: readonly string[];

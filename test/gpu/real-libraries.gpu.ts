@@ -1,6 +1,6 @@
-// Checks the real NVIDIA libraries from a checkout, from the packed install and inside the trainer image. It needs no GPU.
-// Run it by hand, as root on Debian: `node --import tsx test/gpu/real-libraries.gpu.ts`. It downloads the CUDA build
-// (3 GB) into THAW_CACHE, and builds the images in a temporary store, for which it needs about 25 GB of disk.
+// Checks the real NVIDIA libraries from a checkout, from the packed install and inside the trainer image. It needs no
+// GPU. Run it by hand, as root on Debian: `node --import tsx test/gpu/real-libraries.gpu.ts`. It downloads the CUDA
+// build (3 GB) into THAW_CACHE, and builds the images in a temporary store, for which it needs about 25 GB of disk.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -44,14 +44,17 @@ describe('the real NVIDIA libraries', () => {
 
     it("pass TensorFlow's check", async () => assertLibraryCheck(await inImage(['thaw', 'doctor', '--json'])));
 
-    it('a job without a driver is told about the runtime class', async () => {
+    it('a job without a driver fails with advice on the runtime class', async () => {
       await assert.rejects(inImage(['env', 'CUDA_VISIBLE_DEVICES=0', ...train]), /runtimeClassName/);
     });
 
     it('the base check fails without zlib', async () => {
       const script = `${repositoryRoot}/services/cli/images/check-base.cjs:/thaw/check-base.cjs:ro`;
       const mounts = [script, hidden('/lib/x86_64-linux-gnu/libz.so.1')];
-      await assert.rejects(inImage(['node', '/thaw/check-base.cjs', ...cudaLibraryPaths], mounts), /not fit: libcudnn/);
+      await assert.rejects(
+        inImage(['node', '/thaw/check-base.cjs', ...cudaLibraryPaths], mounts),
+        /incompatible base image: libcudnn/,
+      );
     });
 
     it("a job trains on a null driver at GKE's path", async () => {
@@ -64,7 +67,7 @@ describe('the real NVIDIA libraries', () => {
         `${repositoryRoot}/test/gpu/compile-kernel.cjs:/thaw/kernel.cjs:ro`,
       ];
       const command = ['sh', '-c', `node /thaw/kernel.cjs ${cudaLibraryPaths.join(' ')} 2>&1`];
-      // If ptxas fails, TensorFlow only warns and passes the kernel to the driver, and the null driver accepts anything.
+      // If ptxas fails, TensorFlow only warns and passes the kernel to the null driver, which accepts anything.
       const warning = /Falling back to compilation by driver/;
       assert.doesNotMatch(await inImage(command, mounts), warning);
       for (const file of ['bin/ptxas', 'nvvm/libdevice/libdevice.10.bc']) {
@@ -96,7 +99,10 @@ async function createContainer(): Promise<void> {
   await writeFile(path.join(folder, 'empty'), '');
 }
 
-/** Mounts the null driver, and its stand-ins over NVIDIA's libraries. TensorFlow, ptxas and libdevice stay the image's. */
+/**
+ * Mounts the null driver, and its stand-ins over NVIDIA's libraries. TensorFlow, ptxas and libdevice still come from
+ * the image.
+ */
 async function nullDriverMounts(): Promise<string[]> {
   const { driver } = await buildNullDriver();
   const gpu = await nullGpu(folder);

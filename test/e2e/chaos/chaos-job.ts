@@ -1,5 +1,5 @@
-// The job that faults are done to: small enough that a run takes seconds, and with everything in it that has to be handed
-// over: optimizer slots, averaged weights, moving statistics, a second stage, augmented views, snapshots within an epoch.
+// The job for fault injection. It runs in seconds, but has every kind of state that must be transferred: optimizer
+// slots, EMA weights, batch norm statistics, a second stage, augmented views and mid-epoch checkpoints.
 
 import { type Fields, writeTinyJob } from '../../support/fixtures/tiny-job.ts';
 
@@ -7,11 +7,11 @@ export const stepsPerEpoch = 9;
 const perClass = 60;
 
 export interface ChaosJob {
-  /** How many epochs each of the two stages has. */
+  /** The number of epochs in each of the two stages. */
   readonly epochs: number;
 }
 
-/** The job has no early end. */
+/** The total number of steps. The job has no early stopping. */
 export function stepsOf({ epochs }: ChaosJob): number {
   return 2 * epochs * stepsPerEpoch;
 }
@@ -22,7 +22,7 @@ const changes = ({ epochs }: ChaosJob): Fields => ({
     model: {
       head: [{ globalAveragePooling: {} }, { batchNormalization: { momentum: 0.9 } }, { dropout: { rate: 0.1 } }],
     },
-    // The last weights have been through everything, the best may be from before it.
+    // The last weights are affected by every fault, whereas the best weights may predate some.
     output: { weights: 'last' },
     data: { augment: [{ flip: { axis: 'horizontal' } }], views: 2 },
     snapshot: { everySeconds: 0.5 },

@@ -1,23 +1,23 @@
-// What a fault is: something that is done to a run under way, that ends by itself, and that the run has to outlive.
+// A fault is a temporary disruption that is injected into an active run, and that the run must survive.
 
 import type { SeededRandom } from '../../sim/random.ts';
 import type { RunUnderTest } from './run-under-test.ts';
 
-export interface Struck {
-  /** `trainer 4711 is stopped for 1.2 s`. */
-  readonly words: string;
-  /** Process numbers of those that may be lost by it; nobody else may. */
+export interface InjectedFault {
+  /** For example, `trainer 4711 is stopped for 1.2 s`. */
+  readonly description: string;
+  /** The pids of the only processes that this fault may cause to be lost. */
   readonly victims: readonly number[];
-  /** Resolves when it is over, by itself or because the run is. */
+  /** Resolves when the fault or the run has ended. */
   readonly healed: Promise<void>;
 }
 
 export interface Fault {
   readonly kind: string;
-  /** False on a machine, or for a user, that cannot do it. */
+  /** False if this machine or user cannot inject the fault. */
   isPossible(): Promise<boolean>;
-  /** Null where there is nothing to do it to. */
-  strike(run: RunUnderTest, chance: SeededRandom): Promise<Struck | null>;
+  /** Returns null if the fault has no target. */
+  inject(run: RunUnderTest, random: SeededRandom): Promise<InjectedFault | null>;
 }
 
 export const always = async (): Promise<boolean> => true;

@@ -1,6 +1,5 @@
-// A trainer with bad memory: one bit of its weights flips. The digests that members compare find it at the next
-// snapshot or the end of the epoch, whichever is first; the job stops, says who it is, and keeps nothing that was
-// trained since.
+// Simulates faulty memory by flipping one bit in a trainer's weights. The digest comparison detects it at the next
+// checkpoint or epoch end. The job then stops, identifies the trainer, and saves no state from after the flip.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -16,7 +15,7 @@ import { writeChaosJob } from './chaos-job.ts';
 
 const flippedAfter = 20;
 
-describe('a trainer of which a bit flips', { skip: await skipWithoutEngine() }, () => {
+describe('a trainer with a flipped bit', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
 
   before(async () => {
@@ -25,7 +24,7 @@ describe('a trainer of which a bit flips', { skip: await skipWithoutEngine() }, 
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('is named, the job stops, and nothing of it is stored', async () => {
+  it('is identified, the job stops, and the corrupt state is not stored', async () => {
     const env = { THAW_TEST_FLIP_BIT: `trainer-1@${flippedAfter}` };
     const { status, stdout } = await runThaw(['run', 'job.yaml', '--trainers', '3', '--json'], { cwd: folder, env });
     const events = eventsOf(stdout);
@@ -33,7 +32,7 @@ describe('a trainer of which a bit flips', { skip: await skipWithoutEngine() }, 
     assert.deepEqual([status, failed?.code], [1, 'StateDiverged']);
     assert.match(String(failed?.message), /trainer-1 differs from the others: trainer-1: /);
     const stored = events.filter(({ kind }) => kind === 'snapshotStored').map(({ step }) => Number(step));
-    assert.ok(stored.length > 0 && Math.max(...stored) < flippedAfter, `snapshots after steps ${stored}`);
+    assert.ok(stored.length > 0 && Math.max(...stored) < flippedAfter, `checkpoints after steps ${stored}`);
     const { blobs, report } = resultFiles(path.join(folder, 'out'));
     const digests = String(failed?.message).match(/sha256:[0-9a-f]{64}/g) ?? [];
     for (const digest of digests) assert.ok(!existsSync(path.join(blobs, fileNameOf(digest as Digest))), digest);

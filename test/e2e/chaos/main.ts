@@ -1,8 +1,8 @@
-// `npm run chaos -- [--seed N] [--runs K]`: K runs of a small real job, each with one to five faults drawn from its seed.
-// All have to end with the weights of the undisturbed run. Prints what was done, how long each kind of fault kept the
-// job from going on, and the seed and the folder of every run that went wrong. `--only TEXT` draws only from the kinds
-// of faults whose name has it. It needs root, `nft` and `tc`; what the machine cannot do is named and left out. A first
-// SIGINT or SIGTERM ends it after the run under way, with what was seen until then.
+// `npm run chaos -- [--seed N] [--runs K]` runs a small real job K times, each time with one to five faults generated
+// from the run's seed. Every run must produce the weights of an undisturbed run. Prints the faults, the recovery time
+// for each kind, and the seed and folder of every failed run. `--only TEXT` selects the fault kinds whose name contains
+// TEXT. Requires root, `nft` and `tc`; unsupported faults are listed and skipped. The first SIGINT or SIGTERM stops
+// after the current run and prints the results so far.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,28 +14,28 @@ import type { Fault } from './fault.ts';
 import { possibleFaults } from './faults/all-faults.ts';
 import { canBreakNetworks } from './network.ts';
 import { type Played, type PlayOptions, play } from './play.ts';
-import { drawSchedule, momentText, type Schedule } from './schedule.ts';
+import { drawSchedule, type Schedule, triggerText } from './schedule.ts';
 import { tableOf } from './table.ts';
 
 const { values } = parseArgs({
   options: { seed: { type: 'string' }, runs: { type: 'string', default: '1' }, only: { type: 'string', default: '' } },
 });
-/** Some six seconds of training with one trainer, on two cores. */
+/** About six seconds of training with one trainer on two cores. */
 const job = { epochs: 14 };
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-let isAsked = false;
+let isStopping = false;
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => {
-    isAsked = true;
-    print(`${signal}: the run under way is the last one`);
+    isStopping = true;
+    print(`${signal}: stopping after the current run`);
   });
 }
 
 const first = values.seed === undefined ? Date.now() % 2 ** 24 : Number(values.seed);
 const runs = Number(values.runs);
 if (!Number.isInteger(first) || first < 0 || !Number.isInteger(runs) || runs < 1) {
-  print(`found --seed ${values.seed} --runs ${values.runs}; expected whole numbers, 0 or more and 1 or more`);
+  print(`found --seed ${values.seed} --runs ${values.runs}; expected a non-negative and a positive integer`);
   process.exitCode = 2;
 } else {
   process.exitCode = await runAll();
@@ -46,52 +46,52 @@ async function runAll(): Promise<number> {
   const faults = possible.filter(({ kind }) => kind.includes(values.only));
   if (faults.length === 0) {
     const kinds = new Set(possible.map(({ kind }) => kind));
-    print(`found --only ${values.only}; expected a part of one of: ${[...kinds].join(', ')}`);
+    print(`found --only ${values.only}; expected a substring of one of: ${[...kinds].join(', ')}`);
     return 2;
   }
-  if (missing.length > 0) print(`NOT TRIED on this machine, or by this user: ${missing.join(', ')}`);
+  if (missing.length > 0) print(`SKIPPED, unsupported for this machine or user: ${missing.join(', ')}`);
   print(`seeds ${first} to ${first + runs - 1}, faults: ${[...new Set(faults.map(({ kind }) => kind))].join(', ')}`);
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-chaos-'));
   await writeChaosJob(folder, job);
-  const place = { folder, ownNetwork: await canBreakNetworks(), ownDisks: await canMountDisks() };
-  const wanted = await play({ seed: 0, trainers: 2, planned: [] }, { ...place, name: 'undisturbed' });
+  const options = { folder, ownNetwork: await canBreakNetworks(), ownDisks: await canMountDisks() };
+  const wanted = await play({ seed: 0, trainers: 2, planned: [] }, { ...options, name: 'undisturbed' });
   await wanted.remove();
   print(`undisturbed: ${wanted.weightsDigest} in ${wanted.seconds.toFixed(1)} s\n${tableOf([wanted])}`);
   const played: Played[] = [];
   let failed = 0;
   try {
-    for (let seed = first; seed < first + runs && !isAsked; seed++) {
-      const ended = await runOne(seed, faults, place);
+    for (let seed = first; seed < first + runs && !isStopping; seed++) {
+      const ended = await runOne(seed, faults, options);
       played.push(ended);
-      const wrong = problemOf(ended, wanted.weightsDigest);
-      tell(seed, ended, wrong);
-      if (wrong === null) await ended.remove();
+      const problem = problemOf(ended, wanted.weightsDigest);
+      printRun(seed, ended, problem);
+      if (problem === null) await ended.remove();
       else failed += 1;
     }
   } finally {
-    const well = `${played.length - failed} of ${played.length} runs`;
-    print(`${tableOf(played)}\n${well} ended with the weights of the undisturbed one`);
+    const passed = `${played.length - failed} of ${played.length} runs`;
+    print(`${tableOf(played)}\n${passed} ended with the weights of the undisturbed one`);
   }
-  if (failed > 0) print(`what the others left is in ${folder}`);
+  if (failed > 0) print(`the files of the failed runs are in ${folder}`);
   else await rm(folder, { recursive: true, force: true });
   return failed > 0 || played.length < runs || wanted.weightsDigest === null ? 1 : 0;
 }
 
-async function runOne(seed: number, faults: readonly Fault[], place: Omit<PlayOptions, 'name'>): Promise<Played> {
+async function runOne(seed: number, faults: readonly Fault[], options: Omit<PlayOptions, 'name'>): Promise<Played> {
   const schedule: Schedule = drawSchedule(seed, faults, stepsOf(job));
-  const plan = schedule.planned.map(({ fault, when }) => `${fault.kind} at ${momentText(when)}`);
+  const plan = schedule.planned.map(({ fault, when }) => `${fault.kind} at ${triggerText(when)}`);
   print(`seed ${seed}: ${schedule.trainers} trainers; ${plan.join('; ')}`);
-  return play(schedule, { ...place, name: `seed-${seed}` });
+  return play(schedule, { ...options, name: `seed-${seed}` });
 }
 
 function problemOf({ ended, weightsDigest }: Played, wanted: string | null): string | null {
-  if (!ended) return 'it did not come to an end';
-  if (ended.status !== 0) return `it ended with status ${ended.status}: ${ended.said}`;
-  return weightsDigest === wanted ? null : `its weights are ${weightsDigest}`;
+  if (!ended) return 'the run timed out';
+  if (ended.status !== 0) return `the run exited with status ${ended.status}: ${ended.said}`;
+  return weightsDigest === wanted ? null : `the weights differ: ${weightsDigest}`;
 }
 
-function tell(seed: number, { happened, resumed, seconds }: Played, wrong: string | null): void {
-  for (const { words } of happened) print(`  ${words}`);
-  const taken = resumed > 0 ? `, taken up ${resumed} times` : '';
-  print(wrong === null ? `  ended well after ${seconds.toFixed(1)} s${taken}` : `  SEED=${seed}: ${wrong}`);
+function printRun(seed: number, { happened, resumed, seconds }: Played, problem: string | null): void {
+  for (const { description } of happened) print(`  ${description}`);
+  const resumes = resumed > 0 ? `, resumed ${resumed} times` : '';
+  print(problem === null ? `  passed in ${seconds.toFixed(1)} s${resumes}` : `  SEED=${seed}: ${problem}`);
 }

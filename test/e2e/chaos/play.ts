@@ -1,13 +1,13 @@
-// One run with its faults: starts it, does each thing at its moment, takes the run up where a fault has ended it, and says
-// what came of it. What a right end is, the caller knows: the weights of an undisturbed run.
+// Executes one fault schedule: starts a run, injects each fault at its trigger, resumes the run if a fault stops it,
+// and returns the outcome. The caller compares the weights with those of an undisturbed run.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Step } from '../../support/step-log.ts';
 import { type Event, RunUnderTest } from './run-under-test.ts';
-import { type Moment, momentText, type Planned, type Schedule } from './schedule.ts';
+import { type Planned, type Schedule, type Trigger, triggerText } from './schedule.ts';
 
 export interface PlayOptions {
-  /** Where the job lies. */
+  /** The folder that contains the job file. */
   readonly folder: string;
   /** Name of the output folder. */
   readonly name: string;
@@ -17,7 +17,7 @@ export interface PlayOptions {
 
 export interface Happened {
   readonly kind: string;
-  readonly words: string;
+  readonly description: string;
   readonly victims: readonly number[];
   /** Milliseconds since 1970. */
   readonly at: number;
@@ -28,13 +28,13 @@ export interface Played {
   readonly happened: readonly Happened[];
   readonly steps: readonly Step[];
   readonly events: readonly Event[];
-  /** What the command said last; null: it was still running when its time was up. */
+  /** The command's exit status and last output, or null if it timed out. */
   readonly ended: { readonly status: number | null; readonly said: string } | null;
-  /** How often it was taken up again. */
+  /** The number of resumes. */
   readonly resumed: number;
   readonly weightsDigest: string | null;
   readonly seconds: number;
-  /** Takes away what the run has left. */
+  /** Deletes the run's files. */
   remove(): Promise<void>;
 }
 
@@ -49,7 +49,7 @@ export async function play({ trainers, planned }: Schedule, options: PlayOptions
   const reader = readSteps(run);
   const happened: Happened[] = [];
   const healing: Promise<void>[] = [];
-  const faults = planned.map((one) => carryOut(run, one, { happened, healing }));
+  const faults = planned.map((one) => injectWhenDue(run, one, { happened, healing }));
   const late = delay(runMillisecondsMax, null, { ref: false });
   const finished = untilFinished(run, () => Promise.all(healing));
   try {
@@ -70,7 +70,7 @@ export async function play({ trainers, planned }: Schedule, options: PlayOptions
     await Promise.all([...faults, reader])
       .finally(() => run.kill())
       .catch(async (thrown: unknown) => {
-        await run.remove(); // nobody else can any more
+        await run.remove(); // the caller gets no handle with which to clean up
         throw thrown;
       });
   }
@@ -84,46 +84,46 @@ async function readSteps(run: RunUnderTest): Promise<void> {
   await run.steps.read();
 }
 
-/** Whoever takes a run up has mended first what had ended it. */
-async function untilFinished(run: RunUnderTest, mended: () => Promise<unknown>) {
+/** Waits for active faults to end before each resume, as a user would first fix the cause. */
+async function untilFinished(run: RunUnderTest, healed: () => Promise<unknown>) {
   for (let resumed = 0; ; resumed++) {
     const { status, said } = await run.ended();
     if (status === 0 || resumed === resumesMax || run.isOver) {
       await run.steps.read();
       return { status, said, resumed };
     }
-    await mended();
+    await healed();
     await run.resume();
   }
 }
 
-interface Course {
+interface FaultLog {
   readonly happened: Happened[];
   /** A promise for each fault so far, which resolves when the fault is over. */
   readonly healing: Promise<void>[];
 }
 
-async function carryOut(
+async function injectWhenDue(
   run: RunUnderTest,
-  { fault, when, chance }: Planned,
-  { happened, healing }: Course,
+  { fault, when, random }: Planned,
+  { happened, healing }: FaultLog,
 ): Promise<void> {
-  while (!hasCome(run, when)) {
+  while (!isTriggered(run, when)) {
     if (run.isOver) return;
     await run.pause(pollMilliseconds);
   }
   await run.pause(when.delayMilliseconds);
   if (run.isOver) return;
   const at = Date.now();
-  const struck = await fault.strike(run, chance);
-  if (!struck) return;
-  healing.push(struck.healed);
-  await struck.healed;
-  const words = `${momentText(when)}: ${struck.words}`;
-  happened.push({ kind: fault.kind, words, victims: struck.victims, at, healedAt: Date.now() });
+  const injected = await fault.inject(run, random);
+  if (!injected) return;
+  healing.push(injected.healed);
+  await injected.healed;
+  const description = `${triggerText(when)}: ${injected.description}`;
+  happened.push({ kind: fault.kind, description, victims: injected.victims, at, healedAt: Date.now() });
 }
 
-function hasCome(run: RunUnderTest, when: Moment): boolean {
+function isTriggered(run: RunUnderTest, when: Trigger): boolean {
   if ('step' in when) return run.steps.newest >= when.step;
   return run.events.filter(({ kind }) => kind === when.event).length >= when.nth;
 }

@@ -5,21 +5,21 @@ import { goodput, quantile, standstillSeconds } from './recovery.ts';
 
 const stepsAt = (...at: readonly number[]): Step[] => at.map((one, i) => ({ step: i + 1, at: one, seconds: 0.125 }));
 
-describe('how long a fault kept the job from going on', () => {
+describe('the recovery time of a fault', () => {
   const fault = { at: 1000, healedAt: 1000 };
   const cases: readonly [string, readonly number[], { at: number; healedAt: number } | null, number | null][] = [
-    ['until the next step', [900, 1700, 1800], null, 0.7],
-    ['not until a step that was under way', [900, 1010, 1910, 2000], null, 0.9],
-    ['until the next fault, and the step that was the first after it', [900, 1100, 2500, 9000], fault2(2000), 1.4],
-    ['no longer than its aftermath', [900, 1100, 7000, 9000], null, 5.9],
-    ['nothing, where no step was left', [900], null, null],
+    ['lasts until the next step', [900, 1700, 1800], null, 0.7],
+    ['does not end with a step that was in progress', [900, 1010, 1910, 2000], null, 0.9],
+    ['is measured up to the first step after the next fault', [900, 1100, 2500, 9000], fault2(2000), 1.4],
+    ['is measured only within the recovery window', [900, 1100, 7000, 9000], null, 5.9],
+    ['is null if no step follows', [900], null, null],
   ];
   for (const [name, at, next, expected] of cases) {
     it(name, () => assert.equal(standstillSeconds(stepsAt(...at), fault, next), expected));
   }
 });
 
-it('goodput is the share of the time that went into steps', () => {
+it('goodput is the fraction of time spent on steps', () => {
   assert.equal(goodput(stepsAt(1000, 1125, 2375)), 0.25);
   assert.equal(goodput([]), 0);
 });

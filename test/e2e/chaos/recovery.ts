@@ -1,5 +1,5 @@
-// How long a fault kept the job from going on, and what share of a run's time went into steps that were trained for the
-// first time.
+// Measures the recovery time of a fault, and goodput: the fraction of a run's time spent on steps that were not
+// repeats.
 
 import type { Step } from '../../support/step-log.ts';
 
@@ -9,12 +9,12 @@ export interface Injection {
   readonly healedAt: number;
 }
 
-/** What a fault does is over by then; later it is the run's own pace. */
+/** The recovery window after a fault ends. Later delays are not attributed to the fault. */
 const aftermathMilliseconds = 5000;
 
 /**
- * Seconds of the longest time without a step trained for the first time, from the fault on until the next one, or a while
- * after it was over. A step that was under way and still got done does not count as recovery. Null for a fault after the last step.
+ * The longest interval without a new step, in seconds, from the fault until the next fault or the end of the recovery
+ * window. Completing a step that was already in progress does not count as recovery. Null if no step follows the fault.
  */
 export function standstillSeconds(steps: readonly Step[], fault: Injection, next: Injection | null): number | null {
   const until = Math.min(fault.healedAt + aftermathMilliseconds, next?.at ?? Number.POSITIVE_INFINITY);
@@ -29,10 +29,10 @@ export function standstillSeconds(steps: readonly Step[], fault: Injection, next
   return longest === null ? null : longest / 1000;
 }
 
-/** A step that took longer than this many usual ones has waited for somebody, and waiting is not training. */
+/** Step time beyond this multiple of the median counts as waiting, not training. */
 const usualStepsMax = 2;
 
-/** The share of the time in which steps were computed, from the start of the first step to the end of the last. */
+/** The fraction of time spent computing steps, from the start of the first step to the end of the last. */
 export function goodput(steps: readonly Step[]): number {
   const [first, last] = [steps[0], steps.at(-1)];
   if (!first || !last) return 0;
@@ -42,7 +42,7 @@ export function goodput(steps: readonly Step[]): number {
   return busy / ((last.at - first.at) / 1000 + first.seconds);
 }
 
-/** The quantile of numbers in any order, by the nearest rank. NaN where there are none. */
+/** The nearest-rank quantile of unsorted values, or NaN if there are none. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;

@@ -1,5 +1,5 @@
-// A run that faults are done to: its processes, its folders, what it says, and the steps that it has trained. Taken up
-// again after a fault that ends it, it is still the same run.
+// The target of fault injection: a run's processes, folders, events and trained steps. One instance covers the run
+// across all its resumes.
 
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -22,37 +22,37 @@ import { inNetworkOf, networkOf, ownNetwork } from './network.ts';
 export type Event = ReturnType<typeof eventsOf>[number];
 
 export interface RunOptions {
-  /** Where the job lies. */
+  /** The folder that contains the job file. */
   readonly folder: string;
-  /** Name of the run's output folder, which lies beside the job. */
+  /** Name of the run's output folder, which is next to the job file. */
   readonly name: string;
   readonly trainers: number;
   readonly ownNetwork: boolean;
-  /** The output folder and the cache each lie on a small disk of their own. */
+  /** Whether the output folder and the cache each get their own small disk. */
   readonly ownDisks: boolean;
 }
 
-/** Several times what the job needs. */
+/** Several times the job's disk usage. */
 const diskMegabytes = 48;
 
 export class RunUnderTest {
-  readonly #place: string;
+  readonly #root: string;
   readonly out: string;
   readonly cache: string;
   readonly steps: StepLog;
   readonly #options: RunOptions;
   readonly #disks: (SmallDisk | null)[] = [];
   readonly #over = new AbortController();
-  /** The command, and those that took the run up again. */
+  /** The initial command, followed by each resume command. */
   readonly #processes: ThawProcess[] = [];
-  /** The newest of them. */
+  /** Whether the latest command has exited. */
   #isEnded = false;
 
   constructor(options: RunOptions) {
     this.#options = options;
-    this.#place = path.join(options.folder, options.name);
-    this.out = path.join(this.#place, 'output-disk', 'out');
-    this.cache = path.join(this.#place, 'cache-disk', 'cache');
+    this.#root = path.join(options.folder, options.name);
+    this.out = path.join(this.#root, 'output-disk', 'out');
+    this.cache = path.join(this.#root, 'cache-disk', 'cache');
     this.steps = stepLog(resultFiles(this.out).logs);
   }
 
@@ -76,14 +76,14 @@ export class RunUnderTest {
     this.#processes.push(await startThaw(['run', ...args, '--json'], { cwd: this.#options.folder, env, through }));
   }
 
-  /** How the command that was started last has ended. */
+  /** Waits for the latest command to exit. */
   async ended(): Promise<Ended> {
     const ended = await this.#now().ended;
     this.#isEnded = true;
     return ended;
   }
 
-  /** Nothing more is done to it; what was broken is mended. */
+  /** Stops injecting faults, and ends the active ones. */
   close(): void {
     this.#over.abort();
   }
@@ -93,10 +93,10 @@ export class RunUnderTest {
     await killAll(this.#now());
   }
 
-  /** Takes away all that it has left. */
+  /** Unmounts the run's disks and deletes its files. */
   async remove(): Promise<void> {
     for (const disk of this.#disks) await disk?.unmount();
-    await rm(this.#place, { recursive: true, force: true });
+    await rm(this.#root, { recursive: true, force: true });
   }
 
   get isOver(): boolean {
@@ -111,7 +111,7 @@ export class RunUnderTest {
     return this.#processes.flatMap((thaw) => eventsOf(thaw.stdout()));
   }
 
-  /** Process numbers, in the order in which they were started. */
+  /** The pids of a role's processes, in start order. */
   async processes(of: Relative['role']): Promise<number[]> {
     const family = await this.#now().family();
     const pids = family.filter(({ role }) => role === of).map(({ pid }) => pid);
@@ -127,24 +127,24 @@ export class RunUnderTest {
     return Number(where?.address.split(':').at(-1));
   }
 
-  /** Another command beside it, in its network; it may fail. */
+  /** Runs another `thaw` command in the run's network namespace, and ignores its exit status. */
   async thaw(args: readonly string[]): Promise<void> {
     const through = this.#options.ownNetwork ? networkOf(this.pid) : [];
     const env = { THAW_CACHE: this.cache };
     await (await startThaw(args, { cwd: this.#options.folder, env, through })).ended;
   }
 
-  /** What the program prints; nothing where the network has gone with the run. */
+  /** Returns the program's stdout, or an empty string if the namespace has disappeared with the run. */
   async inNetwork(program: string, ...args: string[]): Promise<string> {
     return inNetworkOf(this.pid, program, ...args).catch((thrown: Error) => {
-      // Its process may be gone for a moment before anybody hears of its end.
+      // The process may be gone shortly before its exit is reported.
       const isGone = this.isOver || this.#isEnded || thrown.message.includes('cannot open /proc/');
       if (isGone) return '';
       throw thrown;
     });
   }
 
-  /** Or less, where the run is over. */
+  /** Sleeps, but returns early when the run ends. */
   async pause(milliseconds: number): Promise<void> {
     await delay(Math.max(0, milliseconds), undefined, { signal: this.#over.signal }).catch(() => undefined);
   }

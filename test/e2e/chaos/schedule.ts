@@ -1,17 +1,17 @@
-// What is done to a run, and when: drawn from a seed. A moment is a step, or something that the run says (it evaluates,
-// stores, forms a generation), and some milliseconds after it.
+// Generates a fault schedule from a seed. A fault is triggered a few milliseconds after a step or an event, such as an
+// evaluation, a stored state or a new generation.
 
 import { type SeededRandom, seededRandom } from '../../sim/random.ts';
 import type { Fault } from './fault.ts';
 
 export interface Planned {
   readonly fault: Fault;
-  readonly when: Moment;
-  /** The random numbers that the fault itself draws. */
-  readonly chance: SeededRandom;
+  readonly when: Trigger;
+  /** The fault's own random number generator. */
+  readonly random: SeededRandom;
 }
 
-export type Moment = { readonly delayMilliseconds: number } & (
+export type Trigger = { readonly delayMilliseconds: number } & (
   | { readonly step: number }
   /** The n-th event of that kind, from 1. */
   | { readonly event: string; readonly nth: number }
@@ -28,35 +28,35 @@ const faultsMax = 5;
 const trainersMax = 3;
 const delayMillisecondsMax = 300;
 const shareAtSteps = 0.7;
-/** The rest of the steps is left to recover in. */
+/** The remaining steps leave time to recover. */
 const stepShareMax = 0.85;
 const nthMax = 4;
 const eventKinds = ['trainerReady', 'generationStarted', 'epochTrained', 'epochEvaluated', 'stateStored'] as const;
 const eventKindsRare = ['snapshotStored', 'stageStarted', 'trainerLost'] as const;
 
-/** The same for the same seed, faults and job; `steps` of the whole job. */
+/** Deterministic for a given seed, fault list and job. `steps` is the job's total number of steps. */
 export function drawSchedule(seed: number, faults: readonly Fault[], steps: number): Schedule {
-  const chance = seededRandom(seed, 'faults');
-  const count = chance.between(1, faultsMax);
-  const trainers = chance.between(1, trainersMax);
+  const random = seededRandom(seed, 'faults');
+  const count = random.between(1, faultsMax);
+  const trainers = random.between(1, trainersMax);
   const planned = Array.from({ length: count }, (_, i) => ({
-    fault: chance.pick(faults),
-    when: drawMoment(chance, steps),
-    chance: seededRandom(seed * faultsMax + i, 'pace'),
+    fault: random.pick(faults),
+    when: drawTrigger(random, steps),
+    random: seededRandom(seed * faultsMax + i, 'pace'),
   }));
   return { seed, trainers, planned };
 }
 
-function drawMoment(chance: SeededRandom, steps: number): Moment {
-  const delayMilliseconds = chance.between(0, delayMillisecondsMax);
-  if (chance.happens(shareAtSteps)) {
-    return { delayMilliseconds, step: chance.between(1, Math.floor(stepShareMax * steps)) };
+function drawTrigger(random: SeededRandom, steps: number): Trigger {
+  const delayMilliseconds = random.between(0, delayMillisecondsMax);
+  if (random.happens(shareAtSteps)) {
+    return { delayMilliseconds, step: random.between(1, Math.floor(stepShareMax * steps)) };
   }
-  const event = chance.pick([...eventKinds, ...eventKindsRare]);
-  return { delayMilliseconds, event, nth: chance.between(1, nthMax) };
+  const event = random.pick([...eventKinds, ...eventKindsRare]);
+  return { delayMilliseconds, event, nth: random.between(1, nthMax) };
 }
 
-export function momentText(when: Moment): string {
+export function triggerText(when: Trigger): string {
   const what = 'step' in when ? `step ${when.step}` : `${when.event} ${when.nth}`;
   return `${what} + ${when.delayMilliseconds} ms`;
 }

@@ -1,4 +1,4 @@
-// What a campaign came to: a line for each kind of fault, and one for the runs.
+// Summarizes a chaos campaign: one line per fault kind, and one for the goodput of all runs.
 
 import type { Played } from './play.ts';
 import { goodput, quantile, standstillSeconds } from './recovery.ts';
@@ -27,7 +27,7 @@ export function tableOf(runs: readonly Played[]): string {
   ]);
   const head = ['fault', 'count', 'recovery median', 'p99'];
   const shares = runs.map(({ steps }) => goodput(steps));
-  return `${aligned([head, ...cells])}\ngoodput: median ${quantile(shares, 0.5).toFixed(2)}, least ${Math.min(...shares).toFixed(2)}`;
+  return `${aligned([head, ...cells])}\ngoodput: median ${quantile(shares, 0.5).toFixed(2)}, min ${Math.min(...shares).toFixed(2)}`;
 }
 
 function secondsText(seconds: number): string {

@@ -1,7 +1,7 @@
 // cuBLAS and cuBLASLt: matmuls are counted with their FLOPs, by the type of their inputs.
 #include "null-gpu.h"
 
-enum { F32 = 0, F64 = 1, F16 = 2, BF16 = 14 }; // numbers of a cudaDataType
+enum { F32 = 0, F64 = 1, F16 = 2, BF16 = 14 }; // cudaDataType values
 
 // The math mode that TensorFlow last requested. Like cuBLAS, the driver lets NVIDIA_TF32_OVERRIDE=0 veto TF32.
 static __thread int math_mode;

@@ -1,22 +1,22 @@
-// cuDNN 9. A descriptor of its backend API is a list of attributes that are kept as they are set. Every graph of
-// operations gets one engine, which is deterministic and needs no workspace: what the real library would refuse, or
-// how much workspace it would take, cannot be seen here.
+// cuDNN 9. A backend API descriptor is a list of attributes, stored as they are set. Every operation graph gets one
+// deterministic engine without a workspace, so this cannot show which graphs the real library rejects or how much
+// workspace it needs.
 #include "null-gpu.h"
 
-// Numbers of a cudnnBackendAttributeName_t.
+// cudnnBackendAttributeName_t values.
 enum {
   HEURISTICS_GRAPH = 201, HEURISTICS_RESULTS = 202, CONFIG_ENGINE = 300, CONFIG_WORKSPACE = 303, PLAN_CONFIG = 401,
   PLAN_WORKSPACE = 402, FORWARD_W = 703, FORWARD_Y = 705, DATA_W = 709, DATA_DY = 711, FILTER_DW = 715, FILTER_DY = 717,
   GRAPH_OPERATIONS = 801, GRAPH_ENGINES = 802, TENSOR_TYPE = 901, TENSOR_DIMENSIONS = 902, ENGINE_GRAPH = 1300,
   ENGINE_INDEX = 1301
 };
-// Numbers of a cudnnBackendAttributeType_t, and of a cudnnDataType_t.
+// cudnnBackendAttributeType_t and cudnnDataType_t values.
 enum { HANDLE = 0, BOOLEAN = 2, INT64 = 3, DOUBLE = 5, POINTER = 6, DESCRIPTOR = 15, CHARACTER = 24 };
 enum { F32 = 0, F16 = 2, BF16 = 9 };
 
 enum { ATTRIBUTES_MAX = 16, VALUE_BYTES = 128 };
 typedef struct { int name; int64_t count; union { char bytes[VALUE_BYTES]; int64_t longs[VALUE_BYTES / 8]; int number; }; } Attribute;
-// What a descriptor computes: it is handed on from an operation to its graph, engine, configuration and plan.
+// A descriptor's compute cost, propagated from an operation to its graph, engine, configuration and plan.
 typedef struct { double flops; int type; } Work;
 typedef struct { int used; Attribute attributes[ATTRIBUTES_MAX]; Work work; } Descriptor;
 
@@ -31,7 +31,7 @@ static Attribute *find(Descriptor *descriptor, int name) {
   return NULL;
 }
 
-// The numbers in a tensor, from one axis on.
+// The product of a tensor's dimensions, starting at axis `from`.
 static double elements(Descriptor *tensor, int from) {
   Attribute *dimensions = find(tensor, TENSOR_DIMENSIONS);
   double product = 1;
@@ -39,8 +39,8 @@ static double elements(Descriptor *tensor, int from) {
   return product;
 }
 
-// Notes the work of an attribute that is set. A convolution, in each direction, takes 2 FLOPs for each number of its
-// output times each number of one filter.
+// Updates the compute cost when an attribute is set. A forward or backward convolution takes 2 FLOPs per output element
+// and element of one filter.
 static void note_work(Descriptor *descriptor, int name, int64_t count, Descriptor *const *others) {
   Work *work = &descriptor->work;
   int is_filter = name == FORWARD_W || name == DATA_W || name == FILTER_DW;

@@ -1,5 +1,5 @@
 // Devices, contexts, streams, events and launches, for the driver API (cu...) and the runtime API (cuda...).
-// All work is done the moment it is asked for, so streams and events are always ready.
+// All work completes immediately, so streams and events are always ready.
 #include "null-gpu.h"
 #include <limits.h>
 #include <unistd.h>
@@ -36,12 +36,12 @@ size_t device_bytes(void) { return (size_t)atol(setting("NULL_GPU_MIB", "40960")
 // The name is fixed: it is part of the engine class, so no real job accepts a trainer or cache entry of this driver.
 static const char *device_name(void) { return "Null GPU"; }
 
-// By the number of a CUdevice_attribute. The values are an A100's.
+// Returns an A100's value for a CUdevice_attribute.
 static int attribute(int which) {
   int major = 0, minor = 0;
   if (which == 75 || which == 76) sscanf(setting("NULL_GPU_CAPABILITY", "8.0"), "%d.%d", &major, &minor);
   switch (which) {
-    case 1: case 2: case 3: return THREADS_PER_BLOCK; // in all, along x, along y
+    case 1: case 2: case 3: return THREADS_PER_BLOCK; // total, along x, along y
     case 4: return 64;                                // along z
     case 5: return INT32_MAX;                         // blocks along x
     case 6: case 7: return GRID_SIDE_MAX;             // along y, along z
@@ -51,15 +51,15 @@ static int attribute(int which) {
     case 12: case 82: return 65536;                   // registers of a block, of a multiprocessor
     case 13: return 1410000;                          // kHz
     case 16: return 108;                              // multiprocessors
-    case 36: return 1215000;                          // kHz of the memory
-    case 37: return 5120;                             // bits of the memory's bus
+    case 36: return 1215000;                          // memory clock in kHz
+    case 37: return 5120;                             // memory bus width in bits
     case 38: return 40 << 20;                         // L2 cache
     case 39: return 2048;                             // threads of a multiprocessor
     case 41: return 1;                                // unified addressing
     case 75: return major;
     case 76: return minor;
     case 81: return 164 << 10;                        // shared memory of a multiprocessor
-    case 97: return 163 << 10;                        // of a block that asks for more
+    case 97: return 163 << 10;                        // opt-in shared memory of a block
     case 106: return 32;                              // blocks of a multiprocessor
     default: return 0;
   }
@@ -84,7 +84,7 @@ int cudaDeviceGetAttribute(int *value, int which, int device) { return cuDeviceG
 const char *cudaGetErrorName(int error) { return "nullGpuError"; }
 const char *cudaGetErrorString(int error) { return "refused by the null driver"; }
 
-// TensorFlow needs NVML to start, but no answers from it. nvml.c has the functions for metrics.
+// TensorFlow needs NVML to load, but its queries may fail. nvml.c has the functions for metrics.
 enum { NVML_NOT_SUPPORTED = 3 };
 int nvmlDeviceGetHandleByPciBusId_v2(void) { return NVML_NOT_SUPPORTED; }
 const char *nvmlErrorString(int error) { return "not known to the null driver"; }
@@ -138,7 +138,7 @@ int cudaDeviceSynchronize(void) { return tally("sync", 0), OK; }
 
 typedef struct { unsigned x, y, z; } Dim3;
 
-// Counts a launch. Returns whether a real GPU would take its shape.
+// Counts a launch. Returns whether a real GPU would accept its dimensions.
 static int launch(Dim3 grid, Dim3 block) {
   uint64_t threads = (uint64_t)block.x * block.y * block.z;
   int is_valid = grid.x && grid.y && grid.z && grid.x <= INT32_MAX && grid.y <= GRID_SIDE_MAX &&
@@ -160,7 +160,7 @@ int cuLaunchKernel(void *function, unsigned gx, unsigned gy, unsigned gz, unsign
 int cuLaunchKernelEx(const Dim3 *shape) { return launch(shape[0], shape[1]) ? OK : INVALID_VALUE; }
 int cudaLaunchKernel(void *function, Dim3 grid, Dim3 block) { return launch(grid, block) ? OK : INVALID_CONFIGURATION; }
 
-// What a compiler makes of kernel<<<grid, block, bytes, stream>>>(...).
+// The compiler translates kernel<<<grid, block, bytes, stream>>>(...) into these calls.
 static __thread struct { Dim3 grid, block; size_t bytes; void *stream; } pushed;
 
 int __cudaPushCallConfiguration(Dim3 grid, Dim3 block, size_t bytes, void *stream) {

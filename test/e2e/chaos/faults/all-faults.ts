@@ -1,4 +1,4 @@
-// Every fault there is, and which of them this machine and user can do.
+// Lists all faults, and finds those that this machine and user can inject.
 
 import type { Fault } from '../fault.ts';
 import { fullCache, fullOutput } from './full-disk.ts';
@@ -18,14 +18,14 @@ import {
   stopOne,
 } from './signals.ts';
 
-/** Twice: a kill is what happens most. */
+/** killOne is listed twice, because a killed trainer is the most common fault. */
 const allFaults: readonly Fault[] = [
   ...[killOne, killOne, killAll, leaveOne, leaveAll, stopOne, scale],
   ...[killCoordinator, stopCoordinator, killBroker, stopBroker],
   ...[cutLink, lossyLink, lateLink, slowNetwork, memoryLimit, fullOutput, fullCache],
 ];
 
-/** Lists the faults in a fixed order, so that a seed draws the same on machines that can do the same. */
+/** Lists the faults in a fixed order, so a seed selects the same faults on machines with equal capabilities. */
 export async function possibleFaults(): Promise<{ readonly possible: readonly Fault[]; readonly missing: string[] }> {
   const possible: Fault[] = [];
   const missing = new Set<string>();

@@ -1,5 +1,5 @@
-// A disk that fills up and is emptied again: the one that the output folder is on, where the run has to stop with a sentence
-// and can be taken up again, or the one with the cache, which no run needs.
+// Temporarily fills a disk. If the output disk is full, the run must stop with an error message and be resumable. If
+// the cache disk is full, the run must continue.
 
 import { rm, statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,26 +10,26 @@ import type { RunUnderTest } from '../run-under-test.ts';
 /** Milliseconds. */
 const full = [200, 4000] as const;
 
-export const fullOutput = ofDisk('a full output disk', (run) => run.out);
-export const fullCache = ofDisk('a full cache disk', (run) => run.cache);
+export const fullOutput = diskFault('a full output disk', (run) => run.out);
+export const fullCache = diskFault('a full cache disk', (run) => run.cache);
 
-function ofDisk(kind: string, folderOf: (run: RunUnderTest) => string): Fault {
+function diskFault(kind: string, folderOf: (run: RunUnderTest) => string): Fault {
   return {
     kind,
     isPossible: canMountDisks,
-    async strike(run, chance) {
+    async inject(run, random) {
       const ballast = path.join(path.dirname(folderOf(run)), 'ballast');
-      const milliseconds = chance.between(...full);
+      const milliseconds = random.between(...full);
       await fill(ballast);
       const healed = run.pause(milliseconds).then(() => rm(ballast, { force: true }));
-      return { words: `no byte is free for ${milliseconds} ms`, victims: [], healed };
+      return { description: `the disk is full for ${milliseconds} ms`, victims: [], healed };
     },
   };
 }
 
 async function fill(ballast: string): Promise<void> {
   const { bavail, bsize } = await statfs(path.dirname(ballast));
-  // Somebody may write beside it: what is left is less by then.
+  // A concurrent writer may have used some of the free space by now.
   await writeFile(ballast, Buffer.alloc(bavail * bsize)).catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code !== 'ENOSPC') throw thrown;
   });

@@ -1,5 +1,5 @@
-// A trainer's link that is late: its connections are reset, and what is opened meanwhile goes through a proxy that passes
-// everything on later. When the fault is over the proxy's connections break too, and the next ones are direct again.
+// Adds latency to a trainer's link: its connections are reset, and new ones are redirected through a delaying proxy.
+// When the fault ends, the proxied connections break too, and later connections are direct again.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,28 +15,30 @@ const seedMax = 2 ** 32 - 1;
 const program = fileURLToPath(new URL('../late-proxy.ts', import.meta.url));
 
 export const lateLink: Fault = {
-  kind: 'a late link',
+  kind: 'a high-latency link',
   isPossible: canBreakNetworks,
-  async strike(run, chance) {
+  async inject(run, random) {
     const pids = await run.trainers();
     if (pids.length === 0) return null;
-    const [victim, to, milliseconds] = [chance.pick(pids), chance.pick(ends), chance.between(...brokenFor)];
-    const most = chance.between(...latency);
-    const delays = [latency[0], most, chance.between(0, seedMax)] as const;
+    const [victim, to, milliseconds] = [random.pick(pids), random.pick(ends), random.between(...brokenFor)];
+    const most = random.between(...latency);
+    const delays = [latency[0], most, random.between(0, seedMax)] as const;
     const connections = await connectionsOf(run, victim, to);
     if (connections.length === 0) return null;
     const services = [...new Set(connections.map(({ peerPort }) => peerPort))];
     const proxy = await startProxy(run, services, delays);
-    const led = services.map((port, i) => `ip saddr ${loopback} tcp dport ${port} redirect to :${proxy.ports[i]};`);
+    const redirects = services.map(
+      (port, i) => `ip saddr ${loopback} tcp dport ${port} redirect to :${proxy.ports[i]};`,
+    );
     const old = connections.map(({ port }) => port).join(', ');
     const reset = ['sport', 'dport'].map((side) => `tcp ${side} { ${old} } reject with tcp reset;`);
-    // Another such fault may be under way at the same trainer.
+    // The name is unique, because another latency fault may be active on the same trainer.
     const table = `late_${victim}_${proxy.ports[0]}`;
     await inNetworkOf(
       run.pid,
       'nft',
       `table ip ${table} {
-        chain lead { type nat hook output priority -100; ${led.join(' ')} }
+        chain lead { type nat hook output priority -100; ${redirects.join(' ')} }
         chain break { type filter hook output priority 0; ${reset.join(' ')} }
       }`,
     ).catch(async (error: unknown) => {
@@ -48,13 +50,13 @@ export const lateLink: Fault = {
       await run.inNetwork('nft', `delete table ip ${table}`);
       await proxy.end();
     };
-    const words = `trainer ${victim} to ${to}: connections reset, new ones up to ${most} ms late for ${milliseconds} ms`;
-    return { words, victims: pids, healed: heal() };
+    const description = `trainer ${victim} to ${to}: reset, then delayed up to ${most} ms for ${milliseconds} ms`;
+    return { description, victims: pids, healed: heal() };
   },
 };
 
 interface Proxy {
-  /** Where it listens, in the order of the services. */
+  /** The listening ports, in the order of the services. */
   readonly ports: readonly number[];
   end(): Promise<void>;
 }
@@ -70,7 +72,7 @@ async function startProxy(
   const exited = once(child, 'exit');
   const [line] = await Promise.race([once(child.stdout, 'data'), exited.then(() => [''])]);
   const ports = String(line).split(' ').map(Number);
-  if (ports.length !== services.length) throw new Error('the late proxy ended before it listened');
+  if (ports.length !== services.length) throw new Error('the latency proxy exited before listening');
   return {
     ports,
     async end() {

@@ -1,5 +1,5 @@
-// Links of trainers: cut, so that packets vanish without a word, or losing some of them, or the whole network slow. What
-// is lost is lost below TCP, between real processes: connections stand, and nobody is told.
+// Network faults: a trainer's link silently drops all or some packets, or the whole network is throttled. Packets
+// between real processes are dropped below TCP, so connections stay open and neither side is notified.
 
 import { randomBytes } from 'node:crypto';
 import type { SeededRandom } from '../../../sim/random.ts';
@@ -9,58 +9,58 @@ import type { RunUnderTest } from '../run-under-test.ts';
 
 /** Milliseconds. */
 export const brokenFor = [100, 8000] as const;
-/** The least and the most packets that are lost, in percent. */
+/** The range of packet loss, in percent. */
 const lost = [2, 30] as const;
-/** Megabits a second, for all links together. */
+/** The bandwidth shared by all links, in Mbit/s. */
 const slow = [4, 40] as const;
-/** What a trainer's link leads to. */
+/** The possible peers of a trainer's link. */
 export const ends = ['coordinator', 'broker', 'both'] as const;
 type End = (typeof ends)[number];
-/** A trainer that reconnects meanwhile finds its new connection broken too, after this long at most. */
+/** If a trainer reconnects during the fault, its new connection is broken within this time. */
 const watchMilliseconds = 200;
 
-export const cutLink = ofPackets('a cut link', (set) => `tcp sport @${set} drop; tcp dport @${set} drop`);
+export const cutLink = packetFault('a cut link', (set) => `tcp sport @${set} drop; tcp dport @${set} drop`);
 
-export const lossyLink = ofPackets('a lossy link', (set, chance) => {
-  const some = `numgen random mod 100 < ${chance.between(...lost)} drop`;
+export const lossyLink = packetFault('a lossy link', (set, random) => {
+  const some = `numgen random mod 100 < ${random.between(...lost)} drop`;
   return `tcp sport @${set} ${some}; tcp dport @${set} ${some}`;
 });
 
 export const slowNetwork: Fault = {
   kind: 'a slow network',
   isPossible: canBreakNetworks,
-  async strike(run, chance) {
-    const [rate, milliseconds] = [chance.between(...slow), chance.between(...brokenFor)];
+  async inject(run, random) {
+    const [rate, milliseconds] = [random.between(...slow), random.between(...brokenFor)];
     const tbf = ['tbf', 'rate', `${rate}mbit`, 'burst', '128kb', 'latency', '400ms'];
     await inNetworkOf(run.pid, 'tc', 'qdisc', 'replace', 'dev', 'lo', 'root', ...tbf);
     const heal = async (): Promise<void> => {
       await run.pause(milliseconds);
       await run.inNetwork('tc', 'qdisc', 'delete', 'dev', 'lo', 'root').catch((thrown: Error) => {
-        // Two of these at once end with the first.
+        // If two of these faults overlap, the first to end removes the limit for both.
         if (!thrown.message.includes('handle of zero')) throw thrown;
       });
     };
-    const words = `the network has ${rate} Mbit/s for ${milliseconds} ms`;
-    return { words, victims: await run.trainers(), healed: heal() };
+    const description = `the network is limited to ${rate} Mbit/s for ${milliseconds} ms`;
+    return { description, victims: await run.trainers(), healed: heal() };
   },
 };
 
-/** `rules` may name the set of the ports that one trainer's connections come from. */
-function ofPackets(kind: string, rules: (set: string, chance: SeededRandom) => string): Fault {
+/** `rules` receives the name of the nftables set that contains one trainer's source ports. */
+function packetFault(kind: string, rules: (set: string, random: SeededRandom) => string): Fault {
   return {
     kind,
     isPossible: canBreakNetworks,
-    async strike(run, chance) {
+    async inject(run, random) {
       const pids = await run.trainers();
       if (pids.length === 0) return null;
-      const [victim, milliseconds] = [chance.pick(pids), chance.between(...brokenFor)];
-      const to = chance.pick(ends);
-      const set = `of_${victim}_${randomBytes(4).toString('hex')}`; // it may be broken in another way already
-      const rule = rules(set, chance);
+      const [victim, milliseconds] = [random.pick(pids), random.between(...brokenFor)];
+      const to = random.pick(ends);
+      const set = `of_${victim}_${randomBytes(4).toString('hex')}`; // another fault may be active on this trainer
+      const rule = rules(set, random);
       const chain = `chain output { type filter hook output priority 0; ${rule}; }`;
       await inNetworkOf(run.pid, 'nft', `table ip ${set} { set ${set} { type inet_service; }; ${chain}; }`);
       const healed = breakLinks(run, { victim, to, set, milliseconds });
-      return { words: `trainer ${victim} to ${to}: ${rule} for ${milliseconds} ms`, victims: [victim], healed };
+      return { description: `trainer ${victim} to ${to}: ${rule} for ${milliseconds} ms`, victims: [victim], healed };
     },
   };
 }
@@ -87,7 +87,7 @@ async function breakLinks(run: RunUnderTest, { victim, to, set, milliseconds }: 
 }
 
 interface Connection {
-  /** The trainer's own. */
+  /** The trainer's local port. */
   readonly port: number;
   readonly peerPort: number;
 }

@@ -1,4 +1,4 @@
-// Another number of trainers, as a user asks for it. Those that are not wanted any more leave; nobody is lost.
+// Changes the number of trainers with `thaw scale`. Surplus trainers leave gracefully, so none is lost.
 
 import { always, type Fault } from '../fault.ts';
 
@@ -7,9 +7,9 @@ const trainersMax = 4;
 export const scale: Fault = {
   kind: 'thaw scale',
   isPossible: always,
-  async strike(run, chance) {
-    const wanted = chance.between(1, trainersMax);
-    return scaleTo(wanted).strike(run, chance);
+  async inject(run, random) {
+    const wanted = random.between(1, trainersMax);
+    return scaleTo(wanted).inject(run, random);
   },
 };
 
@@ -17,9 +17,9 @@ export function scaleTo(wanted: number): Fault {
   return {
     kind: scale.kind,
     isPossible: always,
-    async strike(run) {
+    async inject(run) {
       const healed = run.thaw(['scale', run.out, String(wanted)]);
-      return { words: `${wanted} trainers are wanted`, victims: [], healed };
+      return { description: `scaled to ${wanted} trainers`, victims: [], healed };
     },
   };
 }

@@ -1,5 +1,5 @@
-// Signals to processes of a run: killed, asked to leave, stopped for a while; one trainer, all of them, the coordinator, or
-// nats-server. What a run does not outlive by itself it is taken up after.
+// Signals that kill, terminate or temporarily stop one trainer, all trainers, the coordinator or nats-server. If the
+// run does not survive a signal, it is resumed.
 
 import type { Relative } from '../../../support/thaw-process.ts';
 import { always, atOnce, type Fault } from '../fault.ts';
@@ -7,42 +7,42 @@ import type { RunUnderTest } from '../run-under-test.ts';
 
 type Role = Exclude<Relative['role'], 'other'>;
 
-/** Milliseconds; beyond five seconds the coordinator goes on without a trainer. */
+/** Milliseconds. After five seconds, the coordinator continues without a stopped trainer. */
 const stopped = [50, 7000] as const;
 
-export const killOne = ofOne('trainer', 'SIGKILL', 'killed');
-export const killAll = ofAll('SIGKILL', 'killed');
-export const leaveOne = ofOne('trainer', 'SIGTERM', 'asked to leave');
-export const leaveAll = ofAll('SIGTERM', 'asked to leave');
+export const killOne = signalOne('trainer', 'SIGKILL', 'killed');
+export const killAll = signalAll('SIGKILL', 'killed');
+export const leaveOne = signalOne('trainer', 'SIGTERM', 'asked to leave');
+export const leaveAll = signalAll('SIGTERM', 'asked to leave');
 export const stopOne = stop('trainer', stopped);
-export const killCoordinator = ofOne('coordinator', 'SIGKILL', 'killed');
+export const killCoordinator = signalOne('coordinator', 'SIGKILL', 'killed');
 export const stopCoordinator = stop('coordinator', stopped);
-export const killBroker = ofOne('nats-server', 'SIGKILL', 'killed');
+export const killBroker = signalOne('nats-server', 'SIGKILL', 'killed');
 export const stopBroker = stop('nats-server', stopped);
 
-function ofOne(role: Role, signal: NodeJS.Signals, what: string): Fault {
+function signalOne(role: Role, signal: NodeJS.Signals, what: string): Fault {
   return {
     kind: `${signal} to a ${role}`,
     isPossible: always,
-    async strike(run, chance) {
+    async inject(run, random) {
       const pids = await run.processes(role);
       if (pids.length === 0) return null;
-      const victim = chance.pick(pids);
+      const victim = random.pick(pids);
       signalIfThere(victim, signal);
-      return { words: `${role} ${victim} is ${what}`, victims: [victim], healed: atOnce };
+      return { description: `${role} ${victim} is ${what}`, victims: [victim], healed: atOnce };
     },
   };
 }
 
-function ofAll(signal: NodeJS.Signals, what: string): Fault {
+function signalAll(signal: NodeJS.Signals, what: string): Fault {
   return {
     kind: `${signal} to all trainers`,
     isPossible: always,
-    async strike(run) {
+    async inject(run) {
       const pids = await run.trainers();
       for (const pid of pids) signalIfThere(pid, signal);
-      const words = `trainers ${pids.join(', ')} are ${what}`;
-      return pids.length === 0 ? null : { words, victims: pids, healed: atOnce };
+      const description = `trainers ${pids.join(', ')} are ${what}`;
+      return pids.length === 0 ? null : { description, victims: pids, healed: atOnce };
     },
   };
 }
@@ -51,14 +51,14 @@ function stop(role: Role, [least, most]: readonly [number, number]): Fault {
   return {
     kind: `SIGSTOP to a ${role}`,
     isPossible: always,
-    async strike(run, chance) {
-      const milliseconds = chance.between(least, most);
+    async inject(run, random) {
+      const milliseconds = random.between(least, most);
       const pids = await run.processes(role);
       if (pids.length === 0) return null;
-      const victim = chance.pick(pids);
+      const victim = random.pick(pids);
       signalIfThere(victim, 'SIGSTOP');
-      const words = `${role} ${victim} is stopped for ${milliseconds} ms`;
-      return { words, victims: [victim], healed: wake(run, victim, milliseconds) };
+      const description = `${role} ${victim} is stopped for ${milliseconds} ms`;
+      return { description, victims: [victim], healed: wake(run, victim, milliseconds) };
     },
   };
 }
@@ -68,7 +68,7 @@ async function wake(run: RunUnderTest, pid: number, milliseconds: number): Promi
   signalIfThere(pid, 'SIGCONT');
 }
 
-/** One that has just ended by itself needs no signal. */
+/** Ignores a process that has already exited. */
 function signalIfThere(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
