@@ -170,7 +170,7 @@ export const jobDashboard = dashboardOfJob(
       {
         title: 'Error metrics',
         unit: 'none',
-        description: 'Perplexity for language models, mean error for regression. Lower is better.',
+        description: 'Perplexity for language models, MAE for regression. Lower is better.',
       },
       { '{{set}} {{metric}}': jobMetric('thaw_coordinator_metric', `, metric=~"${errors}"`) },
     ),

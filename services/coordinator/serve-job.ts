@@ -31,7 +31,7 @@ export interface ServeOptions
   readonly dismissed?: Promise<void>;
   /** True when the user allows everything in the output folder to be removed. */
   readonly overwrite: boolean;
-  /** The pause point. Absent if the job runs to completion. */
+  /** The epoch after which a sweep trial stops for comparison. Absent if the job runs to completion. */
   readonly pause?: PausePoint | undefined;
   /** True to skip further training, and only test and export the resumed run's best epoch. */
   readonly finish?: boolean | undefined;
@@ -79,10 +79,12 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
       early.check();
       shutdown = ofRun;
     },
+    // Called once this coordinator owns the job, and therefore the output folder.
     async taken() {
       if (!isOurs) await mark(process.pid, 'Running');
       isOurs = true;
     },
+    // A process that is restarted on exit records the outcome, then waits until it may exit.
     ...(options.dismissed && {
       replaced: {
         async afterEnd({ phase }: JobState) {
@@ -119,7 +121,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
 async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
   const { out, resume, takeOver, launched, overwrite, newUid } = options;
   if (resume || takeOver) {
-    // Coordinators without a common launcher are arbitrated by the job's key.
+    // Without a launcher (on Kubernetes), compare-and-set on the job's JetStream key decides which coordinator owns it.
     const { uid, name } = takeOver && !launched ? await requireJobMarker(out) : await reclaimOutput(out);
     return { uid, name, jobDigest };
   }

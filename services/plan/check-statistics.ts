@@ -8,6 +8,7 @@ import { stepMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { fitsAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 
 export interface MeasuredStage {
@@ -43,7 +44,7 @@ export function checkStatistics(measured: MeasuredStage): string[] {
   }
   if (stage.batchNorm === 'adapt' || fewest >= samplesAdvised) return [];
   return [
-    `stage "${stage.name}" normalizes over as few as ${fewest} samples (batchNorm: train uses each shard's ` +
+    `stage "${stage.name}" normalizes over as few as ${plural(fewest, 'sample')} (batchNorm: train uses each shard's ` +
       `micro-batch); for stable statistics use ${samplesAdvised} or more: raise microBatch, lower data.shards, ` +
       'or keep batchNorm: frozen',
   ];

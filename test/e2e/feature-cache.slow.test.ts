@@ -84,7 +84,7 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     await forgetWriters(features());
     assert.match(
       await run('warm', plenty),
-      /features at .* are (read from disk|computed): reading takes [\d.]+ ms a sample/,
+      /features at .* are (read from disk|computed): reading takes [\d.]+ ms per sample/,
     );
     const text = await readFile(resultFiles(path.join(folder, 'warm', 'out')).report, 'utf8');
     const { featureCache } = JSON.parse(text) as Report;

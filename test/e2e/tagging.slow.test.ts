@@ -133,7 +133,7 @@ it('tags video segments from a CSV file with one label per row', async () => {
   await writeFile(path.join(folder, 'videos.yaml'), aTinyJob({ spec: videos }));
   const { status, said } = await runThaw(['run', 'videos.yaml', '--out', 'videos-out'], { cwd: folder });
   assert.equal(status, 0, said);
-  assert.match(said, /24 samples|3 classes \(early 12, late 12, red 16\)/);
+  assert.match(said, /24 samples|3 classes \(early: 12, late: 12, red: 16\)/);
   const { averagePrecision } = (await readJson<Report>('videos-out', 'report.json')).test as unknown as Readonly<
     Record<string, number>
   >;

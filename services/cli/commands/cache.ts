@@ -19,7 +19,9 @@ export function cacheCommand(world: World): Command {
   );
   command.addCommand(
     new Command('gc')
-      .description('remove the least recently used cache entries, except installed components and example downloads')
+      .description(
+        'remove the least recently used cache entries, except TensorFlow, nats-server, ffmpeg and example downloads',
+      )
       .addOption(
         new Option('--max-age <age>', 'remove entries unused for longer than this: 90m, 12h, 30d')
           .argParser(parseAge)
@@ -30,7 +32,11 @@ export function cacheCommand(world: World): Command {
           .argParser(byteCount)
           .default(2 * stageBytesDefault, '20Gi'),
       )
-      .option('--all', 'remove everything; components and examples are downloaded again when needed', false)
+      .option(
+        '--all',
+        'remove everything; TensorFlow, nats-server, ffmpeg and examples are downloaded again when needed',
+        false,
+      )
       .option('--dry-run', 'list the entries without removing them', false)
       .option('--json', 'print JSON', false)
       .action((options: GcOptions) => collect(world, options)),

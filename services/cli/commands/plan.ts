@@ -90,7 +90,7 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
   const lines = [
     `${plan.name}  ${plan.jobDigest}`,
     `model   ${model.source}, ${groupedText(model.parameters)} parameters`,
-    `data    ${[data.source, ...classSummary(data.classSamples), splits].join(', ')}, ${data.shards} shards`,
+    `data    ${[data.source, ...classSummary(data.classSamples), splits].join(', ')}, ${plural(data.shards, 'shard')}`,
     ...(data.differentViews > 1
       ? [`views   ${data.differentViews} augmented views per training sample: ${viewsCost}`]
       : []),
@@ -195,7 +195,7 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: StageConte
     row('parameters', parametersText(stage)),
     row(
       'steps',
-      `at most ${stage.stepsMax} (${stage.epochsMax} epochs of ${stage.stepsPerEpoch}), ${plural(stage.globalBatch, noun)} each`,
+      `at most ${stage.stepsMax} (${plural(stage.epochsMax, 'epoch')} of ${stage.stepsPerEpoch}), ${plural(stage.globalBatch, noun)} each`,
     ),
     row('optimizer', `${stage.optimizer}, learning rate ${shortText(stage.learningRate)}`),
     row('batchNorm', statisticsText(stage)),
@@ -243,5 +243,5 @@ function featuresText({ cacheBytes, storedBefore, epochsMax, viewsMet }: StageSu
   const cached = `${bytesText(cacheBytes)} in the cache`;
   if (storedBefore) return `${cached}, stored by an earlier stage: no frozen layer runs`;
   const runs = viewsMet === 1 ? 'once' : `${viewsMet} times, once per view,`;
-  return `${cached}: frozen layers run ${runs} instead of in each of up to ${epochsMax} epochs`;
+  return `${cached}: frozen layers run ${runs} instead of in each of up to ${plural(epochsMax, 'epoch')}`;
 }

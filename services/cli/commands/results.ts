@@ -59,11 +59,11 @@ export function resultsCommand(world: World): Command {
     .option('--overwrite', 'replace an existing run in the destination', false)
     .option('--blobs', 'also download the saved states and checkpoints of a run that has not succeeded', false)
     .addOption(
-      new Option('--delete', "delete the job's output from the workspace instead of downloading it")
+      new Option('--delete', "delete the job's output from the cluster's data volume instead of downloading it")
         .default(false)
         .conflicts(['out', 'overwrite', 'blobs']),
     )
-    .option('--pvc <name>', "PersistentVolumeClaim of the workspace (default: the job's, or thaw)")
+    .option('--pvc <name>', "PersistentVolumeClaim of the cluster's data volume (default: the job's, or thaw)")
     .option('--image <image>', "image of the transfer pod (default: the operator's image)")
     .option('--json', 'print JSON', false);
   return addClusterTargetOptions(command).action((job: string | undefined, options: ResultsOptions) => {

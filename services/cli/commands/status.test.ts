@@ -113,7 +113,10 @@ it('watches a run until it is over: a line per change, then how it ended', async
   await run.end('Failed', failed);
   await watched;
   const [first = '', ...rest] = world.stdoutText().split('\n');
-  assert.match(first, /^stage 2 of 3 "block5", epoch 3 of at most 12, step 14\/24, .* 1\/2 trainers, about 1:23 left$/);
+  assert.match(
+    first,
+    /^stage 2 of 3 "block5", epoch 3 of at most 12, step 14\/24, .* 1\/2 trainers, about 1:23 left in total$/,
+  );
   assert.match(rest.join('\n'), /^digits failed: \[NonFinite\]/);
   assert.equal(world.status(), 1);
 });

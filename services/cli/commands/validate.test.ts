@@ -32,7 +32,7 @@ test('a valid job is one line with what it is and its digest', async () => {
   const world = await validate(same);
   assert.match(
     world.stdoutText(),
-    /^job\.yaml: valid: digits, imageClassification, 10 classes \(0 \d+, 1 \d+, .*, 9 \d+\), \d+ train \/ \d+ validation \/ \d+ test samples, 3 stages \(head, last-block, last-two-blocks\), sha256:[0-9a-f]{64}\n$/,
+    /^job\.yaml: valid: digits, imageClassification, 10 classes \(0: \d+, 1: \d+, .*, 9: \d+\), \d+ train \/ \d+ validation \/ \d+ test samples, 3 stages \(head, last-block, last-two-blocks\), sha256:[0-9a-f]{64}\n$/,
   );
   assert.equal(world.status(), 0);
 });

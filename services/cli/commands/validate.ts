@@ -8,6 +8,7 @@ import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { Command } from 'commander';
 import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../arguments/options.ts';
@@ -68,7 +69,7 @@ async function sweepSummary(world: World, file: string, options: ValidateOptions
     return { facts: { name }, words: 'a sweep; model and data were not opened' };
   }
   const { text: _text, ...plan } = await planSweep(world, file, choice);
-  return { facts: plan, words: `a sweep of ${plan.trials} trials` };
+  return { facts: plan, words: `a sweep of ${plural(plan.trials, 'trial')}` };
 }
 
 function syntaxSummary({ job: { metadata, spec } }: ParsedJob): Summary {

@@ -19,13 +19,13 @@ const idleMilliseconds = 120_000;
 
 export function workspaceCommand(world: World): Command {
   const command = new Command('workspace').description(
-    'internal: give thaw upload and thaw results access to the workspace from a pod',
+    "internal: give thaw upload and thaw results access to the workspace (the cluster's data volume) from a pod",
   );
   command.command('wait').description('exit after two minutes without a session').action(waitUntilIdle);
   command
     .command('serve')
     .description('serve requests over stdin and stdout')
-    .argument('[root]', 'folder of the workspace', workspaceFolder)
+    .argument('[root]', 'mount path of the data volume', workspaceFolder)
     .action(async (root: string) => {
       const heartbeat = setInterval(
         () => void utimes(heartbeatFile, new Date(), new Date()).catch(() => undefined),

@@ -65,7 +65,12 @@ function planText({ sweep }: ParsedSweep, plan: SweepForecast): string {
       `${metricTitle(metric)} on the validation set; ${testAll ? 'all are' : 'only the best one is'} tested`,
     ],
     ...(halving && rungs.length > 0
-      ? [['halving', `the best 1 in ${halving.factor} continues after ${rungs.join(', ')} epochs`] as const]
+      ? [
+          [
+            'halving',
+            `the best 1 in ${halving.factor} continues after ${rungs.join(', ')} ${rungs.at(-1) === 1 ? 'epoch' : 'epochs'}`,
+          ] as const,
+        ]
       : []),
     ...(sharedStages > 0
       ? [

@@ -16,6 +16,7 @@ import { jobsOfValues, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { trialJobWithSharedFeatures } from '@thaw/common/sweep/shared-features.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { folderWith } from '@thaw/coordinator/output/job-folder.ts';
 import {
   claimOutput,
@@ -79,7 +80,7 @@ async function refuseUnfinished(
   const earlier = overwrite ? null : await readSweepRecord(out);
   if (!earlier || earlier.winner !== null || earlier.trials.length === 0) return;
   const folder = typedPath({ cwd }, out);
-  const found = `${folder} contains a sweep that was stopped after ${earlier.trials.length} trials`;
+  const found = `${folder} contains a sweep that was stopped after ${plural(earlier.trials.length, 'trial')}`;
   throw new ThawError(
     'OutputConflict',
     `${found}; resume it with \`${command} run --resume ${folder}\`, or start over with --overwrite`,

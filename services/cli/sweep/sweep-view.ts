@@ -131,7 +131,7 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
 function halvingText({ rungs, factor, testAll }: SweepRules): string {
   if (testAll) return 'each is trained to completion and tested';
   if (rungs.length === 0) return 'each is trained to completion';
-  return `the best 1 in ${factor} continues after ${rungs.join(', ')} epochs`;
+  return `the best 1 in ${factor} continues after ${rungs.join(', ')} ${rungs.at(-1) === 1 ? 'epoch' : 'epochs'}`;
 }
 
 /** One line for a trial: " 3  accuracy 94.1 % after 3 epochs, 12 s  learningRate 0.003". */
@@ -188,7 +188,7 @@ function succeededText(ending: Succeeded, commands: SweepCommands): string {
     ? `${testMetric.title} ${metricText(testMetric.name, testMetric.value)}`
     : `loss ${metricText('loss', report.test.loss)}`;
   return [
-    `the best of ${record.trials.length} trials in ${secondsText(record.seconds)}: trial ${trial.number}, test ${test}`,
+    `the best of ${plural(record.trials.length, 'trial')} in ${secondsText(record.seconds)}: trial ${trial.number}, test ${test}`,
     `  ${settingsText(trial.settings)}`,
     '',
     ...best.map((one) => trialLine(one, metric)),

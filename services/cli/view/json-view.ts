@@ -62,16 +62,19 @@ function endedLine(ending: RunEnding): Record<string, unknown> {
       } satisfies RunEnded;
     }
     case 'failed': {
+      // `kept` describes the saved progress that `--resume` continues from.
       const { code, message, kept, logLines } = ending;
       return { kind, outcome: 'failed', code, message, kept, logLines } satisfies RunUnfinished;
     }
     case 'cancelled':
       return { kind, outcome: 'cancelled', kept: ending.kept } satisfies RunUnfinished;
     case 'succeededUnread': {
+      // The job succeeded on a cluster, but its report could not be read. `next` suggests follow-up commands.
       const { out, weightsDigest, next } = ending;
       return { kind, outcome: 'succeeded', out, weightsDigest, next };
     }
     case 'left':
+      // The user detached from the progress view. The job continues on the cluster.
       return { kind: 'viewLeft', name: ending.name };
   }
 }

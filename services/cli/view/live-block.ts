@@ -121,7 +121,7 @@ function trainersLine(status: JobStatus__Output, elapsed: string): Line[] {
   const ready = `${trainersReady}/${trainersExpected(status)}`;
   const remaining = progress?.remainingSeconds ?? 0;
   const left = remaining > 0 ? durationText(remaining) : '';
-  const wide = `trainers ${ready} ready  elapsed ${elapsed}${left === '' ? '' : `  about ${left} left`}`;
+  const wide = `trainers ${ready} ready  elapsed ${elapsed}${left === '' ? '' : `  about ${left} left in total`}`;
   const advice = adviceText(status);
   return [
     ...(advice === null ? [] : [line(`${wide}  ${advice}`, 'dim')]),

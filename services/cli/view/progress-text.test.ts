@@ -17,7 +17,7 @@ test('a line counts stages and epochs from one, and leaves out what is not known
   assert.equal(
     textOf(),
     'stage 1 of 2 "head", epoch 1 of at most 5, step 3/24, training, loss 0.5000, accuracy 75.0 %, ' +
-      '5000 tokens/s, 2/3 trainers, about 1:01 left',
+      '5000 tokens/s, 2/3 trainers, about 1:01 left in total',
   );
   assert.equal(
     textOf({}, { loss: 0, pace: 0, remainingSeconds: 0 }),

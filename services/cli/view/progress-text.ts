@@ -21,6 +21,6 @@ export function progressText(status: JobStatus__Output): string {
     ...(loss > 0 ? [lossSummary({ ...metrics, loss })] : []),
     ...(pace > 0 ? [`${rateText(pace)} ${paceUnit}/s`] : []),
     trainers,
-    ...(remainingSeconds > 0 ? [`about ${durationText(remainingSeconds)} left`] : []),
+    ...(remainingSeconds > 0 ? [`about ${durationText(remainingSeconds)} left in total`] : []),
   ].join(', ');
 }

@@ -10,7 +10,7 @@ const textOf = (names: readonly string[], train: readonly number[]): string => {
 };
 
 test('a few classes are all listed; of many, only the smallest', () => {
-  assert.equal(textOf(['dog', 'cat'], [3, 9]), '2 classes (dog 4, cat 10)');
+  assert.equal(textOf(['dog', 'cat'], [3, 9]), '2 classes (dog: 4, cat: 10)');
   const many = Array.from({ length: 20 }, (_, i) => `c${i}`);
   const counts = many.map((_, i) => 30 - i);
   assert.equal(
@@ -20,7 +20,7 @@ test('a few classes are all listed; of many, only the smallest', () => {
     ),
     '20 classes of 7 samples each',
   );
-  assert.equal(textOf(many, counts), '20 classes of 12 to 31 samples (fewest: c19 12, c18 13, c17 14)');
+  assert.equal(textOf(many, counts), '20 classes of 12 to 31 samples (fewest are c19: 12, c18: 13, c17: 14)');
 });
 
 test('a sample with several classes counts for each, in its own split', () => {
@@ -41,6 +41,6 @@ test('up to twelve classes are listed, truncated to 100 characters, and none for
   const named = (length: number) => classSizes(counts(Array(length).fill('a'))).named.length;
   assert.deepEqual([named(12), named(13)], [12, 3]);
   const long = 'a'.repeat(100);
-  assert.deepEqual(classSummary(counts([long, `${long}b`])), [`2 classes (${long} 7, ${long}… 7)`]);
+  assert.deepEqual(classSummary(counts([long, `${long}b`])), [`2 classes (${long}: 7, ${long}…: 7)`]);
   assert.deepEqual(classSummary([]), []);
 });

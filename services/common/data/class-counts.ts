@@ -1,6 +1,7 @@
 // Counts the samples per class, so users can see whether their dataset was read as intended. A sample with annotations
 // counts once for each class that it contains.
 
+import { plural } from '../text/number-text.ts';
 import { classesIn } from './annotations.ts';
 import { type DataManifest, type SampleColumns, type SplitName, splitNames } from './manifest.ts';
 
@@ -69,13 +70,13 @@ export function classSummary(counts: readonly ClassCounts[]): readonly string[] 
 }
 
 /**
- * The sizes of classes in words: "2 classes (cat 40, dog 38)", or "900 classes of 3 to 80 samples (fewest: cat 3, dog
- * 5, emu 5)".
+ * The sizes of classes in words: "2 classes (cat: 40, dog: 38)", or "900 classes of 3 to 80 samples (fewest are
+ * cat: 3, dog: 5, emu: 5)".
  */
 export function classSizesText({ classes, largest, named }: ClassSizes): string {
-  const list = named.map((one) => `${one.class} ${one.samples}`).join(', ');
+  const list = named.map((one) => `${one.class}: ${one.samples}`).join(', ');
   if (named.length === classes) return `${classes} classes (${list})`;
   const smallest = named[0]?.samples ?? 0;
-  if (smallest === largest) return `${classes} classes of ${largest} samples each`;
-  return `${classes} classes of ${smallest} to ${largest} samples (fewest: ${list})`;
+  if (smallest === largest) return `${classes} classes of ${plural(largest, 'sample')} each`;
+  return `${classes} classes of ${smallest} to ${plural(largest, 'sample')} (fewest are ${list})`;
 }

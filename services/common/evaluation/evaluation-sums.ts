@@ -25,7 +25,10 @@ export function partsProblem(
     : null;
 }
 
-/** Adds the sums of several splits. Retained samples are dropped, because their indices refer to a single split. */
+/**
+ * Adds the sums of several splits. Drops `kept`, the top-ranked samples such as the worst mistakes, because their
+ * indices refer to a single split.
+ */
 export function sumsOfAll(all: readonly EvaluationSums[]): EvaluationSums {
   return {
     count: all.reduce((sum, one) => sum + one.count, 0),

@@ -12,7 +12,7 @@ export const noSums: EpochSums__Output = { count: 0, stepsSkipped: 0, learningRa
 
 export type StepMetrics = Readonly<Record<(typeof stepMetrics)[number], number>>;
 
-/** Packs a shard's metrics and batch statistics into one vector. `figures` is null for an empty shard. */
+/** Packs a shard's metrics and batch statistics into one vector. `metrics` is null for an empty shard. */
 export function packMetrics(metrics: StepMetrics | null, statistics: BigInt64Array): BigInt64Array {
   const joined = new BigInt64Array(stepMetrics.length + statistics.length);
   for (const [i, name] of stepMetrics.entries()) joined[i] = toFixedPoint(metrics?.[name] ?? 0);
@@ -20,6 +20,7 @@ export function packMetrics(metrics: StepMetrics | null, statistics: BigInt64Arr
   return joined;
 }
 
+/** The inverse of packMetrics(): returns the metric values by name, and the batch statistics. */
 export function unpackMetrics(joined: BigInt64Array): {
   readonly figures: Readonly<Record<string, number>>;
   readonly statistics: BigInt64Array;

@@ -8,6 +8,7 @@ import { includesWarmup } from '../schedule/learning-rate.ts';
 import { modalityOf } from '../tasks.ts';
 import { isEncoding } from '../text/decode-text.ts';
 import { nearest } from '../text/nearest.ts';
+import { plural } from '../text/number-text.ts';
 import { builtinNames } from './builtin-models.ts';
 import { foldOf } from './fold.ts';
 import { blockPresets } from './presets.ts';
@@ -70,7 +71,7 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
     at(trainers.max === undefined ? 'replicas' : 'max', moreThanShards(max, data.shards));
   } else if (min > data.shards) {
     const expected = 'expected at most data.shards, because extra trainers can help only with feature extraction';
-    at('min', `found ${min} trainers for ${data.shards} shards; ${expected}`);
+    at('min', `found ${min} trainers for ${plural(data.shards, 'shard')}; ${expected}`);
   }
   if (trainers.engine === 'wasm' || trainers.engine === 'cpu') {
     const { engine, threads, gpus } = trainers;
@@ -85,7 +86,7 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
 /** The error for more trainers than shards without a shared feature cache. The last argument locates data.shards. */
 export function moreThanShards(trainers: number, shards: number, location?: string): string {
   return (
-    `found ${trainers} trainers for ${shards} shards; expected at most data.shards${location ? ` (${location})` : ''}, because a ` +
+    `found ${trainers} trainers for ${plural(shards, 'shard')}; expected at most data.shards${location ? ` (${location})` : ''}, because a ` +
     'trainer processes whole shards; with trainers.cache.shared, extra trainers can help with feature extraction'
   );
 }

@@ -51,9 +51,9 @@ function messageOf(issue: Issue, found: unknown): string {
     case 'invalid_value':
       return `found ${described}; expected ${issue.values.map((value) => String(value)).join(', ')}${suggestion(found, issue.values)}`;
     case 'too_small':
-      return `found ${sizeOf(found)}; expected ${issue.inclusive === false ? 'more than' : 'at least'} ${issue.minimum}${unitOf(found)}`;
+      return `found ${sizeOf(found)}; expected ${issue.inclusive === false ? 'more than' : 'at least'} ${issue.minimum}${unitOf(found, issue.minimum)}`;
     case 'too_big':
-      return `found ${sizeOf(found)}; expected ${issue.inclusive === false ? 'less than' : 'at most'} ${issue.maximum}${unitOf(found)}`;
+      return `found ${sizeOf(found)}; expected ${issue.inclusive === false ? 'less than' : 'at most'} ${issue.maximum}${unitOf(found, issue.maximum)}`;
     case 'invalid_format':
       return `found ${described}; ${issue.message.startsWith('expected') ? issue.message : `expected ${issue.format}`}`;
     default:
@@ -92,8 +92,9 @@ function sizeOf(value: unknown): string {
   return Array.isArray(value) ? `${value.length}` : describe(value);
 }
 
-function unitOf(value: unknown): string {
-  return Array.isArray(value) ? ' entries' : '';
+function unitOf(value: unknown, count: number | bigint): string {
+  if (!Array.isArray(value)) return '';
+  return count === 1 ? ' entry' : ' entries';
 }
 
 export function valueAt(value: unknown, path: FieldPath): unknown {

@@ -3,6 +3,7 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../errors/thaw-error.ts';
+import { plural } from '../text/number-text.ts';
 import { softCap } from './activation.ts';
 import { badConfig, type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
 import type { LayerKind, Ops, Shape } from './layer-kind.ts';
@@ -23,7 +24,7 @@ export const attention: LayerKind = {
   outputShape(layer, inputs) {
     const [queries, keys, values] = inputs;
     if (!queries || !keys || !values || inputs.length > 4)
-      throw new ThawError('ModelInvalid', `${layer.path}: found ${inputs.length} inputs; expected 3 or 4`);
+      throw new ThawError('ModelInvalid', `${layer.path}: found ${plural(inputs.length, 'input')}; expected 3 or 4`);
     if ((queries[1] as number) % countOf(layer, 'heads') !== 0)
       throw new ThawError(
         'ModelInvalid',

@@ -90,7 +90,7 @@ export type LogEntry =
       readonly trainer: string;
       readonly engineClass: EngineClass__Output;
       readonly probeDigest: string;
-      /** Set for a trainer that joined during training in a job without a shared feature cache. */
+      /** The trainer must compute its own features: it joined during training, and the feature cache is not shared. */
       readonly computesApart?: true;
     }
   /** A trainer disappeared or failed. */

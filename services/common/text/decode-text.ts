@@ -43,9 +43,7 @@ export function decodeText(bytes: Uint8Array, encoding?: string, decoding: Decod
   const text = textOf(bytes, encoding, decoding);
   if (typeof text !== 'string') return text;
   const zero = text.indexOf('\0');
-  return zero < 0
-    ? text
-    : { line: text.slice(0, zero).split('\n').length, found: 'a NUL byte, which is invalid in a text file' };
+  return zero < 0 ? text : { line: text.slice(0, zero).split('\n').length, found: 'a NUL byte (binary data)' };
 }
 
 function textOf(bytes: Uint8Array, encoding: string | undefined, { areRows, warn }: Decoding): string | DecodeFailure {

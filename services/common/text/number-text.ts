@@ -47,8 +47,8 @@ export function secondsText(seconds: number): string {
   return seconds < 59.95 ? `${seconds.toFixed(1)} s` : durationText(seconds);
 }
 
-export function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+export function plural(count: number, noun: string, nouns = `${noun}s`): string {
+  return `${count} ${count === 1 ? noun : nouns}`;
 }
 
 /** A loss or score, in six characters at most where it is below a million: 0.4312, 12.346, 1234.5, 1.2e+7. */

@@ -1,5 +1,6 @@
-// Splits long videos into chunks of as many windows as the model sees at once. Only the manifest changes: trainers read
-// windows directly from the videos, and read a window only once if two chunks share it.
+// Splits long videos into chunks. A window is a short clip that the backbone encodes, and a chunk is the run of
+// consecutive windows that forms one sample. Only the manifest changes: trainers read windows directly from the videos,
+// and read a window only once if two chunks share it.
 
 import { packAnnotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { PieceList, textColumn } from '@thaw/common/data/columns.ts';

@@ -190,13 +190,13 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       'DataInvalid',
       /s3:\/\/data\/train: found no image in "cow"; expected/,
     ],
-    ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found 1 entries and no folder; expected/],
+    ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found 1 entry and no folder; expected/],
     [
       'sets without classes',
       { 'train/1.png': '', 'test/1.png': '' },
       {},
       'DataInvalid',
-      /s3:\/\/data\/test: found 1 entries and no folder; expected one folder per class/,
+      /s3:\/\/data\/test: found 1 entry and no folder; expected one folder per class/,
     ],
     ['a packed tar', { '0.tar.gz': '' }, {}, 'DataInvalid', /s3:\/\/data\/0\.tar\.gz; .*uncompressed/],
     [

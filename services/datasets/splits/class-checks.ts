@@ -5,6 +5,7 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { whyNoValue } from '../formats/tables/missing-values.ts';
 import type { SampleList } from '../sample-list.ts';
 
@@ -68,7 +69,9 @@ export function requireSamples(samples: SampleList, { sets, split, dividedBy }: 
 /** Describes the number of samples and of groups, which matters because groups are never split. */
 function amount(samples: SampleList): string {
   const groups = new Set(Array.from(samples, ({ group }) => group));
-  return groups.has(undefined) ? `${samples.length} samples` : `${samples.length} samples in ${groups.size} groups`;
+  return groups.has(undefined)
+    ? `${samples.length} samples`
+    : `${samples.length} samples in ${plural(groups.size, 'group')}`;
 }
 
 /** Returns the classes that are missing from each split. */

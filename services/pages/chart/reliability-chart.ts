@@ -1,6 +1,7 @@
 // Reliability diagram: accuracy versus mean confidence per confidence bin. The diagonal is perfect calibration. A
 // histogram below shows the number of samples per bin.
 
+import { plural } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
 
@@ -51,6 +52,6 @@ function cellMarkup(cell: ReliabilityChart['cells'][number], index: number, cell
   const { count, correct, confidence } = cell;
   if (count === 0) return null;
   const [left, right, top] = [x(index / cells) + 1, x((index + 1) / cells) - 1, y(correct / count)];
-  const tooltip = `${count} samples, mean confidence ${(confidence * 100).toFixed(1)} %, accuracy ${((correct / count) * 100).toFixed(1)} %`;
+  const tooltip = `${plural(count, 'sample')}, mean confidence ${(confidence * 100).toFixed(1)} %, accuracy ${((correct / count) * 100).toFixed(1)} %`;
   return markup`<rect class="soft-1" x="${left.toFixed(1)}" y="${top.toFixed(1)}" width="${(right - left).toFixed(1)}" height="${(plot.bottom - top).toFixed(1)}"><title>${tooltip}</title></rect>`;
 }

@@ -11,7 +11,7 @@ import type { MetricTable, Report, ReportedClass } from '@thaw/common/results/re
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
-import { none } from '@thaw/common/text/number-text.ts';
+import { none, plural } from '@thaw/common/text/number-text.ts';
 import { measuredText, percentText, scoreText } from '../number-text.ts';
 import { imageCode } from './image-code.ts';
 import { retainedStageCount, shownSelection } from './trained-blocks.ts';
@@ -73,7 +73,7 @@ export function modelCard(
     `- data: ${markdownText(job.data.source)} (${samplesSentence(report)}), digest \`${report.dataDigest}\``,
     `- unreadable samples skipped: ${Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0)}`,
     `- augmentation: ${job.data.augment.map(({ kind }) => kind).join(', ') || 'none'}`,
-    `- seed ${report.seed}, ${report.shards} shards, ${report.steps} steps`,
+    `- seed ${report.seed}, ${plural(report.shards, 'shard')}, ${plural(report.steps, 'step')}`,
     `- engine: ${report.engineClass.engine} ${report.engineClass.version} on ${report.engineClass.gpu || report.engineClass.device}`,
     ...(report.warnings ?? []).map((warning) => `- warning: ${markdownText(warning)}`),
     `- job \`${report.jobDigest}\``,

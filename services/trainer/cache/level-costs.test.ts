@@ -97,7 +97,7 @@ test('verifying a level on disk measures its compute time and reports the decisi
   assert.equal(counts.choices[2]?.reads, false);
   assert.match(
     said[0] ?? '',
-    /^features at a are (read from disk|computed): reading takes [\d.]+ ms a sample, computing/,
+    /^features at a are (read from disk|computed): reading takes [\d.]+ ms per sample, computing/,
   );
   assert.match(said[2] ?? '', /^features at a .*not bitwise identical/);
   assert.equal(takeCounts(counts).proved, 4);

@@ -1,6 +1,7 @@
 // Recognizes GPU out-of-memory errors, and suggests the settings that reduce memory for the failed computation.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 
 /** Messages of TensorFlow's allocator, of a failed upload, of the driver, and of cuBLAS and cuDNN. */
 const outOfMemory =
@@ -28,7 +29,7 @@ export function withTrainingRemedies<T>(microBatch: number, train: () => T): T {
     if (!(thrown instanceof ThawError) || thrown.code !== 'GpuOutOfMemory') throw thrown;
     throw new ThawError(
       'GpuOutOfMemory',
-      `the GPU ran out of memory while training on a micro-batch of ${microBatch} samples. Lower train.microBatch ` +
+      `the GPU ran out of memory while training on a micro-batch of ${plural(microBatch, 'sample')}. Lower train.microBatch ` +
         '(raise data.shards by the same factor to keep the batch size), unfreeze fewer layers, or train LoRA ' +
         `adapters (model.adapters). ${otherRemedies}`,
       { cause: thrown.cause },

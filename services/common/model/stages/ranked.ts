@@ -3,6 +3,7 @@
 // ranking into plain selections.
 
 import { ThawError } from '../../errors/thaw-error.ts';
+import { plural } from '../../text/number-text.ts';
 import type { Block, Graph } from '../graph.ts';
 import { parametersOf } from '../weights/parameters.ts';
 import { blocksOf } from './blocks.ts';
@@ -46,7 +47,7 @@ export function requireRankable(graph: Graph, select: readonly string[]): void {
 }
 
 function tooManyToRank(pattern: string, blocks: number): ThawError {
-  const found = `trainable: found "${pattern}" and a backbone of ${blocks} blocks`;
+  const found = `trainable: found "${pattern}" and a backbone of ${plural(blocks, 'block')}`;
   return new ThawError(
     'JobInvalid',
     `${found}; at most ${rankedBlocksMax} can be ranked, so select blocks by name or use last(n)`,

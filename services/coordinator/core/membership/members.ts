@@ -4,6 +4,7 @@
 
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { disconnectedCodes, type ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
@@ -94,7 +95,7 @@ function engineDifference(job: JobEngine, trainer: JobEngine): string | null {
 
 function describeEngine({ engineClass, probeDigest }: JobEngine): string {
   const { engine, version, device, cpuFeatures, threads, gpu }: EngineClass__Output = engineClass;
-  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${threads} threads, check digest ${probeDigest}`;
+  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${plural(threads, 'thread')}, check digest ${probeDigest}`;
 }
 
 function refuse(
@@ -172,7 +173,7 @@ export function scaleProblem({ plan, phase }: JobState, replicas: number): strin
   const { trainersMin: min, trainersMax: max } = plan;
   if (isDone({ phase })) return `the job has ended: ${phase}`;
   if (Number.isInteger(replicas) && replicas >= min && replicas <= max) return null;
-  return `found ${replicas} trainers; expected ${min} to ${max} (trainers.min and trainers.max of the job)`;
+  return `found ${plural(replicas, 'trainer')}; expected ${min} to ${max} (trainers.min and trainers.max of the job)`;
 }
 
 export function onScale(

@@ -480,7 +480,7 @@ describe('another number of trainers', () => {
       scaleProblem(state, 9),
       'found 9 trainers; expected 2 to 8 (trainers.min and trainers.max of the job)',
     );
-    assert.match(scaleProblem(state, 1) ?? '', /^found 1 trainers; expected 2 to 8/);
+    assert.match(scaleProblem(state, 1) ?? '', /^found 1 trainer; expected 2 to 8/);
     assert.equal(scaleProblem(state, 8), null);
     assert.match(scaleProblem(state, 2.5) ?? '', /^found 2\.5 trainers/);
     assertMatches(scaleProblem({ ...state, phase: 'Exporting' }, 3), /ended: Exporting/);

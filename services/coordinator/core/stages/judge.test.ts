@@ -113,7 +113,7 @@ const words = ({ advanceOn }: StagePlan) =>
     ['forgotten', /previous task fell by /],
     [
       'plateau',
-      new RegExp(` has not improved${advanceOn?.minDelta ? ` by ${advanceOn.minDelta}` : ''} for \\d epochs$`),
+      new RegExp(` has not improved${advanceOn?.minDelta ? ` by ${advanceOn.minDelta}` : ''} for \\d epochs?$`),
     ],
     ['all steps', /^all \d+ steps are done$/],
   ] as const;

@@ -6,6 +6,7 @@ import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
 import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 
 export interface EvaluatedEpoch {
@@ -58,7 +59,7 @@ function endOf(plan: StagePlan, epochInStage: number, plateau: PlateauState | nu
   const { advanceOn } = plan;
   if (advanceOn && plateau && plateau.stale >= advanceOn.patience) {
     const by = advanceOn.minDelta > 0 ? ` by ${advanceOn.minDelta}` : '';
-    return `${advanceOn.metric} has not improved${by} for ${advanceOn.patience} epochs`;
+    return `${advanceOn.metric} has not improved${by} for ${plural(advanceOn.patience, 'epoch')}`;
   }
   return epochInStage + 1 >= epochsOf(plan) ? `all ${plan.steps} steps are done` : null;
 }

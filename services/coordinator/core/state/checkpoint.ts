@@ -14,6 +14,7 @@ const checkpointVersion = 2;
 const checkpointVersionsRead: readonly unknown[] = [1, checkpointVersion];
 const checkpointKind = 'thaw-snapshot';
 
+/** Extracts the schedule's progress for a checkpoint. `held` is the newest stored training state. */
 export function scheduleOf({ cursor, stages, held, startedAt, oldTask, baseline }: JobState): Schedule {
   return { cursor, stages, held, startedAt, ...(oldTask && { oldTask }), ...(baseline && { baseline }) };
 }

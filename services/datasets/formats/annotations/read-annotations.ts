@@ -83,7 +83,8 @@ function requireLabels(listed: ListedImages, found: LabelSummary, field: string)
 function whyNone({ whyEmpty }: ListedImages, { mistakes, wanted }: LabelSummary): readonly [string, string] {
   const [boxes, withoutKeypoints] = [mistakes.countOf('noOutline'), mistakes.countOf('noPoints')];
   const detectionHint = 'to train on boxes, use task: objectDetection';
-  if (boxes > 0) return [`${boxes} boxes but no segmentation`, `expected polygons or masks; ${detectionHint}`];
+  if (boxes > 0)
+    return [`${plural(boxes, 'box', 'boxes')} but no segmentation`, `expected polygons or masks; ${detectionHint}`];
   if (withoutKeypoints > 0)
     return [`${plural(withoutKeypoints, 'object')} but no labeled keypoint`, `expected keypoints; ${detectionHint}`];
   const ignored = mistakes.countOf('ignored');

@@ -157,6 +157,6 @@ test('boxes without polygons make no masks', async (context) => {
   await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': image });
   await assert.rejects(loadImages(root, 'masks'), {
     code: 'DataInvalid',
-    message: /1 boxes .*no segmentation in 1 image/,
+    message: /1 box .*no segmentation in 1 image/,
   });
 });

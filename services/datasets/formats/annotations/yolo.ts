@@ -6,6 +6,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import type { Keypoint } from '@thaw/common/objectives/label.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
@@ -128,7 +129,7 @@ function keypointsIn(
   size: SampleSize,
 ): Keypoint[] | string {
   if ((numbers !== 2 && numbers !== 3) || all.length !== count * numbers)
-    return `a class, a box and ${count} keypoints of 2 or 3 numbers each, matching kpt_shape in ${location}`;
+    return `a class, a box and ${plural(count, 'keypoint')} of 2 or 3 numbers each, matching kpt_shape in ${location}`;
   const points = Array.from({ length: count }, (_, point): Keypoint => {
     const [x = 0, y = 0, visibility = Number(x >= 0 && y >= 0 && x + y > 0)] = all.slice(
       point * numbers,

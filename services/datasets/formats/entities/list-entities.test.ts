@@ -254,7 +254,7 @@ test('a row without its word or its tag, and an entity without a text or a class
     ['a.jsonl', '{"text": "a", "entities": [[0, 0.5, "X"]]}', /found the entity \[0,0\.5,"X"\]/],
     ['a.jsonl', '{"text": "a", "entities": [["", 1, "X"]]}', /found the entity \["",1,"X"\]/],
     ['a.jsonl', '{"text": "a", "label": "X"}', /found a text without entities/],
-    ['a.jsonl', '{"tokens": ["a"]}', /1 tokens without a tag/],
+    ['a.jsonl', '{"tokens": ["a"]}', /1 token without a tag/],
     ['a.jsonl', '{"tokens": ["a", "b"], "tags": ["O", 3]}', /numeric tags/],
     ['a.jsonl', '{"text": "a", "entities": [[0, 1, ["X", 7]]]}', /found the entity \[0,1,\["X",7\]\]/],
     ['a.jsonl', '{"text": "a", "entities": [[[0], 1, "X"]]}', /found the entity \[\[0\],1,"X"\]/],

@@ -3,6 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OffsetConvention } from '@thaw/common/text/characters.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 import type { TaggedWords } from './read-tags.ts';
 
@@ -53,7 +54,7 @@ export function parseEntityObject(
   const { tokens, tags, text, entities } = fieldsIn(object);
   if (tokens) {
     if (!Array.isArray(tags) || tags.length !== tokens.length)
-      return refuse(`${tokens.length} tokens without a tag for each`);
+      return refuse(`${plural(tokens.length, 'token')} without a tag for each`);
     if (tags.some((tag) => typeof tag !== 'string')) return refuse('numeric tags without class names');
     return { line, words: tokens.map(String), tags: tags as string[] };
   }

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts';
 import type { SampleFormat } from '../sample-format.ts';
@@ -74,7 +75,9 @@ export function readClasses(listing: FolderListing, { root, field, of, dataRules
     return { samples, warnings: [...warnings, ...splitNameWarnings(classes)] };
   }
   const found =
-    empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : `${topLevel.length} entries and no folder`;
+    empty.length > 0
+      ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}`
+      : `${plural(topLevel.length, 'entry', 'entries')} and no folder`;
   throw noClassesError(found, { root, field, of });
 }
 

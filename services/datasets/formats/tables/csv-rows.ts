@@ -10,7 +10,7 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
 import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
-import { bytesText } from '@thaw/common/text/number-text.ts';
+import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows } from './json-rows.ts';
@@ -168,6 +168,6 @@ function matchHeaderWidth({ values, line }: Row, { values: header }: Row, file: 
   const remedy = 'as in the header; quote values that contain the delimiter';
   throw new ThawError(
     'DataInvalid',
-    `${file}:${line}: found ${values.length} values; expected ${header.length}, ${remedy}`,
+    `${file}:${line}: found ${plural(values.length, 'value')}; expected ${header.length}, ${remedy}`,
   );
 }

@@ -93,7 +93,7 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
     /set\.csv:2: split: found "dev"; expected train, validation, test/,
   ],
   ['one file twice', 'path,label\n1.png,cat\n./1.png,cat\n', /set\.csv:3: the file ".*1\.png" is also on line 2/],
-  ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 values; expected 2, /],
+  ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 value; expected 2, /],
   ['an open quote in the last row', 'path,label\n1.png,cat\n"2, b.png,cat\n', /set\.csv:3: found 3 values; expected 2/],
   [
     'a group in two splits',

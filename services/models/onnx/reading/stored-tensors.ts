@@ -3,6 +3,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { fromBfloat16, fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { isFileName } from '@thaw/fetching/source-url.ts';
 import { byKey, type OnnxModel, type StoredTensor } from './onnx-model.ts';
 import type { Constant, Numbers } from './values/value.ts';
@@ -64,7 +65,7 @@ export function readTensor(tensor: StoredTensor, files: DataFiles): Constant {
   const listed = [tensor.floats, tensor.ints, tensor.longs, tensor.doubles].find(({ length }) => length > 0);
   const count = listed?.length ?? bytes.length / type.bytes;
   if (count !== elementsOf(shape) || shape.some((size) => size < 0)) {
-    throw invalid(`${name}: found ${count} values; expected ${elementsOf(shape)} for the shape [${shape}]`);
+    throw invalid(`${name}: found ${plural(count, 'value')}; expected ${elementsOf(shape)} for the shape [${shape}]`);
   }
   // The data can start at any file offset. Copying gives the alignment that typed arrays need.
   if (!listed) return { shape, data: type.read(new Uint8Array(bytes)) };

@@ -143,5 +143,5 @@ export function choiceText({ level, reads, otherBits, readSeconds, computeSecond
   if (otherBits) return `${features} recomputed: the values on disk are not bitwise identical to this engine's`;
   const [reading, computing] = [readSeconds, computeSeconds].map((seconds) => `${(1000 * seconds).toFixed(3)} ms`);
   const chosen = reads ? 'read from disk' : 'computed';
-  return `${features} ${chosen}: reading takes ${reading} a sample, computing ${computing}`;
+  return `${features} ${chosen}: reading takes ${reading} per sample, computing ${computing}`;
 }

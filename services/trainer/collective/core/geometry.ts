@@ -1,7 +1,7 @@
 // Partitions the gradient vector for one generation into slices, each summed by its owner, and chunks, each sent as one
 // frame. The partition is a pure function of the vector length and the member count, so all members agree on it. With
 // two members, both own and sum the whole vector. That moves as many bytes as reduce-scatter plus all-gather, and saves
-// a round trip.
+// a round trip. A member's *part* is its contribution to the sum: the quantized gradients of its own shards.
 
 import { payloadBytesMax } from '@thaw/common/wire/frames/frame.ts';
 
@@ -18,7 +18,7 @@ export interface Slice {
 export interface Geometry {
   readonly length: number;
   readonly members: number;
-  /** The only member that has parts to send; null: any member may have some. */
+  /** The only member that contributes values (a broadcast), or null if any member may contribute. */
   readonly sender: number | null;
   readonly slices: readonly Slice[];
   readonly chunkElements: number;
@@ -51,7 +51,7 @@ const elementBytesDefault = 4;
 const windowChunksWanted = 2;
 const frameBytesMin = 4096;
 
-/** Partitions a vector of `length` elements. With a `sender` (broadcast), that member's parts are the sums. */
+/** Partitions a vector of `length` elements. With a `sender` (broadcast), the result is that member's vector. */
 export function geometryOf(
   length: number,
   members: number,

@@ -31,7 +31,7 @@ test('YOLO polygons become instance masks, and an object with only a box is igno
 test('a dataset with only boxes is rejected, suggesting object detection', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.jpg': image, 'classes.txt': 'cat\n', 'a.txt': '0 0.5 0.5 0.2 0.25\n' });
-  await assert.rejects(loadImages(root, 'outlines'), /1 boxes .*task: objectDetection/);
+  await assert.rejects(loadImages(root, 'outlines'), /1 box .*task: objectDetection/);
 });
 
 test('RLE for a smaller image is resized to the actual image', () => {

@@ -112,7 +112,7 @@ for (const [what, yaml, line, message] of [
   ['too few numbers', 'kpt_shape: [2, 3]', '0.2 0.5 2', /a\.txt:1: .*expected .* 2 keypoints/],
   ['pixels', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*normalized keypoint/],
   ['a dash for a number', 'kpt_shape: [1, 3]', '0.5 0.5 -', /a\.txt:1: .*normalized keypoint/],
-  ['four numbers for a point', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 keypoints of 2 or 3 /],
+  ['four numbers for a point', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 keypoint of 2 or 3 /],
   [
     'invalid flip pairs',
     'kpt_shape: [2, 2]\nflip_idx: [1, 1]',

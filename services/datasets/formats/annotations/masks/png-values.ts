@@ -40,7 +40,8 @@ interface Header extends SampleSize {
 
 /**
  * Decodes a PNG. `sizeFor` maps the image size to the output size. `part` selects color or alpha; alpha is returned as
- * gray levels, with 0 for transparent. Throws an Error whose message can follow "found".
+ * gray levels, with 0 for transparent. Throws an Error whose message is a noun phrase, such as "a corrupt or truncated
+ * PNG", which the caller prefixes with "found".
  */
 export async function pngValues(
   bytes: Buffer,
