@@ -81,7 +81,7 @@ export function oneLineStatus(facts: StatusFacts): string {
  * Formats the ready trainers (`, 1/2 trainers`) or a sweep's trials. Empty until an operator has reconciled the sweep.
  */
 function doneText({ tried, trainersReady, trainersWanted }: StatusFacts): string {
-  if (tried !== undefined) return `, ${plural(tried, 'trial')}`;
+  if (tried !== undefined) return `, ${tried} trials`;
   return !trainersReady && !trainersWanted ? '' : `, ${trainersReady}/${trainersWanted} trainers`;
 }
 
