@@ -13,10 +13,10 @@ const models = JSON.parse(await readFile(golden, 'utf8')) as Readonly<Record<str
 
 const options = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
 for (const [name, { commit }] of Object.entries(models)) {
-  // A mirror may serve only branches. The test then compares the latest commit with the recorded values.
-  await openModelSource(`hf:${name}@${commit}`, options)
-    .catch(() => openModelSource(`hf:${name}`, options))
-    .catch(reportMissing);
+  // Most tests use the default branch, so its commit must be in the cache too.
+  await openModelSource(`hf:${name}`, options).catch(reportMissing);
+  // A mirror may serve only branches. The parity test then compares the latest commit with the recorded values.
+  await openModelSource(`hf:${name}@${commit}`, options).catch(() => undefined);
 }
 for (const source of [exampleModelSource, 'example:nsfwjs-mobilenet-v2']) {
   await openModelSource(source, options).catch(reportMissing);

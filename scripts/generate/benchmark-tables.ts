@@ -245,8 +245,8 @@ const tables = {
     rows: (results: readonly ForgettingResult[]) =>
       Array.from(
         groupsOf(results, ({ way }) => way),
-        ([way, all]) => [
-          caseName(way),
+        ([method, all]) => [
+          caseName(method),
           range(all.map(({ newAccuracy }) => newAccuracy)),
           range(all.map(({ oldAfter }) => oldAfter)),
         ],

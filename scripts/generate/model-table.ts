@@ -108,13 +108,13 @@ function sampleShape(task: TaskName): number[] {
 }
 
 function supportsTask(graph: Graph, task: TaskName): boolean {
-  const { grid, predictions: answers } = objectiveOf(task);
+  const { grid, predictions } = objectiveOf(task);
   const [own, wanted] = [inputShapeOf(graph).length, sampleShape(task)];
   const cut = lastName(graph.output);
   if (own === 3 && wanted.length === 4) return isPossible(() => inflatedModel({ graph }, { cut, sampleShape: wanted }));
   if (own !== wanted.length) return false;
   if (grid && !modalityOf(task).windows) return findFeatureMap(graph, { stride: grid.stride, until: cut }) !== null;
-  return isGenerative(graph) === Boolean(answers.isGenerative);
+  return isGenerative(graph) === Boolean(predictions.isGenerative);
 }
 
 /** Whether a text model predicts the next token at each position, rather than one output for the whole text. */

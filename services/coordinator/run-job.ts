@@ -97,7 +97,7 @@ export interface RunOptions {
   /** Called when all servers listen. */
   readonly ready: (announcement: Announcement) => void;
   /** Receives the shutdown functions before the job starts. Throws if the job has already been cancelled. */
-  readonly started: (ways: ShutdownHandle) => void;
+  readonly started: (shutdownHandle: ShutdownHandle) => void;
   /**
    * Set in a process that is restarted whenever it ends, as pods are. Such a process waits for a broker that has yet to
    * start.

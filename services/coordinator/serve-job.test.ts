@@ -45,7 +45,7 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
     ...{ pause: { stage: 0, epochs: 1 }, runToken: own, reign: own, newUid: () => run },
     openLog: () => createLogger({ name: 'test', level: 'silent' }),
     openNats: async () => ({ coordinator: natsUrl, trainer: `${natsUrl}#trainer` }),
-    onEndable: (ways) => news.emit('endable', ways),
+    onShutdownHandle: (ways) => news.emit('endable', ways),
     ready: (announcement) => news.emit('ready', announcement),
     ...changes,
   });
@@ -104,7 +104,7 @@ describe('a coordinator', () => {
   });
 
   it('that is stopped while it prepares the job leaves no folder', async () => {
-    const { ended } = start('early', { onEndable: ({ stop }) => stop('SIGINT') });
+    const { ended } = start('early', { onShutdownHandle: ({ stop }) => stop('SIGINT') });
     await assert.rejects(ended, { code: 'Cancelled', message: /before training.*SIGINT$/ });
     assert.equal(existsSync(path.join(folder, 'early')), false);
   });

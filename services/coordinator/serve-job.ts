@@ -36,7 +36,7 @@ export interface ServeOptions
   /** True to skip further training, and only test and export the resumed run's best epoch. */
   readonly finish?: boolean | undefined;
   /** Receives the shutdown functions immediately, because a job can be cancelled during preparation. */
-  readonly onEndable: (shutdown: ShutdownHandle) => void;
+  readonly onShutdownHandle: (shutdown: ShutdownHandle) => void;
 }
 
 /** Resolves with the job's final state. Throws startup errors, Cancelled and TermSuperseded. */
@@ -44,7 +44,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const { out, resume, takeOver } = options;
   const early = cancelledEarly();
   let shutdown: ShutdownHandle = early;
-  options.onEndable({ stop: (reason) => shutdown.stop(reason), cancel: (reason) => shutdown.cancel(reason) });
+  options.onShutdownHandle({ stop: (reason) => shutdown.stop(reason), cancel: (reason) => shutdown.cancel(reason) });
   const before = resume || takeOver ? await readSavedJob(out) : null;
   const text = options.given ?? (before && { ...before, baseDir: jobFolder(before, out) });
   invariant(text !== null, 'a new run must have a job file');

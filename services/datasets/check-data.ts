@@ -167,10 +167,10 @@ async function readEach(
   onProgress: (done: number, total: number) => void,
 ): Promise<Record<'unreadable' | 'doubtful', FoundSample[]>> {
   const { read, opensFiles, secondsOf } = reader;
-  const places = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
+  const positions = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
   const [reasons, doubts] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
   let done = 0;
-  const queue = places.entries();
+  const queue = positions.entries();
   const worker = async (): Promise<void> => {
     for (const [position, { set, row }] of queue) {
       const columns = manifest.sets[set];
@@ -190,7 +190,7 @@ async function readEach(
         reasons.set(position, [thrown.message]);
       }
       done += 1;
-      onProgress(done, places.length);
+      onProgress(done, positions.length);
     }
   };
   const atOnce = readConcurrency(
@@ -199,7 +199,7 @@ async function readEach(
   );
   await Promise.all(Array.from({ length: atOnce }, worker));
   const foundIn = (messages: typeof reasons): FoundSample[] =>
-    places.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
+    positions.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
   return { unreadable: foundIn(reasons), doubtful: foundIn(doubts) };
 }
 

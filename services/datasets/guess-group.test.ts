@@ -16,7 +16,7 @@ async function guessed(task: TaskName, ...lines: readonly string[]) {
 test('a column of groups is suggested if every sample has a value in it', async () => {
   const [first, ...rows] = images.map((name, i) => `${name},${i % 2},g${i >> 1}`);
   const withFirst = (row = '') => guessed('imageClassification', 'path,label,group', row, ...rows);
-  assert.deepEqual(await withFirst(first), { group: 'group', missing: undefined, hasMoments: false });
+  assert.deepEqual(await withFirst(first), { group: 'group', missing: undefined, hasSegments: false });
   assert.equal((await withFirst('0.png,0,')).group, undefined);
 });
 
@@ -28,7 +28,7 @@ test('files that are missing and rows without a label are reported', async () =>
 test('time ranges may be segments if more than half of the videos have several', async () => {
   const haveSegments = async (videos: string): Promise<boolean> => {
     const rows = [...videos].map((name, i) => `${name}.mp4,${i},${i + 1},${i % 2}`);
-    return (await guessed('videoClassification', 'path,start,end,label', ...rows)).hasMoments;
+    return (await guessed('videoClassification', 'path,start,end,label', ...rows)).hasSegments;
   };
   assert.deepEqual([await haveSegments('aabbc'), await haveSegments('aaab')], [true, false]);
 });

@@ -15,7 +15,7 @@ interface GuessedGroup {
   /** A sentence about unusable samples; absent if there are none. */
   readonly missing?: string | undefined;
   /** Whether most files have several rows, which suggests action segments in long videos. */
-  readonly hasMoments: boolean;
+  readonly hasSegments: boolean;
 }
 
 /** Throws DataInvalid for an invalid table. */
@@ -31,7 +31,7 @@ export async function guessGroup(
   const { groupColumn } = assignSplits(samples, { split: resolveSplit({}), of, labels });
   // A job that names the column would skip samples that have no value in it.
   const isFilled = Array.from(samples, ({ likelyGroup }) => likelyGroup).every((group) => group !== undefined);
-  return { group: isFilled ? groupColumn : undefined, missing, hasMoments: haveSegments(samples) };
+  return { group: isFilled ? groupColumn : undefined, missing, hasSegments: haveSegments(samples) };
 }
 
 function haveSegments(samples: SampleList): boolean {

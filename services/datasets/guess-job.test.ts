@@ -192,8 +192,8 @@ test('timeline exports are action segments, and a table of time ranges may be', 
     };
     assert.deepEqual(await guessJob(path.join(folder, name)), { ...job, missing: undefined }, name);
   }
-  const { task, hasMoments } = await guessJob(path.join(folder, 'list.csv'));
-  assert.deepEqual([task, hasMoments], ['videoClassification', true]);
+  const { task, hasSegments } = await guessJob(path.join(folder, 'list.csv'));
+  assert.deepEqual([task, hasSegments], ['videoClassification', true]);
 });
 
 test('texts and tables of several labels are identified by their files', async (context) => {

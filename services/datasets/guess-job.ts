@@ -45,7 +45,7 @@ export interface GuessedJob {
   /** Listed samples that cannot be used, as a sentence. */
   readonly missing?: string | undefined;
   /** Whether the table could also describe action segments in long videos. */
-  readonly hasMoments?: boolean;
+  readonly hasSegments?: boolean;
   /** Annotation types that the objects have in addition to boxes, which other tasks can use. */
   readonly beside?: readonly ('points' | 'outlines')[];
   /** Whether to train LoRA adapters, because the model is large. */
@@ -132,13 +132,15 @@ async function imageJob(dataPath: DataPath, files: readonly string[], count: num
     if (found && format === masks)
       return { task: 'semanticSegmentation', model: imageModel, found: 'images with masks' };
     if (!found) continue;
-    const beside = ((await found.extraAnnotations?.()) ?? []).filter((kind) => formats[kind].includes(format));
+    const extraAnnotations = ((await found.extraAnnotations?.()) ?? []).filter((kind) =>
+      formats[kind].includes(format),
+    );
     const labels = `${format.title} annotations`;
     return {
       task: 'objectDetection',
       model: detectorModel,
       found: `${samples} with ${labels}`,
-      ...(beside.length > 0 && { beside }),
+      ...(extraAnnotations.length > 0 && { beside: extraAnnotations }),
     };
   }
   if (formatError !== undefined && areNoClasses) throw formatError;

@@ -13,7 +13,7 @@ const answer = (status: number, headers: Readonly<Record<string, string>> = {}) 
 
 test("a transient error is retryable after the server's delay", () => {
   assert.deepEqual([408, 429, 500, 503, 400, 404, 499].map(isBusy), [true, true, true, true, false, false, false]);
-  assert.deepEqual(refusalOf(answer(404, { 'retry-after': '5' }), 'gone'), { reason: 'gone', mayPass: false });
+  assert.deepEqual(refusalOf(answer(404, { 'retry-after': '5' }), 'gone'), { reason: 'gone', isRetryable: false });
   const seconds = (headers: Readonly<Record<string, string>>) => refusalOf(answer(429, headers), 'busy').afterSeconds;
   assert.deepEqual(
     [seconds({ 'retry-after': ' 5 ' }), seconds({ ratelimit: '"api";r=0;t=55' }), seconds({})],

@@ -33,6 +33,6 @@ test('only a redirect with a Location is followed, and a redirect loop is not re
   assert.deepEqual([await ask('/201/200'), await ask('/302')], [201, 302]);
   assert.deepEqual(await ask('/302/again'), {
     reason: 'too many redirects (10)',
-    mayPass: false,
+    isRetryable: false,
   });
 });

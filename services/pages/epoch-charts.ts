@@ -44,11 +44,11 @@ export function epochCharts(run: ChartedRun): EpochCharts {
   const validation = seriesOf('validation', 2, epochs, bests);
   const loss = [training(({ loss }) => loss), validation((epoch) => epoch.validation?.loss)];
   const main = mainMetric(epochs.findLast(({ validation }) => validation)?.validation ?? { accuracy: 0 });
-  const metricOf = (figures: object | null): number | undefined =>
-    namedMetricsIn(figures ?? {}).find(({ name }) => name === main?.name)?.value;
+  const metricOf = (metrics: object | null): number | undefined =>
+    namedMetricsIn(metrics ?? {}).find(({ name }) => name === main?.name)?.value;
   const trained = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
   const rate = [seriesOf('learning rate', 3, epochs, [])(({ learningRate }) => learningRate)];
-  const figures = [
+  const metrics = [
     figure('Loss', { id: 'chart-loss', series: loss, yText: shortText, ...frame }),
     ...(main
       ? [
@@ -70,7 +70,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       ? []
       : [{ name: `tested and exported (epoch ${chosenEpoch + 1})`, swatch: { kind: 'mark' } } as const]),
   ]);
-  return { figures, legend: key };
+  return { figures: metrics, legend: key };
 }
 
 /** Chart of the accuracy on the previous task, beginning before training. */

@@ -77,7 +77,7 @@ export async function buildTrainableModel(
 /** The backbone with the job's head and dropout. */
 async function withHead({ parsed, job, pretrained: { source, cut } }: BuildInputs): Promise<Graph> {
   const modality = modalityOf(job.task);
-  const { grid, predictions: answers } = objectiveOf(job.task);
+  const { grid, predictions } = objectiveOf(job.task);
   const { head, preprocessing, dropout = {} } = job.model;
   const inputShape = modality.inputShape(preprocessing);
   const headed = await withJobLocation(
@@ -85,7 +85,7 @@ async function withHead({ parsed, job, pretrained: { source, cut } }: BuildInput
     () => replaceHead(source.graph, { cut, head, inputShape }),
     locateHeadField,
   );
-  if (!grid && !answers.isGenerative)
+  if (!grid && !predictions.isGenerative)
     await withJobLocation(parsed, () => requirePooledOutput(headed, modality), locateHeadField);
   const graph = withDropout(withTargets(headed, job.task), dropout);
   const { tokenizer, transformersConfig } = source;

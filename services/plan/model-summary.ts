@@ -71,8 +71,8 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
   const inputShape = inputShapeOf(graph);
   const [height, width, channels] = inputShape;
   const cut = wantedCut ?? defaultCut;
-  const trunk = replaceHead(graph, { cut, head: [], inputShape });
-  const kept = new Set(trunk.layers.map(({ path }) => path));
+  const backbone = replaceHead(graph, { cut, head: [], inputShape });
+  const kept = new Set(backbone.layers.map(({ path }) => path));
   const cutPoints = new Set(cutPointsOf(graph));
   return {
     source,
@@ -85,9 +85,9 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
       ? `${modality.describe(preprocessing)}${maxLengthText(graph)}`
       : `the source specifies no preprocessing, so the job must set it. ${likely}`,
     parameters: parametersOf(graph.layers),
-    parametersToCut: parametersOf(trunk.layers),
-    cut: ownName(trunk.output),
-    blocks: blockSummaries(trunk),
+    parametersToCut: parametersOf(backbone.layers),
+    cut: ownName(backbone.output),
+    blocks: blockSummaries(backbone),
     layers: graph.layers.map((layer) => ({
       path: layer.path,
       kind: layer.kind,
@@ -115,14 +115,14 @@ function modalityFor(model: ModelFacts): { readonly modality: Modality; readonly
   throw new ThawError('ModelInvalid', `${found}, which no task supports`);
 }
 
-function blockSummaries(trunk: Graph): BlockSummary[] {
-  const indexOf = new Map(trunk.layers.map(({ path }, index) => [path, index]));
-  const byPath = new Map(trunk.layers.map((layer) => [layer.path, layer]));
-  const cutPoints = cutPointsOf(trunk);
-  const blocks = blocksOf(trunk);
+function blockSummaries(backbone: Graph): BlockSummary[] {
+  const indexOf = new Map(backbone.layers.map(({ path }, index) => [path, index]));
+  const byPath = new Map(backbone.layers.map((layer) => [layer.path, layer]));
+  const cutPoints = cutPointsOf(backbone);
+  const blocks = blocksOf(backbone);
   return blocks.map(({ name, layers }, index) => {
-    const next = indexOf.get(blocks[index + 1]?.layers[0] ?? '') ?? trunk.layers.length;
-    const cut = cutPoints.findLast((path) => (indexOf.get(path) as number) < next) ?? trunk.output;
+    const next = indexOf.get(blocks[index + 1]?.layers[0] ?? '') ?? backbone.layers.length;
+    const cut = cutPoints.findLast((path) => (indexOf.get(path) as number) < next) ?? backbone.output;
     return {
       name,
       last: blocks.length - index,

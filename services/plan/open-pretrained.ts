@@ -74,8 +74,8 @@ export async function openPretrained(
       ? whole
       : await withJobLocation(parsed, () => inWindows(whole, { cut: wanted, windows }), locateModelField);
   const cut = windows === undefined ? wanted : source.defaultCut;
-  const trunk = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
-  return { source, cut, trunk, samples };
+  const backbone = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
+  return { source, cut, trunk: backbone, samples };
 }
 
 /**
@@ -88,6 +88,6 @@ function inWindows(
 ): ModelSource {
   // The model's defaults do not suit the per-timestep features, which are pooled and normalized.
   const { usualHead: _head, usualFeatures: _features, usualRate: _rate, graph, ...others } = source;
-  const trunk = replaceHead(graph, { cut, head: [], inputShape: inputShapeOf(graph) });
-  return { ...others, graph: withTimeLine(trunk, windows), defaultCut: timeLine };
+  const backbone = replaceHead(graph, { cut, head: [], inputShape: inputShapeOf(graph) });
+  return { ...others, graph: withTimeLine(backbone, windows), defaultCut: timeLine };
 }

@@ -34,15 +34,15 @@ export async function withLock(directory, work) {
 /** @param {string} file */
 async function waitForLock(file) {
   const until = performance.now() + waitMinutesMax * 60_000;
-  let told = false;
+  let hasReported = false;
   while (!(await take(file))) {
     const owner = await ownerOf(file);
     if (owner === null) continue;
     if (isGone(owner)) {
       if (await dropStale(file, owner)) continue;
-    } else if (!told) {
+    } else if (!hasReported) {
       process.stderr.write(`thaw setup: waiting for another setup (${owner})\n`);
-      told = true;
+      hasReported = true;
     }
     if (performance.now() > until) {
       throw new SetupError(

@@ -12,7 +12,7 @@ const native = ['sharp'];
 /** Large, rarely needed packages, each bundled separately. */
 const large = ['h5wasm', 'undici', '@aws-sdk/credential-provider-node'];
 /** Files that a package loads from its own folder, by the package's name. */
-const besideCode = { '@tensorflow/tfjs-backend-wasm': 'dist/tfjs-backend-wasm-simd.wasm' };
+const assetFiles = { '@tensorflow/tfjs-backend-wasm': 'dist/tfjs-backend-wasm-simd.wasm' };
 /** @param {string} name */
 const fileOf = (name) => `./${path.basename(name)}.program.cjs`;
 
@@ -36,8 +36,8 @@ export async function bundlePackages(esbuild, directory, names) {
   const entries = [list, ...bundled.filter((name) => large.includes(name))];
   const { metafile } = await esbuild.build(buildOptions(entries, unfinished));
   writeFileSync(path.join(unfinished, 'LICENSES.txt'), licensesOf(Object.keys(metafile.inputs)));
-  for (const name of bundled.filter((one) => Object.hasOwn(besideCode, one))) {
-    const file = path.join(name, besideCode[name]);
+  for (const name of bundled.filter((one) => Object.hasOwn(assetFiles, one))) {
+    const file = path.join(name, assetFiles[name]);
     cpSync(path.join(repositoryRoot, 'node_modules', file), path.join(unfinished, 'files', file));
   }
   renameSync(unfinished, path.join(directory, folder));

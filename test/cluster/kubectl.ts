@@ -60,7 +60,7 @@ const pollMilliseconds = 500;
 export async function until<T>(what: string, seconds: number, poll: () => Promise<T | undefined>): Promise<T> {
   const end = performance.now() + seconds * 1000;
   for (;;) {
-    const found = await poll().catch(() => undefined);
+    const found = await poll().catch((error) => (error.isFinal ? Promise.reject(error) : undefined));
     if (found !== undefined) return found;
     if (performance.now() > end) throw new Error(`${what}: timed out after ${seconds} s`);
     await delay(pollMilliseconds);

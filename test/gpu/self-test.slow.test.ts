@@ -53,5 +53,5 @@ it('reports the logs of crashed runs without secrets', async (context) => {
   const program = ['-e', 'console.error("crashed with", process.env.HF_TOKEN); process.exit(3)'];
   const { status, text } = await runSelfTest(context, { HF_TOKEN: 'hf_0123456789' }, { workloads: [cnn(16)], program });
   assert.equal(status, 1);
-  assert.match(text, /exit code 3.*crashed with \[removed\]/s);
+  assert.match(text, /code 3.*crashed with \[removed\]/s);
 });

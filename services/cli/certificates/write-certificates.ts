@@ -38,19 +38,19 @@ export async function writeCertificates(
     const existing = await readAuthority(folder);
     const authority = existing ?? (await makeAuthority({ from: now, days: authorityDays }));
     if (!existing) await writePair(folder, 'ca', authority);
-    const made: (Role | 'ca')[] = existing ? [] : ['ca'];
-    const kept: (Role | 'ca')[] = existing ? ['ca'] : [];
+    const created: (Role | 'ca')[] = existing ? [] : ['ca'];
+    const preserved: (Role | 'ca')[] = existing ? ['ca'] : [];
     for (const role of roles) {
       const { cert, key } = certificateFiles(folder, role);
       const isThere = (await exists(cert)) && (await exists(key));
       if (existing && isThere && !renew) {
-        kept.push(role);
+        preserved.push(role);
         continue;
       }
       await writePair(folder, role, await makeCertificate(authority, { role, job }, { from: now, days }));
-      made.push(role);
+      created.push(role);
     }
-    return { made, kept };
+    return { made: created, kept: preserved };
   } catch (thrown) {
     if (thrown instanceof ThawError) throw thrown;
     const reason = thrown instanceof Error ? thrown.message : String(thrown);

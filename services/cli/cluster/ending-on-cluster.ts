@@ -43,17 +43,17 @@ export async function endingOnCluster(
   const state = last?.state ?? (end ? jobFacts(job).state : 'Failed');
   const out = outputLocation(applied);
   const logs = `${world.command} logs ${name} --kube${kubectl.flags}`;
-  const kept = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written.`;
+  const savedText = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written.`;
   if (state === 'Succeeded') return succeeded(world, named, { applied, weightsDigest: last?.weightsDigest ?? '' });
-  if (state === 'Cancelled') return { kind: 'cancelled', kept };
+  if (state === 'Cancelled') return { kind: 'cancelled', kept: savedText };
   if (job === null && last === null) {
     const message = `the FineTuneJob ${name} was deleted before it finished`;
-    return refused({ code: 'NotRunning', message }, kept);
+    return refused({ code: 'NotRunning', message }, savedText);
   }
   const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'the job ended without a reason' };
   const shown = withCommandName(withLocalLocations(message, parsed), world.command);
   const hasStarted = last !== null || hasMore;
-  return refused({ code, message: shown }, hasStarted ? kept : notStartedText(world, named, code, parsed));
+  return refused({ code, message: shown }, hasStarted ? savedText : notStartedText(world, named, code, parsed));
 }
 
 /** Matches locations in the coordinator's copy of the job file, whose line numbers differ from the user's file. */
@@ -110,7 +110,7 @@ async function succeeded(
     return { kind: 'succeeded', out, report, predictCommand: next };
   } catch (thrown) {
     const why = toThawError(thrown).message;
-    return { kind: 'succeededUnread', name, out, weightsDigest, why, next };
+    return { kind: 'succeededWithoutReport', name, out, weightsDigest, why, next };
   }
 }
 

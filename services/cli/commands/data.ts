@@ -95,7 +95,7 @@ export function checkSummary(job: string, checked: CheckedData, { maxBadSamples,
   const part = Math.max(...over.map(({ bad, samples }) => bad / samples));
   const remedy = over.length > 0 && part < 1 ? `; \`--set ${maxBadSamplesSetting(part)}\` skips them` : '';
   const isOver = `too many to skip (${allowed}): ${over.map(overLimitText).join('; ')}${remedy}`;
-  const isEnough = problem === undefined ? `training skips them (${allowed})` : 'training needs some of them';
+  const shouldStop = problem === undefined ? `training skips them (${allowed})` : 'training needs some of them';
   const bad = [
     ...(left > 0 ? [`${left} of ${plural(samples, noun)} ${left === 1 ? 'is' : 'are'} missing or unreadable`] : []),
     ...(unusable.length > 0
@@ -105,7 +105,7 @@ export function checkSummary(job: string, checked: CheckedData, { maxBadSamples,
   const first =
     bad.length === 0
       ? `all ${plural(samples, noun)} can be read`
-      : `${bad.join(', and ')}: ${over.length > 0 ? isOver : isEnough}`;
+      : `${bad.join(', and ')}: ${over.length > 0 ? isOver : shouldStop}`;
   const duplicatesText =
     copies.length === 0 ? '' : `; ${copies.length} ${copies.length === 1 ? 'is a duplicate' : 'are duplicates'}`;
   const suspectCount = new Set(doubtful.map(({ id }) => id)).size;

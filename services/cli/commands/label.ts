@@ -97,13 +97,13 @@ interface LabelContext extends InferenceSession {
 
 async function suggest(world: World, { inference, samples, refuse, result, options, writer, to }: LabelContext) {
   const progress = progressLine(world.stderr, systemClock);
-  const { predictions: answers } = objectiveOf(result.task);
+  const { predictions } = objectiveOf(result.task);
   const regions = await createLocalizer(result, { score: options.score }, world.cwd);
   const suggested = [];
   const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
   for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
     const { sample, answer } = found;
-    const suggestion = answer && answers.suggest?.(found.outputs, result.labels, found.seen);
+    const suggestion = answer && predictions.suggest?.(found.outputs, result.labels, found.seen);
     if (suggestion) suggested.push({ ...sample, ...suggestion, size: found.seen?.size });
     else if (!answer) {
       progress.clear();

@@ -43,8 +43,8 @@ async function check(world: World, given: string, { format, json, ...options }: 
   const out = path.resolve(world.cwd, given);
   const formats = format && [format];
   if (programsOf(out, formats).length === 0) throw await nothingToCheck(world, out, format);
-  const tell = (message: string): void => writeText(world.stderr, `${message}\n`);
-  const checks = await checkExports(world, out, { ...options, formats, tell });
+  const report = (message: string): void => writeText(world.stderr, `${message}\n`);
+  const checks = await checkExports(world, out, { ...options, formats, tell: report });
   if (json) writeText(world.stdout, `${JSON.stringify({ checks }, null, 2)}\n`);
   else printChecks(world, out, checks, world.stdout);
   const fault = faultOf(checks);
@@ -81,8 +81,8 @@ function recheckCommand(world: World, out: string): string {
 
 /** Checks newly exported formats and reports to stderr. Throws ExportDiffers. */
 export async function checkNewExports(world: World, out: string, formats: readonly Format[]): Promise<void> {
-  const tell = (message: string): void => writeText(world.stderr, `${message}\n`);
-  const checks = await checkExports(world, out, { formats, questions: promptsAfterExport, tell });
+  const report = (message: string): void => writeText(world.stderr, `${message}\n`);
+  const checks = await checkExports(world, out, { formats, questions: promptsAfterExport, tell: report });
   printChecks(world, out, checks, world.stderr);
   const fault = faultOf(checks);
   if (fault) throw fault;
@@ -96,14 +96,16 @@ export async function withExportChecks(
   view: RunView,
 ): Promise<RunEnding> {
   if (ending.kind !== 'succeeded') return ending;
-  const tell = (message: string): void => view.starting(message);
-  const checks = await checkExports(world, out, { questions: promptsAfterExport, tell }).catch((thrown: unknown) => {
-    const about = { outcome: 'unchecked', reason: toThawError(thrown).message } as const;
-    return programsOf(out).map(({ format, name }) => ({ format, program: name, ...about }));
-  });
+  const report = (message: string): void => view.starting(message);
+  const checks = await checkExports(world, out, { questions: promptsAfterExport, tell: report }).catch(
+    (thrown: unknown) => {
+      const about = { outcome: 'unchecked', reason: toThawError(thrown).message } as const;
+      return programsOf(out).map(({ format, name }) => ({ format, program: name, ...about }));
+    },
+  );
   const command = recheckCommand(world, out);
   const fault = faultOf(checks);
   if (!fault) return checks.length > 0 ? { ...ending, checked: { checks, command } } : ending;
-  const kept = `Training succeeded, and the complete output is in ${ending.out}; \`${command}\` repeats the check.`;
-  return { kind: 'failed', code: fault.code, message: fault.message, kept, logLines: [] };
+  const savedText = `Training succeeded, and the complete output is in ${ending.out}; \`${command}\` repeats the check.`;
+  return { kind: 'failed', code: fault.code, message: fault.message, kept: savedText, logLines: [] };
 }

@@ -131,7 +131,7 @@ interface PredictContext extends InferenceSession {
   readonly result: TrainedModel;
   readonly options: PredictOptions;
   /** Writes the `--csv` file. */
-  readonly writeCsv: ((answers: readonly NamedPrediction[]) => Promise<void>) | undefined;
+  readonly writeCsv: ((predictions: readonly NamedPrediction[]) => Promise<void>) | undefined;
 }
 
 async function predictAll(world: World, work: PredictContext): Promise<void> {

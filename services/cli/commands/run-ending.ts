@@ -30,8 +30,8 @@ export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promi
     const success = await successOf(world, out);
     return { ...success, ...(await suggestedRun(run, success.report)) };
   }
-  const kept = savedFilesText(run);
-  if (stopping.asked || jobEnd?.phase === 'Cancelled') return { kind: 'cancelled', kept };
+  const savedText = savedFilesText(run);
+  if (stopping.asked || jobEnd?.phase === 'Cancelled') return { kind: 'cancelled', kept: savedText };
   if (jobEnd?.failure) {
     const { code, trainer } = jobEnd.failure;
     const message = withCommandName(jobEnd.failure.message, world.command);
@@ -39,11 +39,17 @@ export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promi
     const cause = lost && lost.code === code ? `\n(${lost.message})` : '';
     const atFault = lost?.child ?? children.findLast(({ name }) => name === trainer);
     const logLines = atFault?.lastLines() ?? [];
-    const left = code === 'TooManyBadSamples' ? savedFilesText(run, badSamplesRemedy) : kept;
+    const left = code === 'TooManyBadSamples' ? savedFilesText(run, badSamplesRemedy) : savedText;
     return { kind: 'failed', code, message: `${message}${cause}`, kept: left, logLines };
   }
-  if (lost) return { kind: 'failed', ...lossReason(lost), kept, logLines: lost.child.lastLines() };
-  return { kind: 'failed', code: 'CoordinatorLost', message: 'the coordinator does not respond', kept, logLines: [] };
+  if (lost) return { kind: 'failed', ...lossReason(lost), kept: savedText, logLines: lost.child.lastLines() };
+  return {
+    kind: 'failed',
+    code: 'CoordinatorLost',
+    message: 'the coordinator does not respond',
+    kept: savedText,
+    logLines: [],
+  };
 }
 
 /** Reads the outcome of a successful run from its output folder. */
@@ -71,8 +77,10 @@ async function suggestedRun(
   const isKept = (name: string): boolean => !replaced.some((outer) => name === outer || name.startsWith(`${outer}.`));
   // Epochs are a field of the schedule, and are dropped with it.
   const ofSchedule = (name: string): string => (name === epochsField ? 'train.schedule.epochs' : name);
-  const kept = fieldOverrides(options).filter((field) => isKept(nameOf(field)) && isKept(ofSchedule(nameOf(field))));
-  const set = [...kept, ...advice.set];
+  const savedText = fieldOverrides(options).filter(
+    (field) => isKept(nameOf(field)) && isKept(ofSchedule(nameOf(field))),
+  );
+  const set = [...savedText, ...advice.set];
   const isValid = await readJobText(jobFile)
     .then((text) => parseJobFile(text, jobFile, set))
     .then(
@@ -94,17 +102,17 @@ function nextFolder(out: string): string {
 
 /** The outcome of a run whose job never started. */
 export function endingOfError(run: Run, { code, message }: ThawError): RunEnding {
-  const kept = savedFilesText(run);
-  if (run.stopping.asked || code === 'Cancelled') return { kind: 'cancelled', kept };
-  return { kind: 'failed', code, message: withCommandName(message, run.world.command), kept, logLines: [] };
+  const savedText = savedFilesText(run);
+  if (run.stopping.asked || code === 'Cancelled') return { kind: 'cancelled', kept: savedText };
+  return { kind: 'failed', code, message: withCommandName(message, run.world.command), kept: savedText, logLines: [] };
 }
 
-/** The outcome of a job that was rejected before it started. `kept` is a sentence about the files that were written. */
+/** The outcome of a job that was rejected before it started. `savedText` is a sentence about the files that were written. */
 export function refused(
   { code, message }: { readonly code: string; readonly message: string },
-  kept = nothingWritten,
+  savedText = nothingWritten,
 ): RunEnding {
-  return { kind: 'failed', code, message, kept, logLines: [] };
+  return { kind: 'failed', code, message, kept: savedText, logLines: [] };
 }
 
 /**
@@ -123,9 +131,9 @@ function savedFilesText({ world, out, children }: Run, next = resumeHint(world, 
   const { events, logs } = resultFiles(out);
   const claimed = children.some(({ name }) => name === 'nats-server');
   if (!claimed) return nothingWritten;
-  const kept = [
+  const savedText = [
     ...(existsSync(events) ? [`events in ${shownPath(world, events)}`] : []),
     ...(existsSync(logs) ? [`logs in ${shownPath(world, logs)}`] : []),
   ];
-  return `Saved: ${kept.join(', ')}. No model was written; ${next}.`;
+  return `Saved: ${savedText.join(', ')}. No model was written; ${next}.`;
 }

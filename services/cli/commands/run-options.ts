@@ -51,4 +51,4 @@ export interface RunOptions extends ClusterOptions, FieldOptions {
   readonly insecurePlaintext: boolean;
 }
 
-export const exitStatus = { succeeded: 0, succeededUnread: 0, failed: 1, cancelled: 130, left: 130 } as const;
+export const exitStatus = { succeeded: 0, succeededWithoutReport: 0, failed: 1, cancelled: 130, left: 130 } as const;

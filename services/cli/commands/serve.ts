@@ -145,8 +145,8 @@ function hotSwapHandlers(world: World, { server, open }: HotSwapOptions): Pick<F
 
 async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promise<Route> {
   const { task, name } = model.result;
-  const { predictions: answers, labels } = objectiveOf(task);
-  if (answers.isGenerative) {
+  const { predictions, labels } = objectiveOf(task);
+  if (predictions.isGenerative) {
     const queue = await openGenerationQueue(model);
     return { ...generateRoute(queue), others: labels === 'replies' ? chatEndpoints(queue, name) : [] };
   }

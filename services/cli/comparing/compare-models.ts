@@ -121,9 +121,16 @@ async function measure(world: World, { source, take }: OpenedCandidate, how: Mea
     await turn();
     ending.throwIfAborted();
   };
-  const figures = await foldMetrics(seen.samples, { metric, classes: manifest.classes.length, folds }, pause);
+  const scores = await foldMetrics(seen.samples, { metric, classes: manifest.classes.length, folds }, pause);
   const parameters = parametersOf(graph.layers.filter((layer) => !layer.path.startsWith('head/')));
-  return { source, figures, sampleSeconds: seen.sampleSeconds, parameters, computed: seen.computed, badSamples };
+  return {
+    source,
+    figures: scores,
+    sampleSeconds: seen.sampleSeconds,
+    parameters,
+    computed: seen.computed,
+    badSamples,
+  };
 }
 
 function badSamplesText(

@@ -55,11 +55,11 @@ function samplesText({ name, task, folds, samples, available, groups }: Comparis
   return [`${plainText(name)}: ${taken} outside of the test set${more}`, `${folds} folds${whole}`];
 }
 
-function legend(networks: readonly RankedModel[]): string {
+function legend(rankedModels: readonly RankedModel[]): string {
   const spread = '± standard deviation over folds';
-  if (networks.length === 1) return spread;
-  const hasAlike = networks.slice(1).some(({ isLikeBest }) => isLikeBest);
-  return hasAlike ? `* best; = not significantly worse; ${spread}` : `* best by a significant margin; ${spread}`;
+  if (rankedModels.length === 1) return spread;
+  const hasTies = rankedModels.slice(1).some(({ isLikeBest }) => isLikeBest);
+  return hasTies ? `* best; = not significantly worse; ${spread}` : `* best by a significant margin; ${spread}`;
 }
 
 const caveat = 'These are linear probes on frozen models; fine-tuning may change the ranking.';

@@ -45,13 +45,13 @@ export function ranked(measured: readonly MeasuredModel[], metric: string): Rank
     .map((model) => ({ ...model, ...spreadOf(model.figures) }))
     .sort((a, b) => sign * (b.mean - a.mean) || a.parameters - b.parameters);
   const best = ordered[0] as (typeof ordered)[number];
-  const networks = ordered.map((model) => ({ ...model, isLikeBest: !differ(model.figures, best.figures) }));
+  const rankedModels = ordered.map((model) => ({ ...model, isLikeBest: !differ(model.figures, best.figures) }));
   const standardError = best.deviation / Math.sqrt(best.figures.length);
-  const [quickest = best] = networks
+  const [quickest = best] = rankedModels
     .filter(({ isLikeBest, mean }) => isLikeBest && Math.abs(mean - best.mean) <= standardError)
     .filter(({ sampleSeconds }) => speedupMin * sampleSeconds <= best.sampleSeconds)
     .sort((a, b) => a.sampleSeconds - b.sampleSeconds);
-  return { networks, recommended: quickest.source };
+  return { networks: rankedModels, recommended: quickest.source };
 }
 
 /** Two-sided 5% critical values of Student's t, starting at one degree of freedom. */

@@ -39,9 +39,9 @@ export async function embedSamples(
   const { out, set, engine, processes } = options;
   await requireOutputPath(world.cwd, out);
   const modelOptions = { folder: world.cwd, set, areClips: () => areClips(work, names) };
-  const network = await openEmbedder(world, model, modelOptions);
-  const modality = modalityOf(network.task);
-  const { files, unreadable } = await listSamples(work, names, { of: modality, columns: network.columns });
+  const embedder = await openEmbedder(world, model, modelOptions);
+  const modality = modalityOf(embedder.task);
+  const { files, unreadable } = await listSamples(work, names, { of: modality, columns: embedder.columns });
   const samples = deduplicated(files);
   const notes = sampleNotes(world);
   for (const { name, reason } of unreadable) notes.refuse(name, reason);
@@ -52,23 +52,23 @@ export async function embedSamples(
     version: embeddingsVersion,
     model,
     set: [...set],
-    commit: network.commit,
-    digest: network.digest,
+    commit: embedder.commit,
+    digest: embedder.digest,
     samples: sampleKindOf(modality),
-    width: network.width,
+    width: embedder.width,
     folder: path.relative(path.dirname(file), world.cwd) || '.',
   };
   const writer = await embeddingWriter(file, about, entryFields(work, samples, modality));
   ending.addEventListener('abort', writer.discard);
   try {
-    const computing = { network, engine, processesMax: processes, ending };
+    const computing = { network: embedder, engine, processesMax: processes, ending };
     const { written, kept } = await writeAll(work, samples, { computing, writer, notes });
     if (written === 0) throw nothing;
     ending.removeEventListener('abort', writer.discard);
     await writer.finish();
     notes.end(samples.length + unreadable.length);
     const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
-    const numbers = `${plural(written, 'embedding')} of dimension ${network.width}`;
+    const numbers = `${plural(written, 'embedding')} of dimension ${embedder.width}`;
     writeText(
       world.stdout,
       `${numbers} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,

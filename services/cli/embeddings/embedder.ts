@@ -31,16 +31,17 @@ export interface Embedder extends OpenedEmbedder {
 /** Opens the model named on the command line. Errors include that name. */
 export async function openEmbedder(world: World, model: string, options: EmbedderOptions): Promise<Embedder> {
   const source = asSource(model);
-  const place = source.startsWith('file:') ? path.resolve(options.folder, source.slice('file:'.length)) : null;
-  if (place !== null && !existsSync(place)) {
-    const ofHub = /^\w[\w.-]*\/\w[\w.-]*$/.test(model) && !existsSync(path.dirname(place)) && !model.startsWith('out/');
-    const remedy = ofHub ? `; for a model on the hub, write hf:${model}` : await suggestSimilarFile(place);
+  const location = source.startsWith('file:') ? path.resolve(options.folder, source.slice('file:'.length)) : null;
+  if (location !== null && !existsSync(location)) {
+    const ofHub =
+      /^\w[\w.-]*\/\w[\w.-]*$/.test(model) && !existsSync(path.dirname(location)) && !model.startsWith('out/');
+    const remedy = ofHub ? `; for a model on the hub, write hf:${model}` : await suggestSimilarFile(location);
     const expected = 'expected the output folder of a finished run, or a model such as hf:timm/resnet18.a1_in1k';
     throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
   }
-  const isResult = place !== null && [resultFiles(place).report, resultFiles(place).jobMark].some(existsSync);
+  const isResult = location !== null && [resultFiles(location).report, resultFiles(location).jobMark].some(existsSync);
   const whole = isResult
-    ? await openTrainedEmbedder(world, { model, out: place, set: options.set })
+    ? await openTrainedEmbedder(world, { model, out: location, set: options.set })
     : await openPretrainedEmbedder(world, source, options);
   const graph = upToEmbedding(whole.graph, whole.place.layer);
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
@@ -64,8 +65,8 @@ async function openTrainedEmbedder(
   }
   const result = await openTrainedModel(out, world);
   const { task, graph, weights, preprocessing, loss, columns } = result;
-  const { predictions: answers, labels, grid } = objectiveOf(task);
-  if (answers.isGenerative || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
+  const { predictions, labels, grid } = objectiveOf(task);
+  if (predictions.isGenerative || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
     const found = `found a model for ${task}${readsPairs(result) ? ' on text pairs' : ''}`;
     const expected = 'expected one that predicts labels for a single image, clip or text, or the pretrained base model';
     throw new ThawError('NotSupported', `${model}: ${found}; ${expected}`);

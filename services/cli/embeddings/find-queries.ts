@@ -80,8 +80,13 @@ export async function findQueries(
   const computed = new Map<NamedFile, FoundQuery>();
   if (samples.length > 0) {
     const { world, ending } = work;
-    const network = await modelOfSet(work, set, options.model);
-    const computing = { network, engine: options.engine, isUnbatched: samples.length <= fewSamplesMax, ending };
+    const embedder = await modelOfSet(work, set, options.model);
+    const computing = {
+      network: embedder,
+      engine: options.engine,
+      isUnbatched: samples.length <= fewSamplesMax,
+      ending,
+    };
     const progress = progressLine(world.stderr, systemClock);
     await computeEmbeddings(world, samples, computing, async (part, embedded) => {
       if (embedded.some(({ kind }) => kind === 'unreadable')) progress.clear();
@@ -196,14 +201,14 @@ async function modelOfSet({ world }: EmbeddingContext, set: NamedSet, given: str
     return atCommit || openEmbedder(world, model, modelOptions);
   };
   const opening = given === undefined ? ofRecord() : openEmbedder(world, given, { ...modelOptions, folder: world.cwd });
-  const network = await opening.catch((cause: unknown) => {
+  const embedder = await opening.catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
     const found = `cannot open its model from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;
     throw new ThawError('SourceNotFound', `${set.name}: ${found}; pass the model's current location with --model`, {
       cause,
     });
   });
-  if (network.digest === digest) return network;
+  if (embedder.digest === digest) return embedder;
   const found =
     given === undefined
       ? `${set.name}: ${model} has changed since these embeddings were computed`

@@ -121,14 +121,14 @@ function forImages(opened: ModelSource, spec: JobSpec): Cut {
   const cut = spec.model.cut ?? opened.defaultCut;
   const inputShape = modality.inputShape(settings);
   const source = inflateForClips(opened, { cut, sampleShape: inputShape });
-  const trunk = replaceHead(source.graph, { cut, head: [], inputShape });
+  const backbone = replaceHead(source.graph, { cut, head: [], inputShape });
   // The flatten layer takes the head's output name, so that the pooling layer has the same name as in a job.
   const head = [{ kind: 'globalAveragePooling' }, { kind: 'flatten' }] as const;
-  const isMap = outputShapeOf(trunk).length >= 3;
-  const graph = isMap ? replaceHead(source.graph, { cut, head, inputShape }) : trunk;
-  const layer = isMap ? 'head/global_average_pooling' : trunk.output;
-  const place = { layer, pooling: 'mean', isNormalised: false } as const;
-  return { graph, weights: source.weights, preprocessing: settings, place, warnings };
+  const isMap = outputShapeOf(backbone).length >= 3;
+  const graph = isMap ? replaceHead(source.graph, { cut, head, inputShape }) : backbone;
+  const layer = isMap ? 'head/global_average_pooling' : backbone.output;
+  const embeddingSpec = { layer, pooling: 'mean', isNormalised: false } as const;
+  return { graph, weights: source.weights, preprocessing: settings, place: embeddingSpec, warnings };
 }
 
 async function forTexts(source: ModelSource, { model }: JobSpec, options: SentenceOptions): Promise<Cut> {

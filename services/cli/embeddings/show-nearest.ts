@@ -157,8 +157,11 @@ async function writePage(
 async function thumbnailOf({ text, file, offset, bytes }: LocatedEntry, { about }: NamedSet): Promise<Thumbnail> {
   const piece = typeof offset === 'number' ? { offset, bytes: bytes ?? 0 } : undefined;
   if (about.samples !== 'text') {
-    const [made] = await makeThumbnails([{ path: file ?? '', piece }], { root: '/', modality: modalityOfSet(about) });
-    return made as Thumbnail;
+    const [thumbnail] = await makeThumbnails([{ path: file ?? '', piece }], {
+      root: '/',
+      modality: modalityOfSet(about),
+    });
+    return thumbnail as Thumbnail;
   }
   const ofFile = (): Promise<string> =>
     readSampleFile({ file: file ?? '', bytes: undefined, content: undefined, ...piece })

@@ -98,8 +98,10 @@ async function runPrompts(program: ExportRuntime, asking: Omit<RuntimeRequest, '
   const about = { format: program.format, program: program.name };
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
   try {
-    const answers = await program.ask({ ...asking, folder });
-    return answers ? { ...about, answers } : { ...about, outcome: 'unchecked', reason: `found no ${program.needs}` };
+    const outputs = await program.ask({ ...asking, folder });
+    return outputs
+      ? { ...about, answers: outputs }
+      : { ...about, outcome: 'unchecked', reason: `found no ${program.needs}` };
   } catch (thrown) {
     const { code, message: reason } = toThawError(thrown);
     if (code !== 'ExportDiffers' && code !== 'OutOfMemory') throw thrown;
@@ -143,7 +145,7 @@ async function tokenDecoderOf({ tokenizer, chat }: Required<TextSettings>): Prom
   return { decode, ends: [end, ...(chat ? stopTokensOf(chat) : [])].filter((token) => token !== undefined) };
 }
 
-type ReferenceScorer = (answer: RuntimeOutput) => Promise<readonly TopLogprobs[]>;
+type ReferenceScorer = (output: RuntimeOutput) => Promise<readonly TopLogprobs[]>;
 
 async function compare(
   { answers, ...about }: RuntimeOutputs,
@@ -154,11 +156,11 @@ async function compare(
   const differences: Difference[] = [];
   const counted = { questions: questions.length, tokens: 0, ties: 0, largestDifference: 0 };
   for (const [index, question] of questions.entries()) {
-    const answer = answers[index] as RuntimeOutput;
-    let difference = comparePrompt(question, answer, reading);
+    const output = answers[index] as RuntimeOutput;
+    let difference = comparePrompt(question, output, reading);
     if (!difference) {
-      const compared = compareOutput(await own(answer), answer, reading);
-      counted.tokens += answer.answer.length;
+      const compared = compareOutput(await own(output), output, reading);
+      counted.tokens += output.answer.length;
       counted.ties += compared.ties;
       counted.largestDifference = Math.max(counted.largestDifference, compared.largestDifference);
       difference = compared.difference;

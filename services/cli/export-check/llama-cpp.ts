@@ -60,9 +60,9 @@ async function askServer(asking: RuntimeRequest, start: number): Promise<Runtime
         isReasonLost = child.exit?.code === 1 && !loadErrorOf(child);
         throw new Error('the server exited');
       }
-      const answers: RuntimeOutput[] = [];
-      for (const question of asking.questions) answers.push(await generate(socket, question, asking));
-      return answers;
+      const outputs: RuntimeOutput[] = [];
+      for (const question of asking.questions) outputs.push(await generate(socket, question, asking));
+      return outputs;
     });
   } catch (thrown) {
     if (isReasonLost && start < startsMax) return askServer(asking, start + 1);

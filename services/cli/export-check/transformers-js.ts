@@ -80,8 +80,8 @@ export const transformersJs: ExportRuntime = {
   files: ({ writerOnnx, transformersConfig }) => [writerOnnx, transformersConfig],
   async ask({ files, questions, places, listed, folder, env, signal }) {
     const [asked, answered] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
-    const beside = path.join(repositoryRoot, 'package.json');
-    const wanted = { folder: files.modelFolder, beside, questions, places, listed, fixedDate };
+    const packageFile = path.join(repositoryRoot, 'package.json');
+    const wanted = { folder: files.modelFolder, beside: packageFile, questions, places, listed, fixedDate };
     await writeFile(asked, JSON.stringify(wanted));
     const command = [process.execPath, '--input-type=commonjs', '--eval', script, asked, answered] as const;
     return withExternalProcess(command, { env, signal }, async (child) => {

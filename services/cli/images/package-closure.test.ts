@@ -35,5 +35,5 @@ test('paths are relative to a root that is itself an installed package', async (
   const root = path.join(await temporaryFolder(context), 'node_modules', 'thaw');
   await install(root, 'node_modules/a', { version: '1.2.3' });
   const folder = path.join(root, 'node_modules/a');
-  assert.deepEqual(packageClosure(root, ['a']), [{ folder, place: 'node_modules/a', version: '1.2.3' }]);
+  assert.deepEqual(packageClosure(root, ['a']), [{ folder, installPath: 'node_modules/a', version: '1.2.3' }]);
 });

@@ -20,13 +20,13 @@ export interface PieceOptions extends SampleReadOptions {
  */
 export async function listPieces(location: string, field: string, { cacheDirectory, ...options }: PieceOptions) {
   // Imported lazily, so that other commands start faster.
-  const { listSamplesAt: listPlace } = await import('@thaw/datasets/list-samples.ts');
+  const { listSamplesAt } = await import('@thaw/datasets/list-samples.ts');
   const { listWithExtraction: listWriting } = await import('@thaw/datasets/extracted-samples.ts');
   const { labels, columns, endMark, hasPairs } = options;
   const source = JSON.stringify([location, labels, columns, endMark, hasPairs]);
   const lengths = new DurationCache(cacheDirectory);
   const { samples, ...found } = await listWriting(cacheDirectory, source, (written) =>
-    listPlace(location, field, { ...options, mayLackNamed: true, lengths, written, cacheDirectory }),
+    listSamplesAt(location, field, { ...options, mayLackNamed: true, lengths, written, cacheDirectory }),
   );
   const withPiece = (sample: ListedSample): ListedPiece => {
     const { offset, bytes = 0 } = sample;

@@ -37,7 +37,7 @@ export async function createLocalizer(
   options: LocalizationOptions,
   cwd: string,
 ): Promise<Localizer | null> {
-  const { predictions: answers } = objectiveOf(result.task);
+  const { predictions } = objectiveOf(result.task);
   const modality = modalityOf(result.task);
   requireApplicable(options, result.task);
   const folders = { draw: options.draw, masks: options.masks };
@@ -52,7 +52,7 @@ export async function createLocalizer(
       timeContext({ ...result, windowing }, { file, outputs, scoreMin: options.score });
     return { seen, write: async () => undefined };
   }
-  if (!answers.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
+  if (!predictions.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
   const { sizeOf } = modality;
   const placing = modality.coordinateTransformer({ settings: result.preprocessing, augment: [] });
   const model = modelOutput(result.graph);
@@ -64,7 +64,7 @@ export async function createLocalizer(
     },
     async write(sample, outputs, seen) {
       if (!folders.draw && !folders.masks) return;
-      const regions = answers.found?.(outputs, seen);
+      const regions = predictions.found?.(outputs, seen);
       if (!regions) return;
       const name = nameOf(sample.name);
       if (folders.draw && modality.drawOverlays) {

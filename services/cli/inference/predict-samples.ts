@@ -52,8 +52,8 @@ export async function* predictSamples(
     const seen = windows
       ? windowContext(result, windows)
       : ((await regions?.seen(sample, outputs)) ?? (await wordContext(result, sample)) ?? thresholdContext(result));
-    const answer = rule.format(name, outputs, result.labels, seen);
-    const fields = cut ? { ...answer.fields, cut } : answer.fields;
-    yield { sample, answer: { ...answer, fields }, outputs, ...(seen && { seen }), cut };
+    const prediction = rule.format(name, outputs, result.labels, seen);
+    const fields = cut ? { ...prediction.fields, cut } : prediction.fields;
+    yield { sample, answer: { ...prediction, fields }, outputs, ...(seen && { seen }), cut };
   }
 }

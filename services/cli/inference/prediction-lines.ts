@@ -11,10 +11,10 @@ export function detailedPredictionLines(predictions: readonly FilePrediction[], 
   const quoted = predictions.flatMap(({ shown, quote }) => (quote ? [{ shown, quote }] : []));
   if (quoted.length === 0) return null;
   return quoted.flatMap(({ shown: [first], quote }) => {
-    const [answer = '', score = ''] = first ?? [];
+    const [prediction = '', score = ''] = first ?? [];
     return [
       [span(quote.question, 'bold')],
-      [span(`  ${answer}  `, 'good'), span(score, 'dim')],
+      [span(`  ${prediction}  `, 'good'), span(score, 'dim')],
       ...quoteLines(quote, color),
     ];
   });
@@ -28,5 +28,5 @@ function quoteLines({ before, found, after }: NonNullable<FormattedPrediction['q
 /** Lists the action segments of a video in time order. */
 function segmentLines({ name, shown }: FilePrediction): Line[] {
   const found = shown.length > 0 ? shown : [['(nothing)', ''] as const];
-  return [[span(name, 'bold')], ...found.map(([answer, score]) => [span(`  ${answer}  `), span(score, 'dim')])];
+  return [[span(name, 'bold')], ...found.map(([prediction, score]) => [span(`  ${prediction}  `), span(score, 'dim')])];
 }

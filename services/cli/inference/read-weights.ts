@@ -88,11 +88,11 @@ async function readKerasFile(file: string, graph: Graph): Promise<ReadWeights> {
   const { layers } = await readKerasWeights(file);
   const specsOf = new Map(graph.layers.map((layer) => [kerasName(layer.path), layer]));
   const stored = new Map<string, Tensor>();
-  for (const { name, location: place, arrays } of layers) {
+  for (const { name, location, arrays } of layers) {
     const { kind = '', weights = [] } = specsOf.get(name ?? '') ?? {};
     for (const [index, array] of arrays.entries()) {
       if (kind === 'Normalization' && index === weights.length) continue;
-      stored.set(weights[index]?.name ?? `${name ?? place}/${array.name}`, array.tensor);
+      stored.set(weights[index]?.name ?? `${name ?? location}/${array.name}`, array.tensor);
     }
   }
   return { weights: inGraphOrder(graph, stored, (name) => name, file), file };

@@ -11,7 +11,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
-import type { BadSample as ToldSample } from './evaluation.ts';
+import type { BadSample as LabeledText } from './evaluation.ts';
 import type { LabeledData } from './labeled-data.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 
@@ -19,7 +19,7 @@ export interface TokenizedSequences {
   readonly samples: LabeledSamples;
   /** Preprocessing settings for these sequences. */
   readonly preprocessing: object;
-  readonly badSamples: readonly ToldSample[];
+  readonly badSamples: readonly LabeledText[];
 }
 
 export interface SequenceOptions {
@@ -74,7 +74,7 @@ export async function tokenizeSequences(
   const cut = cutter.begin('test');
   const ids: string[] = [];
   const regions: Uint8Array[] = [];
-  const badSamples: ToldSample[] = [];
+  const badSamples: LabeledText[] = [];
   const handle = await open(file, 'wx');
   try {
     for (const [index, id] of data.ids.entries()) {

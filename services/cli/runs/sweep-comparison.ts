@@ -14,14 +14,14 @@ import { comparedTrials } from './read-runs.ts';
 export async function sweepComparison(out: string, record: SweepRecord, page: string): Promise<Comparison> {
   const { sweep } = parseSweep(record);
   const { shape, trials, seconds, winner, together } = record;
-  const figures = testedMetrics(trials);
+  const metrics = testedMetrics(trials);
   const better = isLowerBetter(shape.metric) ? 'lower is better' : 'higher is better';
   const lead = `${plural(trials.length, 'trial')} in ${secondsText(seconds)}, ranked by ${metricTitle(shape.metric)} on the validation set (${better}).`;
   return {
     title: sweep.metadata.name,
     lead,
     metric: shape.metric,
-    ...(figures.length > 0 && { tested: { figures, together } }),
+    ...(metrics.length > 0 && { tested: { figures: metrics, together } }),
     runs: await comparedTrials({ out, page, record }),
     bestJob: winner === null ? null : path.relative(page, sweepFiles(out).bestJob),
   };

@@ -44,7 +44,8 @@ export function generateRoute(queue: GenerationQueue): Route {
       const disconnect = new AbortController();
       response.once('close', () => disconnect.abort());
       const { signal } = disconnect;
-      if (stream ?? asksForEvents(request)) return sendEvents(response, (tell) => queue.write(asked, { tell, signal }));
+      if (stream ?? asksForEvents(request))
+        return sendEvents(response, (onText) => queue.write(asked, { tell: onText, signal }));
       const { text, tokens, isEnded: ended, seconds } = await queue.write(asked, { tell: () => undefined, signal });
       const reply = { status: 200, body: { prompt: asked.text, text, tokens, ended, seconds }, samples: 1 };
       sendJson(response, reply);
@@ -84,7 +85,7 @@ function ofField(name: string, value: string): unknown {
 /** Streams JSON events: `text` for each chunk, then `tokens`, `ended` and `seconds`, or `error` on failure. */
 async function sendEvents(
   response: ServerResponse,
-  generate: (tell: (text: string) => void) => ReturnType<GenerationQueue['write']>,
+  generate: (onText: (text: string) => void) => ReturnType<GenerationQueue['write']>,
 ): Promise<HttpResponse> {
   const send = openEvents(response);
   try {

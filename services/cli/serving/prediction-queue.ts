@@ -151,8 +151,8 @@ async function inOrder(
   );
   const soon = { predict: (rows: Parameters<Inference['predict']>[0]) => inference.predict(rows, true) };
   for await (const found of predictSamples(samples, { result, inference: soon, regions })) {
-    const answer = found.answer === null ? { error: found.reason } : found.answer.fields;
-    predictions.set(found.sample.name, answer);
+    const prediction = found.answer === null ? { error: found.reason } : found.answer.fields;
+    predictions.set(found.sample.name, prediction);
   }
   return Array.from(sent.keys(), (name) => predictions.get(name) ?? { error: 'has no prediction' });
 }

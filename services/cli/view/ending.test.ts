@@ -160,7 +160,7 @@ it('names the command that follows the advice, the checks of exports, and a stag
 it('gives what is known of a result on a cluster whose report cannot be read, as a result', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 40 });
   const facts = { name: 'digits', out: 'pvc/thaw', weightsDigest: 'sha256:9', why: 'forbidden', next: 'thaw results' };
-  writeEnding({ kind: 'succeededUnread', ...facts }, { stdout: stream, stderr: null as never });
+  writeEnding({ kind: 'succeededWithoutReport', ...facts }, { stdout: stream, stderr: null as never });
   golden('unreadable report', writes.join(''));
 });
 

@@ -41,7 +41,7 @@ export type RunEnding =
   | { readonly kind: 'cancelled'; readonly kept: string }
   /** The run succeeded on a cluster, but its report cannot be read from this machine. */
   | {
-      readonly kind: 'succeededUnread';
+      readonly kind: 'succeededWithoutReport';
       readonly name: string;
       readonly out: string;
       readonly weightsDigest: string;
@@ -63,7 +63,7 @@ export interface EndingStreams {
   readonly stderr: NodeJS.WriteStream;
 }
 
-const kindsWithResult: readonly RunEnding['kind'][] = ['succeeded', 'succeededUnread'];
+const kindsWithResult: readonly RunEnding['kind'][] = ['succeeded', 'succeededWithoutReport'];
 
 /**
  * Prints the summary: to stdout on success, otherwise to stderr. `seconds` counts from the start of the command, so
@@ -97,7 +97,7 @@ export function endingLines(ending: RunEnding, width: number, seconds = 0): Line
     }
     case 'cancelled':
       return [line('cancelled', 'warning'), line(ending.kept)];
-    case 'succeededUnread': {
+    case 'succeededWithoutReport': {
       const { name, out, weightsDigest, why, next } = ending;
       return [
         [span('succeeded', 'good'), span(` ${name}`)],
@@ -208,10 +208,10 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
 function featureFacts({ featureCache }: Report): Line[] {
   if (!featureCache || featureCache.read === 0) return [];
   const { read, computed, savedSeconds, writtenBytes, corrupt } = featureCache;
-  const kept = writtenBytes > 0 ? `; ${bytesText(writtenBytes)} cached for the next run` : '';
+  const cachedText = writtenBytes > 0 ? `; ${bytesText(writtenBytes)} cached for the next run` : '';
   const damaged = corrupt > 0 ? `; ${corrupt} corrupt on disk and recomputed` : '';
   const saved = `about ${secondsText(savedSeconds)} of compute saved`;
-  return [labeledLine('features', `computed ${computed} times, read ${read} times: ${saved}${kept}${damaged}`)];
+  return [labeledLine('features', `computed ${computed} times, read ${read} times: ${saved}${cachedText}${damaged}`)];
 }
 
 function badSampleFacts({ badSamples }: Report, out: string): Line[] {

@@ -50,7 +50,14 @@ const endings: readonly { readonly ending: RunEnding; readonly line: object }[] 
     line: { outcome: 'failed', code: 'BrokerLost', message: 'two\nlines', kept: 'out', logLines: ['a'] },
   },
   {
-    ending: { kind: 'succeededUnread', name: 'a', out: 'pvc/thaw', weightsDigest, why: 'no', next: 'thaw results a' },
+    ending: {
+      kind: 'succeededWithoutReport',
+      name: 'a',
+      out: 'pvc/thaw',
+      weightsDigest,
+      why: 'no',
+      next: 'thaw results a',
+    },
     line: { outcome: 'succeeded', out: 'pvc/thaw', weightsDigest, next: 'thaw results a' },
   },
   { ending: { kind: 'left', name: 'a', next: [] }, line: { kind: 'viewLeft', name: 'a' } },

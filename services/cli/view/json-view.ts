@@ -68,7 +68,7 @@ function endedLine(ending: RunEnding): Record<string, unknown> {
     }
     case 'cancelled':
       return { kind, outcome: 'cancelled', kept: ending.kept } satisfies RunUnfinished;
-    case 'succeededUnread': {
+    case 'succeededWithoutReport': {
       // The job succeeded on a cluster, but its report could not be read. `next` suggests follow-up commands.
       const { out, weightsDigest, next } = ending;
       return { kind, outcome: 'succeeded', out, weightsDigest, next };

@@ -14,15 +14,15 @@ export interface LossMaskStats {
 
 /** Returns null for objectives without a loss mask. */
 export function lossMaskStats(task: TaskName, { sets }: Pick<DataManifest, 'sets'>): LossMaskStats | null {
-  const { weightOf, lossPositions: askedPlaces } = objectiveOf(task).learning;
-  if (!weightOf || !askedPlaces) return null;
+  const { weightOf, lossPositions } = objectiveOf(task).learning;
+  if (!weightOf || !lossPositions) return null;
   let [weight, askedMax] = [0, 1];
   for (const set of splitNames) {
     for (const regions of sets[set].regions ?? []) {
       const found = unpackAnnotations(regions);
       if (found.kind !== 'mask') continue;
       if (set === 'train') weight += weightOf(found.mask);
-      askedMax = Math.max(askedMax, askedPlaces(found.mask).length);
+      askedMax = Math.max(askedMax, lossPositions(found.mask).length);
     }
   }
   return { usualWeight: weight / sets.train.ids.length, askedMax };

@@ -42,7 +42,7 @@ export function unpackAnswer(bytes: Uint8Array): Packed {
 }
 
 function unpackWindow(reader: PackedReader): Omit<ContextWindow, 'question' | 'text'> {
-  const [start, place, count] = [reader.number(), reader.number(), reader.number()];
+  const [start, position, count] = [reader.number(), reader.number(), reader.number()];
   const mayLack = reader.number() === 1;
   let [token, previousEnd] = [reader.number(), 0];
   const words = Array.from({ length: reader.number() }, (): WordTokens => {
@@ -52,5 +52,5 @@ function unpackWindow(reader: PackedReader): Omit<ContextWindow, 'question' | 't
     token += tokens;
     return { start: begin, end: previousEnd, token: token - tokens, tokens };
   });
-  return { start, place, count, mayLack, words };
+  return { start, place: position, count, mayLack, words };
 }

@@ -30,7 +30,7 @@ export const retainedMax = 24;
 export function newTally(): Tally {
   const sums: Totals['sums'] = {};
   const counts = new Map<string, Map<number, number>>();
-  const kept: Record<string, { samples: KeptSample[] }> = {};
+  const reportSamples: Record<string, { samples: KeptSample[] }> = {};
   return {
     add(name, amount) {
       sums[name] = (sums[name] ?? 0) + Math.round(amount * fixedPointScale);
@@ -41,8 +41,8 @@ export function newTally(): Tally {
       if (by !== 0) cells.set(cell, (cells.get(cell) ?? 0) + by);
     },
     keep(name, sample) {
-      const { samples } = kept[name] ?? { samples: [] };
-      kept[name] = { samples };
+      const { samples } = reportSamples[name] ?? { samples: [] };
+      reportSamples[name] = { samples };
       const at = samples.findIndex((other) => byRank(sample, other) < 0);
       samples.splice(at < 0 ? samples.length : at, 0, sample);
       if (samples.length > retainedPerPartMax) samples.pop();
@@ -50,7 +50,7 @@ export function newTally(): Tally {
     totals: () => ({
       sums,
       counts: Object.fromEntries(Array.from(counts, ([name, cells]) => [name, sparseOfMap(cells)])),
-      kept,
+      kept: reportSamples,
     }),
   };
 }

@@ -47,11 +47,11 @@ export function viewCount(views?: TestViews): number {
 
 /** Returns each view's framing in summation order; undefined is the center view. */
 export function framingsOf({ clips, crops }: TestViews = { clips: 1, crops: 1 }): (Framing | undefined)[] {
-  return evenOffsets(clips).flatMap((moment) =>
+  return evenOffsets(clips).flatMap((timeOffset) =>
     evenOffsets(crops).map((crop) =>
-      moment === undefined && crop === undefined
+      timeOffset === undefined && crop === undefined
         ? undefined
-        : { ...(moment !== undefined && { moment }), ...(crop !== undefined && { crop }) },
+        : { ...(timeOffset !== undefined && { moment: timeOffset }), ...(crop !== undefined && { crop }) },
     ),
   );
 }

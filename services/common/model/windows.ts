@@ -15,16 +15,16 @@ export function windowsOfSample({ layers }: Pick<Graph, 'layers'>): number {
 }
 
 /** Appends spatial average pooling, which keeps the cache small, and concatenates `windows` windows along time. */
-export function withTimeLine(trunk: Graph, windows: number): Graph {
-  const layers = new Map<string, Layer>(trunk.layers.map((layer) => [layer.path, layer]));
+export function withTimeLine(backbone: Graph, windows: number): Graph {
+  const layers = new Map<string, Layer>(backbone.layers.map((layer) => [layer.path, layer]));
   const add = (name: string, kind: string, config: object, from: string): string =>
     addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
-  const [, height = 1, width = 1, channels] = layers.get(trunk.output)?.outputShape ?? [];
+  const [, height = 1, width = 1, channels] = layers.get(backbone.output)?.outputShape ?? [];
   const whole = [1, height, width];
   const isSpatial = channels !== undefined;
   const means = isSpatial
-    ? add('moments', 'AveragePooling3D', { pool_size: whole, strides: whole }, trunk.output)
-    : trunk.output;
+    ? add('moments', 'AveragePooling3D', { pool_size: whole, strides: whole }, backbone.output)
+    : backbone.output;
   const output = add(timeLine, 'JoinWindows', { windows }, means);
-  return { ...trunk, layers: [...layers.values()], output };
+  return { ...backbone, layers: [...layers.values()], output };
 }

@@ -18,11 +18,11 @@ export function sweepProgress(
   const best = trials.find(({ number }) => number === winner) ?? ranked(trials, rules)[0];
   const standing = best?.standings.at(-1);
   if (!best || !standing) return { tried };
-  const figure = `${metricTitle(metric)} ${metricText(metric, standing.value)}`;
+  const bestMetric = `${metricTitle(metric)} ${metricText(metric, standing.value)}`;
   const tested = testedSummary(trials);
   return {
     tried,
-    best: { job: trialName(parsed.sweep, best.number), figure, settings: settingsText(best.settings) },
+    best: { job: trialName(parsed.sweep, best.number), figure: bestMetric, settings: settingsText(best.settings) },
     ...(tested !== null && { tested }),
   };
 }

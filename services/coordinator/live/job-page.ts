@@ -50,7 +50,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
   const waits = createStragglerDetector();
   const epochsOf = drawnEpochs(log);
   let making: Promise<LivePage> | null = null;
-  let made: { readonly page: LivePage; readonly at: number } | null = null;
+  let rendered: { readonly page: LivePage; readonly at: number } | null = null;
 
   const makeNow = async (): Promise<LivePage> => {
     // This is read before the log, so that the log of a finished job has its last event.
@@ -64,7 +64,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
       losses: losses.points(),
       awaited: waits.longest(),
     });
-    made = { page, at: clock.monotonic() };
+    rendered = { page, at: clock.monotonic() };
     return page;
   };
   const make = (): Promise<LivePage> => {
@@ -77,7 +77,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
   return {
     make,
     async recent() {
-      return made && clock.monotonic() - made.at < recentMilliseconds ? made.page : make();
+      return rendered && clock.monotonic() - rendered.at < recentMilliseconds ? rendered.page : make();
     },
     note() {
       const { phase, generation } = job.state;

@@ -90,7 +90,7 @@ test('what is not known yet is not served', async () => {
 test('a trainer that loads is not ready, and no rate is served before a step has had one', async () => {
   const play = new JobDriver(aPlan());
   play.dispatch({ kind: 'hello', hello: aHello(0) });
-  const found = await metricsOf(play, { figures: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
+  const found = await metricsOf(play, { metrics: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
   assertServed(found, { trainers_ready: 0, trainers_wanted: 2, learning_rate: undefined });
   assert.ok(!Object.keys(found).some((name) => name.startsWith('engine_info')));
   assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
@@ -130,8 +130,8 @@ test('a job in a later stage serves where it is, and each metric under its own n
   const play = new JobDriver(plan, new JobDriver(plan).gather(3).runToEnd().cachedStages().slice(0, 1)).gather(3);
   const badSamples = { counts: { train: 6, validation: 7, test: 8 }, listed: [] };
   play.state = { ...play.state, term: 4, badSamples, outbox: play.state.outbox.slice(0, 3) };
-  const figures = () => ({ train: { loss: 2, accuracy: 0.5 }, validation: {}, test: { loss: 3, accuracy: 0.25 } });
-  assertServed(await metricsOf(play, { figures }), {
+  const metrics = () => ({ train: { loss: 2, accuracy: 0.5 }, validation: {}, test: { loss: 3, accuracy: 0.25 } });
+  assertServed(await metricsOf(play, { metrics }), {
     ...{ stage: 1, epoch: 2, stages_reused: 1, stage_epochs_max: 5, 'stage_info{stage="all"}': 1 },
     ...{ term: 4, trainers_min: 2, outbox_depth: 3, 'bad_samples{set="validation"}': 7, missing_samples: 0 },
     ...{ train_loss: 2, train_accuracy: 0.5, test_accuracy: 0.25 },

@@ -107,7 +107,7 @@ test('progress is reported on stdout, and a signal stops the job', async (contex
     await happened(),
     lines.map((line) => ['stdout', `${JSON.stringify(line)}\n`]),
   );
-  options.onEndable(ways);
+  options.onShutdownHandle(ways);
   stdin.end();
   own.emit('SIGINT');
   assert.deepEqual(await happened(), [['stop', 'SIGINT']]);
@@ -116,7 +116,7 @@ test('progress is reported on stdout, and a signal stops the job', async (contex
 test('a launcher answers the claim with the broker, and its end cancels the job', async (context) => {
   const { stdin, optionsWith, ways, happened } = await aCoordinator(context);
   const options = await optionsWith({ THAW_LAUNCHED: '1' });
-  options.onEndable(ways);
+  options.onShutdownHandle(ways);
   const opened = options.openNats();
   assert.deepEqual(await happened(), [['stdout', '{"claimed":true}\n']]);
   stdin.end('{"natsUrls":{"coordinator":"b","trainer":"c"}}\n');
@@ -131,7 +131,7 @@ test('on a cluster the job keeps its uid, waits ten minutes for a broker, and ou
   assert.equal(options.newUid(), 'uid');
   assert.ok(options.dismissed);
   void options.dismissed.then(() => note('dismissed'));
-  options.onEndable(ways);
+  options.onShutdownHandle(ways);
   own.emit('SIGTERM');
   assert.deepEqual(await happened(), []);
 });

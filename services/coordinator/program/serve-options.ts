@@ -65,7 +65,7 @@ export async function serveOptions(own: NodeJS.Process, found: Environment): Pro
       return urls;
     },
     ready: (announcement) => notifyLauncher(own, { ready: true, ...announcement }),
-    onEndable: (ways) => (isReplaced ? undefined : handleShutdown(own, ways, launcher)),
+    onShutdownHandle: (shutdownHandle) => (isReplaced ? undefined : handleShutdown(own, shutdownHandle, launcher)),
   };
 }
 

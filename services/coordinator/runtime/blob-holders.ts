@@ -55,8 +55,8 @@ export function createBlobHolders(): BlobHolders {
   const entriesOf = (digest: string, now: number): Entries => {
     const entries: Entries = blobs.get(digest) ?? new Map<string, Entry>();
     blobs.set(digest, entries);
-    for (const [incarnation, { reportedAt: saidAt }] of entries) {
-      if (now - saidAt > holdMilliseconds) entries.delete(incarnation);
+    for (const [incarnation, { reportedAt }] of entries) {
+      if (now - reportedAt > holdMilliseconds) entries.delete(incarnation);
     }
     return entries;
   };

@@ -46,6 +46,6 @@ function evaluated({ epoch, validation, retention }: Pick<EpochRecord, 'epoch' |
   return points;
 }
 
-function valuesIn(figures: object): Readonly<Record<string, number>> {
-  return Object.fromEntries(namedMetricsIn(figures).map(({ name, value }) => [name, value]));
+function valuesIn(metrics: object): Readonly<Record<string, number>> {
+  return Object.fromEntries(namedMetricsIn(metrics).map(({ name, value }) => [name, value]));
 }

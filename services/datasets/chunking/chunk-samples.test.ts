@@ -102,7 +102,7 @@ test('three skipped texts are named, and a split that fills no sequence is rejec
 });
 
 /** Chunks remote texts into one sequence each. A text consists of its name and stamp; `bad` is unreadable. */
-function cutOfServer(
+function chunkRemote(
   cacheDirectory: string,
   looksDigest: string,
   changes: Partial<Chunker> = {},
@@ -121,7 +121,7 @@ function cutOfServer(
     return Buffer.from(`${name}${look} `);
   };
   const data = { manifest: { classes: [], sets, digest: 'd', looksDigest }, root: '/', warnings: [], remote: { read } };
-  const cutter: Chunker = {
+  const chunker: Chunker = {
     settings: {},
     key: 'k',
     begin: () => (id, bytes) => [{ id, bytes }],
@@ -129,7 +129,7 @@ function cutOfServer(
     ...changes,
   };
   const { spec } = parseJobFile(aTinyJob({ spec: { ...textChanges, data: { maxBadSamples: 0.25 } } }), 'job.yaml').job;
-  const modality = { ...textModality, openCutter: async () => cutter };
+  const modality = { ...textModality, openChunker: async () => chunker };
   const options = {
     modality,
     spec: { ...spec, task },
@@ -143,7 +143,7 @@ function cutOfServer(
 test('remote texts are tokenized locally, again if their stamps change, up to the bad sample limit', async (context) => {
   const cache = await temporaryFolder(context);
   for (const stamp of ['1', '2']) {
-    const { data } = await cutOfServer(cache, stamp);
+    const { data } = await chunkRemote(cache, stamp);
     const row = await readSampleFile(sampleFile(data.manifest, data.root, { set: 'train', index: 2 }));
     assert.deepEqual([String(row), data.remote], [`c${stamp} `, undefined]);
     assertMessages(data.warnings, [/^1 text .*: bad: is torn$/]);
@@ -151,7 +151,7 @@ test('remote texts are tokenized locally, again if their stamps change, up to th
 });
 
 test('prompts are spread over the test set, skipping texts without a prompt or question', async (context) => {
-  const { prompts, questions } = await cutOfServer(await temporaryFolder(context), '1', {
+  const { prompts, questions } = await chunkRemote(await temporaryFolder(context), '1', {
     promptOf: (bytes) => (String(bytes) === 'h1 ' ? [] : [...bytes.subarray(0, 1)]),
     questionOf: () => null,
   });
@@ -159,13 +159,13 @@ test('prompts are spread over the test set, skipping texts without a prompt or q
 });
 
 test("a split without sequences is rejected with the chunker's reason", async (context) => {
-  const cutting = cutOfServer(await temporaryFolder(context), '1', { begin: () => () => [], emptyReason: 'no answer' });
+  const cutting = chunkRemote(await temporaryFolder(context), '1', { begin: () => () => [], emptyReason: 'no answer' });
   await assert.rejects(cutting, { message: /^spec\.data\.source: .*train set.*: no answer$/ });
 });
 
 test('sequences keep their labels, and the chunker adds final sequences, classes, settings and warnings', async (context) => {
   const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
-  const { data, samples, ...others } = await cutOfServer(await temporaryFolder(context), '1', {
+  const { data, samples, ...others } = await chunkRemote(await temporaryFolder(context), '1', {
     begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
     ...{ classesOf: () => ['O'], settings: { tokens: 8 }, warnings: () => ['one is long'] },
   });
@@ -180,23 +180,23 @@ test('sequences keep their labels, and the chunker adds final sequences, classes
 test('the cache key covers the chunker, the texts, their stamps, the limit and regression labels', async (context) => {
   const cache = await temporaryFolder(context);
   for (const [task, ...more] of [['textClassification'], ['textRegression', 'any numbers']]) {
-    const { data } = await cutOfServer(cache, 'looks', { key: 'rules' }, { task });
+    const { data } = await chunkRemote(cache, 'looks', { key: 'rules' }, { task });
     assert.equal(data.manifest.digest, digestOfJson(['rules', 'd', 'looks', 0.25, ...more]));
   }
 });
 
 test('the chunker receives the readable training texts and the data rules', async (context) => {
   const seen: unknown[] = [];
-  const openCutter = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
+  const openChunker = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));
     seen.push(labels, input, dataRules);
     return null;
   };
-  await cutOfServer(
+  await chunkRemote(
     await temporaryFolder(context),
     '1',
     {},
-    { modality: { ...textModality, openCutter }, dataRules: 3 },
+    { modality: { ...textModality, openChunker }, dataRules: 3 },
   );
   assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
 });
@@ -209,7 +209,7 @@ test('progress counts the texts of all splits, and more questions than prompts a
   });
   const reported: string[] = [];
   const questionOf = (bytes: Uint8Array) => ({ text: String(bytes), tokens: [1] });
-  const { questions } = await cutOfServer(
+  const { questions } = await chunkRemote(
     await temporaryFolder(context),
     '',
     { questionOf },

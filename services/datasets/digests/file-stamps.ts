@@ -34,7 +34,7 @@ const bufferBytes = 1024 * 1024;
 
 /** Reads the files. Throws SourceNotFound. */
 export function readFiles({ files, pieces, digests: isRead }: ReadRequest): ReadFiles {
-  const looks = new Float64Array(files.length * stampLength);
+  const fileStamps = new Float64Array(files.length * stampLength);
   const digests = new Uint8Array(isRead ? files.length * digestBytes : 0);
   const buffer = Buffer.allocUnsafe(isRead ? bufferBytes : 0);
   for (const [i, file] of files.entries()) {
@@ -42,13 +42,13 @@ export function readFiles({ files, pieces, digests: isRead }: ReadRequest): Read
     const digest = digests.subarray(i * digestBytes, (i + 1) * digestBytes);
     try {
       const bytes = isRead ? digestInto(digest, { file, piece, buffer }) : null;
-      looks.set(stampOf(file, piece, bytes), i * stampLength);
+      fileStamps.set(stampOf(file, piece, bytes), i * stampLength);
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : cause;
       throw new ThawError('SourceNotFound', `the sample ${file} cannot be read: ${reason}`, { cause });
     }
   }
-  return { looks, digests };
+  return { looks: fileStamps, digests };
 }
 
 /** A byte range of a file. */

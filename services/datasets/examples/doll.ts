@@ -116,12 +116,12 @@ function paint(pixels: Uint8Array, { from, to, radius, color }: Stroke): void {
       const cover = Math.min(1, radius + 0.5 - Math.sqrt((x - along * across) ** 2 + (y - along * down) ** 2));
       if (cover <= 0) continue;
       const at = 4 * (row * side + column);
-      const behind = ((1 - cover) * (pixels[at + 3] as number)) / 255;
+      const backgroundAlpha = ((1 - cover) * (pixels[at + 3] as number)) / 255;
       for (let c = 0; c < 3; c++)
         pixels[at + c] = Math.round(
-          (cover * (color[c] as number) + behind * (pixels[at + c] as number)) / (cover + behind),
+          (cover * (color[c] as number) + backgroundAlpha * (pixels[at + c] as number)) / (cover + backgroundAlpha),
         );
-      pixels[at + 3] = Math.round(255 * (cover + behind));
+      pixels[at + 3] = Math.round(255 * (cover + backgroundAlpha));
     }
   }
 }

@@ -38,16 +38,16 @@ export async function readBucketFolder(
 ): Promise<RemoteSamples> {
   const all = await listingOf(root, field);
   const listed = readClasses(all, { root: root.shown, field, of, dataRules });
-  const [bytes, looks]: [number[], TextList] = [[], new TextList()];
+  const [bytes, fileStamps]: [number[], TextList] = [[], new TextList()];
   // Samples come in the order of the files, so one pass finds them all.
   let index = 0;
   for (const id of listed.samples.ids) {
     while (index < all.files.length && all.files.at(index) !== id) index += 1;
     invariant(index < all.files.length, `${id} comes in the order of the listing`);
     bytes.push(all.bytes.at(index) as number);
-    looks.push(all.looks.at(index) as string);
+    fileStamps.push(all.looks.at(index) as string);
   }
-  return { ...listed, bytes, looks };
+  return { ...listed, bytes, looks: fileStamps };
 }
 
 /** A listing with the size and stamp of each file. */
@@ -57,7 +57,7 @@ type BucketListing = FolderListing & Pick<RemoteSamples, 'bytes' | 'looks'>;
 async function listingOf(root: BucketRoot, field: string): Promise<BucketListing> {
   const top = await allIn(root, '', { field, isFlat: true });
   const names = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isSystemEntry(name));
-  const [files, looks, bytes]: [TextList, TextList, number[]] = [new TextList(), new TextList(), []];
+  const [files, fileStamps, bytes]: [TextList, TextList, number[]] = [new TextList(), new TextList(), []];
   const folders = new Set<string>();
   const add = (object: ListedObject): void => {
     const parts = object.path.split('/');
@@ -67,7 +67,7 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
     }
     files.push(object.path);
     bytes.push(object.bytes);
-    looks.push(etagStamp(object.etag));
+    fileStamps.push(etagStamp(object.etag));
   };
   for (const object of top.objects) add(object);
   const listings = aheadOf(names, classesMax, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
@@ -75,7 +75,7 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
     folders.add(name);
     for (const object of objects) add(object);
   }
-  return { files, folders: [...folders], bytes, looks };
+  return { files, folders: [...folders], bytes, looks: fileStamps };
 }
 
 /** Lists the folders that contain `paths`, and returns their objects by path. Paths are relative to the root. */

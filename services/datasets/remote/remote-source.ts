@@ -81,8 +81,8 @@ async function readWebTable(
   options: RemoteOptions,
 ): Promise<RemoteListing> {
   const { samples, warnings, digest } = await samplesOf(root.list, { root, spec, ...options });
-  const looks = new DigestColumn(Buffer.alloc((samples.length * contentDigits) / 2, digest, 'hex'), contentDigits);
-  const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), looks, isFromServer: true };
+  const fileStamps = new DigestColumn(Buffer.alloc((samples.length * contentDigits) / 2, digest, 'hex'), contentDigits);
+  const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), looks: fileStamps, isFromServer: true };
   const warning =
     `changes to the files listed in ${root.list.shown} are not detected: cached results are reused until that ` +
     'table changes; use --fresh to recompute them';

@@ -96,8 +96,8 @@ class GroupAssignment {
 
   /** Returns the splits that lack a class, if the class has enough groups for all splits. */
   splitsWithout(label: string): SplitName[] {
-    const isEnough = (this.groupsByClass.get(label)?.length ?? 0) >= this.#used.length;
-    return isEnough ? this.#used.filter((set) => this.#countOf(label)[set] === 0) : [];
+    const shouldStop = (this.groupsByClass.get(label)?.length ?? 0) >= this.#used.length;
+    return shouldStop ? this.#used.filter((set) => this.#countOf(label)[set] === 0) : [];
   }
 
   /** Returns the group whose move to this split improves class coverage the most; undefined if none improves it. */

@@ -38,14 +38,14 @@ export async function packSnapshot(source: string, packOptions: PackOptions): Pr
     const listed = snapshot.files.find((file) => file.name === name);
     const fetched = await snapshot.fetch(name);
     if (!(listed && fetched)) continue;
-    const { file: place, sha256 } = fetched;
-    packed.push({ path: below(options.cacheDirectory, place), place, bytes: listed.bytes, sha256 });
+    const { file: localFile, sha256 } = fetched;
+    packed.push({ path: below(options.cacheDirectory, localFile), place: localFile, bytes: listed.bytes, sha256 });
   }
   for (const revision of new Set([snapshot.commit, named.revision])) {
-    const place = await cacheListing(scratch, { ...named, revision }, snapshot);
-    const text = await readFile(place);
+    const localFile = await cacheListing(scratch, { ...named, revision }, snapshot);
+    const text = await readFile(localFile);
     const sha256 = createHash('sha256').update(text).digest('hex');
-    packed.push({ path: below(scratch, place), place, bytes: text.length, sha256 });
+    packed.push({ path: below(scratch, localFile), place: localFile, bytes: text.length, sha256 });
   }
   return packed;
 }

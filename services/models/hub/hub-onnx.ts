@@ -44,8 +44,13 @@ export async function openHubOnnx(
       `${what}: found no file ${wanted} at commit ${snapshot.commit}; expected ${expected}`,
     );
   };
-  const beside = (other: string) => required(path.posix.join(path.posix.dirname(name), other));
-  const location = { what, file: await required(name), dataFile: beside, processor: () => optional(processorName) };
+  const siblingFile = (other: string) => required(path.posix.join(path.posix.dirname(name), other));
+  const location = {
+    what,
+    file: await required(name),
+    dataFile: siblingFile,
+    processor: () => optional(processorName),
+  };
   const { warnings, ...model } = await openOnnx(location, inputShape);
   return { ...model, files, warnings: [...(snapshot.warning === null ? [] : [snapshot.warning]), ...warnings] };
 }

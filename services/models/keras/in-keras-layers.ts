@@ -23,8 +23,8 @@ function addPadded(layers: Map<string, Layer>, layer: Layer): void {
   const { time_padding: _, ...settings } = config;
   const [input = ''] = layer.inputs;
   const [frames = 0, ...image] = layers.get(input)?.outputShape ?? [];
-  const add = (part: string, made: string, how: object, from: readonly string[]): string =>
-    addLayer(layers, { path: `${path}_${part}`, kind: made, config: { ...how }, inputs: from }).path;
+  const add = (part: string, layerClass: string, how: object, from: readonly string[]): string =>
+    addLayer(layers, { path: `${path}_${part}`, kind: layerClass, config: { ...how }, inputs: from }).path;
   const without = (before: number, after: number): object => ({ cropping: [[before, after], [0, 0], [0, 0]] }); // biome-ignore format: one pair an axis
   const first = add('first', 'Cropping3D', without(0, frames - 1), [input]);
   const last = add('last', 'Cropping3D', without(frames - 1, 0), [input]);

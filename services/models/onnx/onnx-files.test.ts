@@ -46,7 +46,7 @@ async function written(context: TestContext, task: TaskName, wishes: Wishes = {}
   const json = (file: string) => readFile(file, 'utf8').then(JSON.parse, () => null);
   return {
     model: decodeModel(await readFile(files.onnx), 'model.onnx'),
-    processor: (await json(files.pictureProcessor))?.image_processor_type ?? null,
+    processor: (await json(files.preprocessorConfig))?.image_processor_type ?? null,
     config: await json(files.transformersConfig),
   };
 }

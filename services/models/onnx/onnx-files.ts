@@ -36,7 +36,7 @@ export async function writeOnnx(out: string, model: ExportableModel): Promise<vo
   const form = transformersForm(model);
   const processor = form ? form.processor : processorOf(model);
   const config = form ? form.config : browserConfig(model);
-  if (processor) await writeJsonAtomic(files.pictureProcessor, processor, doing);
+  if (processor) await writeJsonAtomic(files.preprocessorConfig, processor, doing);
   if (config && processor) await writeConfig(files.transformersConfig, config);
 }
 

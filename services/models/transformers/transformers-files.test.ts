@@ -61,7 +61,7 @@ test('a ViT is exported with its image processor, or not at all if no processor 
   assert.deepEqual([others, await readdir(files.modelFolder)], [[false, false, false], []]);
   assert.equal(await write({}), true);
   assert.deepEqual(JSON.parse(await readFile(files.transformersConfig, 'utf8')).id2label, { 0: 'no', 1: 'yes' });
-  assert.deepEqual(JSON.parse(await readFile(files.pictureProcessor, 'utf8')).size, { height: 10, width: 10 });
+  assert.deepEqual(JSON.parse(await readFile(files.preprocessorConfig, 'utf8')).size, { height: 10, width: 10 });
   const tensors = readFloatTensors(await readFile(files.safetensors), 'it');
   assert.deepEqual(tensors.get('vit.embeddings.patch_embeddings.projection.weight')?.shape, [2, 3, 5, 5]);
 });

@@ -47,7 +47,7 @@ export async function writeForTransformers(out: string, model: ExportableModel):
   const files = resultFiles(out);
   const tensors = originTensors(model.graph, model.weights, facts);
   await writeSafetensorsFile(files.safetensors, tensors, { format: 'pt' });
-  if (processor) await writeJsonAtomic(files.pictureProcessor, processor, doing);
+  if (processor) await writeJsonAtomic(files.preprocessorConfig, processor, doing);
   await writeConfig(files.transformersConfig, config);
   return true;
 }

@@ -41,7 +41,7 @@ export interface PodFacts {
   readonly isDeleting: boolean;
   readonly restarts: number;
   /** True if the last container exited within minutes, which counts as a consecutive failure. */
-  readonly hasEndedSoon: boolean;
+  readonly exitedSoonAfterStart: boolean;
   /** True if the pod is unscheduled and may be waiting for the default workspace to be created. */
   readonly awaitsWorkspace: boolean;
   /** What keeps the pod from running, or why its container ended last. */
@@ -53,7 +53,7 @@ export interface GonePod {
   readonly role: PodRole;
   /** When the pod ended, in Unix milliseconds. */
   readonly at: number;
-  readonly hasEndedSoon: boolean;
+  readonly exitedSoonAfterStart: boolean;
   /** True if the pod exceeded a resource limit, as its replacement would too. */
   readonly isOverLimit: boolean;
   readonly problem: Problem;

@@ -7,7 +7,7 @@ import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import { aJob, aPod, type SomeFacts, someFacts, startedAt } from '../testing/some-facts.ts';
-import { livingAndGone } from './gone-pods.ts';
+import { partitionByLiveness } from './gone-pods.ts';
 import { reconcile } from './reconcile.ts';
 
 const now = startedAt + 60_000;
@@ -47,7 +47,7 @@ function condition({ conditions }: FineTuneJobStatus, type: ConditionType): stri
 
 for (const [what, gone, reason] of cases) {
   describe(`a pod that was ${what}`, () => {
-    const found = livingAndGone([gone], now);
+    const found = partitionByLiveness([gone], now);
     const alone = (changes: SomeFacts) => reconcile(someFacts({ ...found, ...changes }));
 
     it('is reported as replaced, and counts for nothing', () => {
@@ -74,12 +74,12 @@ for (const [what, gone, reason] of cases) {
 }
 
 it('a pod that has time left to end is waited for', () => {
-  const { pods, gone } = livingAndGone([pod('trainer', running, at(-20)), pod('trainer', running, at(20))], now);
+  const { pods, gone } = partitionByLiveness([pod('trainer', running, at(-20)), pod('trainer', running, at(20))], now);
   assert.deepEqual([pods.length, gone.length], [2, 0]);
 });
 
 describe('a job whose broker is lost with its node', () => {
-  const { gone } = livingAndGone([pod('broker', running, at(-40))], now);
+  const { gone } = partitionByLiveness([pod('broker', running, at(-40))], now);
   const next = aPod('broker', { isReady: false, isRunning: false });
 
   it('reports the loss and how to release the volume', () => {
@@ -92,7 +92,13 @@ describe('a job whose broker is lost with its node', () => {
 
   it('waits for it, however often trainers have looked for it', () => {
     const problem = { reason: 'BrokerLost', message: 'not reachable for 600 s' };
-    const trainer = aPod('trainer', { isReady: false, isRunning: false, restarts: 30, hasEndedSoon: true, problem });
+    const trainer = aPod('trainer', {
+      isReady: false,
+      isRunning: false,
+      restarts: 30,
+      exitedSoonAfterStart: true,
+      problem,
+    });
     const facts = { gone, pods: [next, aPod('coordinator'), trainer], says: { trainersReady: 0 } };
     assert.equal(reconcile(someFacts(facts)).status.state, 'Training');
   });
@@ -101,7 +107,7 @@ describe('a job whose broker is lost with its node', () => {
 describe('trainers that are evicted one after the other', () => {
   const evicted = (message: string, count: number, startTime = at(-60)) => {
     const one = pod('trainer', { ...ended('Evicted', message), startTime, conditions: [changed] });
-    return livingAndGone(Array(count).fill(one), now).gone;
+    return partitionByLiveness(Array(count).fill(one), now).gone;
   };
   const changed = { type: 'Ready', status: 'False', lastTransitionTime: at(0) };
   const overLimit = 'Pod ephemeral local storage usage exceeds the total limit of containers 1Gi. ';
@@ -123,15 +129,15 @@ describe('trainers that are evicted one after the other', () => {
 it('a deleted and terminated pod is not reported', () => {
   const terminated = { exitCode: 143, message: 'WARNING: All log messages before absl::InitializeLog() is called' };
   const status = { phase: 'Failed', containerStatuses: [{ name: 'trainer', restartCount: 0, state: { terminated } }] };
-  assert.deepEqual(livingAndGone([pod('trainer', status, at(10))], now), { pods: [], gone: [] });
-  const [crashed] = livingAndGone([pod('trainer', status)], now).gone;
+  assert.deepEqual(partitionByLiveness([pod('trainer', status, at(10))], now), { pods: [], gone: [] });
+  const [crashed] = partitionByLiveness([pod('trainer', status)], now).gone;
   assertMatches(crashed?.problem.message, /code 143: Error$/);
 });
 
 it('a pod whose volumes are not mounted reports it after a while', () => {
   const conditions = [{ type: 'PodReadyToStartContainers', status: 'False' }];
   const problemAfter = (seconds: number) =>
-    livingAndGone([pod('coordinator', { phase: 'Pending', conditions, startTime: at(-seconds) })], now).pods[0]
+    partitionByLiveness([pod('coordinator', { phase: 'Pending', conditions, startTime: at(-seconds) })], now).pods[0]
       ?.problem;
   assert.equal(problemAfter(5), null);
   assert.match(
@@ -141,7 +147,9 @@ it('a pod whose volumes are not mounted reports it after a while', () => {
 });
 
 it('a pod is lost thirty seconds after its time to end', () => {
-  const lost = [-29.999, -30].map((seconds) => livingAndGone([pod('trainer', running, at(seconds))], now).gone.length);
+  const lost = [-29.999, -30].map(
+    (seconds) => partitionByLiveness([pod('trainer', running, at(seconds))], now).gone.length,
+  );
   assert.deepEqual(lost, [0, 1]);
 });
 
@@ -159,18 +167,18 @@ it('pods that are gone come newest first, by the last thing that was reported of
     ),
     pod('trainer', { phase: 'Succeeded', startTime: at(-30) }),
   ];
-  const told = livingAndGone(pods, now).gone.map((one) => `${(now - one.at) / 1000} ${one.problem.reason}`);
+  const told = partitionByLiveness(pods, now).gone.map((one) => `${(now - one.at) / 1000} ${one.problem.reason}`);
   assert.deepEqual(told, ['10 Evicted', '20 Evicted', '30 PodEnded', '60 Evicted']);
 });
 
 it('a lost pod is reported while it is listed, with a remedy only if it has a volume', () => {
   const problem = { reason: 'NodeLost', message: /node-7 is not responding$/ };
-  assertMatches(livingAndGone([pod('coordinator', running, at(-40))], now).gone, [
+  assertMatches(partitionByLiveness([pod('coordinator', running, at(-40))], now).gone, [
     {
       name: 'digits-0a1b2-coordinator-z',
       role: 'coordinator',
       at: now,
-      hasEndedSoon: false,
+      exitedSoonAfterStart: false,
       isOverLimit: false,
       problem,
     },
@@ -180,7 +188,7 @@ it('a lost pod is reported while it is listed, with a remedy only if it has a vo
 it('only an evicted pod counts as over its limit', () => {
   const pods = ['Evicted', 'OutOfcpu'].map((reason) => pod('trainer', ended(reason, 'usage exceeds the limit')));
   assert.deepEqual(
-    livingAndGone(pods, now).gone.map(({ isOverLimit }) => isOverLimit),
+    partitionByLiveness(pods, now).gone.map(({ isOverLimit }) => isOverLimit),
     [true, false],
   );
 });

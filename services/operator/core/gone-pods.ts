@@ -5,14 +5,14 @@
 import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import type { GonePod, PodFacts, Problem } from './facts.ts';
-import { hasEndedSoon, millisecondsOf, podFacts } from './pod-facts.ts';
+import { exitedSoonAfterStart, millisecondsOf, podFacts } from './pod-facts.ts';
 
 /** Time after the grace period at which a pod counts as lost. A merely busy node reports the termination sooner. */
 const overdueMilliseconds = 30_000;
 const endedPhases: readonly (string | undefined)[] = ['Failed', 'Succeeded'];
 
 /** Separates living pods from those that are gone. `now`: Unix milliseconds. */
-export function livingAndGone(
+export function partitionByLiveness(
   pods: readonly Pod[],
   now: number,
 ): { readonly pods: readonly PodFacts[]; readonly gone: readonly GonePod[] } {
@@ -47,7 +47,7 @@ function gonePod(pod: Pod, now: number): GonePod {
     role: (metadata.labels?.[labels.role] ?? 'trainer') as PodRole,
     // A lost pod gets the current time, so it is reported for as long as it is listed.
     at: isEnded ? endOf(pod) : now,
-    hasEndedSoon: isEnded && hasEndedSoon(status?.startTime, new Date(endOf(pod)).toISOString()),
+    exitedSoonAfterStart: isEnded && exitedSoonAfterStart(status?.startTime, new Date(endOf(pod)).toISOString()),
     // The kubelet writes "… exceeds the total limit of containers 4Gi" or "… exceeds the limit "4Gi"".
     isOverLimit: problem.reason === 'Evicted' && /exceed.*limit/i.test(problem.message),
     problem,

@@ -34,7 +34,7 @@ it('a job continues unless its coordinator itself has ended, and no other one wo
 });
 
 it('a job fails when a trainer has ended soon seven times in a row, and none takes part', () => {
-  const failing = { role: 'trainer', isReady: false, restarts: 6, hasEndedSoon: true } as const;
+  const failing = { role: 'trainer', isReady: false, restarts: 6, exitedSoonAfterStart: true } as const;
   const ended = (pod: Partial<PodFacts>, reason = 'EngineUnavailable', trainersReady = 0): string | null => {
     const problem = { reason, message: 'no library' };
     const pods = [aPod('coordinator'), aPod('trainer', { ...failing, problem, ...pod })];
@@ -43,7 +43,7 @@ it('a job fails when a trainer has ended soon seven times in a row, and none tak
   assert.equal(ended({}), 'digits-0a1b2-trainer-x was started 7 times: no library');
   for (const goesOn of [
     ended({ restarts: 5 }),
-    ended({ hasEndedSoon: false }),
+    ended({ exitedSoonAfterStart: false }),
     ended({ isReady: true }),
     ended({}, 'BrokerLost'),
     ended({}, 'CoordinatorLost'),

@@ -63,8 +63,8 @@ function trainersLost(facts: Facts): Outcome | null {
   const trainers = podsOf(facts, 'trainer');
   if (trainers.some(({ isReady }) => isReady) || (facts.coordinator.reported?.trainersReady ?? 0) > 0) return null;
   const worst = trainers.find(
-    ({ restarts, hasEndedSoon, problem }) =>
-      restarts >= restartsMax && hasEndedSoon && problem !== null && !transientCodes.includes(problem.reason),
+    ({ restarts, exitedSoonAfterStart, problem }) =>
+      restarts >= restartsMax && exitedSoonAfterStart && problem !== null && !transientCodes.includes(problem.reason),
   );
   if (!worst?.problem) return evictedAgain(facts);
   const { reason, message } = worst.problem;
@@ -76,7 +76,8 @@ function evictedAgain({ gone }: Facts): Outcome | null {
   const last = gone.filter(({ role }) => role === 'trainer').slice(0, restartsMax + 1);
   const [newest] = last;
   const isStreak =
-    last.length > restartsMax && last.every(({ isOverLimit, hasEndedSoon }) => isOverLimit && hasEndedSoon);
+    last.length > restartsMax &&
+    last.every(({ isOverLimit, exitedSoonAfterStart }) => isOverLimit && exitedSoonAfterStart);
   if (!newest || !isStreak) return null;
   const { reason, message } = newest.problem;
   return { type: 'Failed', reason, message: `${last.length} trainers in a row were evicted: ${message}` };

@@ -153,7 +153,7 @@ it('a pod reports since when it is ready, and whether its last container ran for
     const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: '1970-01-01T00:00:07Z' }];
     const facts = podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, status: { conditions, containerStatuses } });
-    return [facts.readyAt, facts.restarts, facts.hasEndedSoon];
+    return [facts.readyAt, facts.restarts, facts.exitedSoonAfterStart];
   };
   assert.deepEqual(factsAfter('2026-01-01T00:09:59Z'), [7000, 2, true]);
   assert.deepEqual(factsAfter('2026-01-01T00:10:00Z'), [7000, 2, false]);

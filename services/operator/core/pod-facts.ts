@@ -42,7 +42,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
     isRunning: container?.state?.running !== undefined,
     isDeleting: metadata.deletionTimestamp !== undefined,
     restarts: container?.restartCount ?? 0,
-    hasEndedSoon: hasEndedSoon(startedAt, finishedAt),
+    exitedSoonAfterStart: exitedSoonAfterStart(startedAt, finishedAt),
     awaitsWorkspace: awaitsWorkspace(pod),
     problem:
       evicted(pod) ??
@@ -61,7 +61,7 @@ export function containerOf({ status }: Pod, name: string): ContainerStatus | un
   return containers.find((container) => container.name === name) ?? containers[0];
 }
 
-export function hasEndedSoon(start: string | undefined, end: string | undefined): boolean {
+export function exitedSoonAfterStart(start: string | undefined, end: string | undefined): boolean {
   return (
     start !== undefined && end !== undefined && millisecondsOf(end) - millisecondsOf(start) < streakResetMilliseconds
   );

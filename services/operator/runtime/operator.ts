@@ -13,7 +13,7 @@ import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
-import { livingAndGone } from '../core/gone-pods.ts';
+import { partitionByLiveness } from '../core/gone-pods.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
 import { reconcile } from '../core/reconcile.ts';
 import { operatorAccess } from '../objects/credentials.ts';
@@ -157,8 +157,8 @@ export function runOperator(options: OperatorOptions): Operator {
       job,
       deployments: ofRole,
       isForeign,
-      ...livingAndGone(ownedBy(pods, job), now),
-      earlier: livingAndGone(ofEarlier, now).pods.map(({ name }) => name),
+      ...partitionByLiveness(ownedBy(pods, job), now),
+      earlier: partitionByLiveness(ofEarlier, now).pods.map(({ name }) => name),
       coordinator: await links.facts(job, !isForeign && (ofRole.get('coordinator')?.replicas ?? 0) > 0),
       queue: await workloads.facts(job),
       now,

@@ -46,10 +46,10 @@ ${playerMarkup(video)}
 /** Renders the segments in time order. The page's script reads them from the cells' data-value attributes. */
 function segmentTable<M extends ActionSegment>(
   caption: string,
-  moments: readonly M[],
+  segments: readonly M[],
   columns: readonly Column<M>[],
 ): Markup {
-  const rows = [...moments].sort((a, b) => a.start - b.start || a.end - b.end);
+  const rows = [...segments].sort((a, b) => a.start - b.start || a.end - b.end);
   return tableMarkup({ caption, columns, rows, isSortable: true });
 }
 

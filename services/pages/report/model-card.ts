@@ -34,7 +34,7 @@ export function modelCard(
   const test = definedTest(report.test);
   const metrics = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
   const { perClass } = report.test;
-  const { predictions: answers } = objectiveOf(job.task);
+  const { predictions } = objectiveOf(job.task);
   return [
     `# ${markdownText(report.name)}`,
     '',
@@ -57,8 +57,8 @@ export function modelCard(
     ...useLines(job, isForPeft),
     `Input: ${modalityOf(job.task).describe(job.model.preprocessing)} (also in \`preprocessing.json\`).`,
     modalityOf(job.task).resizing(job.model.preprocessing),
-    `The output is ${answers.output}.`,
-    ...(answers.code ? ['', '```python', answers.code.trimEnd(), '```'] : []),
+    `The output is ${predictions.output}.`,
+    ...(predictions.code ? ['', '```python', predictions.code.trimEnd(), '```'] : []),
     ...calibrationLines(report, job.output.formats),
     '',
     ...codeLines(job, possible),

@@ -128,7 +128,7 @@ for (const [what, demanded, expected] of [
     const { atEarly, store, claims } = aTimedTrainer();
     const claimed: string[] = [];
     claims.claim = (_, refs, seconds) => refs.length > 0 && claimed.push(`${indicesIn(refs)} for ${seconds} s`);
-    store.allot([{ level: early, refs: demanded }]);
+    store.reserveLevels([{ level: early, refs: demanded }]);
     const milliseconds = [2000, 1000];
     for await (const _ of blocksToFill({ level: early, refs: first(10), spare: [] }, atEarly.options)) {
       clock.milliseconds += milliseconds.shift() ?? 0;

@@ -53,7 +53,7 @@ export function embeddingCache(cacheDirectory: string, level: Level): EmbeddingC
       const areSame = unverified.flatMap(([, row], i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
       if (areSame.includes(false)) disk.disable(level);
       else if (areSame.length > 0) disk.markVerified(level);
-      disk.allot([{ level, refs: entries.map(([ref]) => ref) }]);
+      disk.reserveLevels([{ level, refs: entries.map(([ref]) => ref) }]);
       disk.append(level, entries);
     },
   };

@@ -135,7 +135,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     const passes = routes.at(-1)?.passes ?? [];
     const demanded = [...(level ? [level] : []), ...passes, ...(inputLevel ? [inputLevel] : [])];
     const demands = demanded.map((wanted) => ({ level: wanted, refs: all }));
-    store.allot(demands, isForOthers);
+    store.reserveLevels(demands, isForOthers);
     const filled = level ?? inputLevel;
     if (!filled) return;
     await replicateRows(filled, refs, options);

@@ -16,7 +16,7 @@ export interface DiskRows {
   /** Reads rows, verified or not, in the order of `refs`. A missing or corrupt row is undefined. */
   read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Uint8Array | undefined)[]>;
   append(level: Level, entries: readonly Entry[]): void;
-  allot(demands: readonly Demand[]): void;
+  reserveLevels(demands: readonly Demand[]): void;
   roomFor(level: Level): number;
   retain(levels: readonly Level[]): void;
   /** Records the time to compute one appended row from its sample; absent in tiers that do not need it. */
@@ -63,7 +63,7 @@ export interface FeatureStore {
    * Allocates the budgets to levels before a fill, highest priority first. With `isForOthers`, only the shared cache
    * accepts rows.
    */
-  allot(demands: readonly Demand[], isForOthers?: boolean): void;
+  reserveLevels(demands: readonly Demand[], isForOthers?: boolean): void;
   /** How many rows the level's shares still have room for. */
   roomFor(level: Level): number;
   /** Declares which levels are still needed; all others are evicted from memory. */
@@ -119,11 +119,11 @@ export function featureStore(
     read,
     inMemory: (level, ref) => memory.get(level, ref),
     write,
-    allot(demands, isForOthers = false) {
+    reserveLevels(demands, isForOthers = false) {
       const local = isForOthers ? [] : demands;
-      memory.allot(local);
-      disk?.allot(local);
-      shared?.allot(demands);
+      memory.reserveLevels(local);
+      disk?.reserveLevels(local);
+      shared?.reserveLevels(demands);
     },
     roomFor: (level) => Math.max(memory.roomFor(level), ...folders.map((folder) => folder.roomFor(level))),
     retain(levels) {

@@ -70,7 +70,7 @@ test('images decoded by another process are reused after one block is verified',
 
 test('cached samples are not announced as following, so they are not prefetched', async () => {
   const store = featureStore(memoryRows(10));
-  store.allot([{ level, refs: refs(0, 1) }]);
+  store.reserveLevels([{ level, refs: refs(0, 1) }]);
   const named: (readonly SampleRef[] | undefined)[] = [];
   const loadBlock: LoadBlock = async (_, following) => {
     named.push(following);

@@ -37,9 +37,9 @@ describe('a budget of four rows, of which a level holds three', () => {
   ] as const) {
     it(what, () => {
       const rows = memoryRows(4 * rowBytes);
-      rows.allot([wants(first, 3)]);
+      rows.reserveLevels([wants(first, 3)]);
       fill(rows, first, 3);
-      rows.allot(demands);
+      rows.reserveLevels(demands);
       fill(rows, second, 4);
       assert.deepEqual([heldBy(rows, first), heldBy(rows, second)], expected);
       assert.equal(rows.bytes, 4 * rowBytes);
@@ -51,7 +51,7 @@ it('has room for whole rows, of which a bad sample takes none, and keeps copies 
   const rows = memoryRows(2.5 * rowBytes);
   const [bad, good] = refs(2) as [SampleRef, SampleRef];
   const row = new Uint8Array(rowBytes).fill(1);
-  rows.allot([wants(first, 3)]);
+  rows.reserveLevels([wants(first, 3)]);
   rows.put(first, [
     [bad, 'bad'],
     [good, row],
@@ -60,7 +60,7 @@ it('has room for whole rows, of which a bad sample takes none, and keeps copies 
   assert.deepEqual([rows.roomFor(first), rows.get(first, bad), rows.get(first, good)?.[0]], [1, 'bad', 1]);
   rows.retain([first]);
   assert.equal(rows.bytes, rowBytes);
-  rows.allot([wants(second, 3)]);
+  rows.reserveLevels([wants(second, 3)]);
   assert.deepEqual([rows.bytes, rows.roomFor(second)], [0, 2]);
   fill(rows, second, 3);
   rows.retain([first]);

@@ -11,7 +11,7 @@ export interface MemoryRows {
    * Allocates the budget in the given order: each level keeps its rows and gets room for the missing ones. Unlisted
    * levels share the remainder. Rows beyond a level's share are evicted, oldest first.
    */
-  allot(demands: readonly Demand[]): void;
+  reserveLevels(demands: readonly Demand[]): void;
   /** How many rows the level's share still has room for. */
   roomFor(level: Level): number;
   /** Evicts every level that is not listed. */
@@ -47,7 +47,7 @@ export function memoryRows(budgetBytes: number): MemoryRows {
         held.bytes += size;
       }
     },
-    allot(demands) {
+    reserveLevels(demands) {
       let left = budgetBytes;
       const named = demands.map(({ level, refs }) => {
         const held = cachedLevelOf(level);

@@ -33,7 +33,7 @@ async function opened(test: TestContext, { cache, sharedFolder, seed = 1, ...opt
 /** Writes one row to a new store, and returns the tiers that accepted it. */
 async function placesOf(test: TestContext, opening: Opening) {
   const { store, warnings } = await opened(test, opening);
-  store.allot([{ level, refs: [ref] }]);
+  store.reserveLevels([{ level, refs: [ref] }]);
   store.write(level, [[ref, new Uint8Array(level.rowBytes)]]);
   store.disk?.timed?.(level, 1);
   await store.shared?.publish();

@@ -131,7 +131,7 @@ for (const [where, circumstances, expected] of [
 
 test('a row computed during a step is cached if it fits, and then does not count as a miss', async (context) => {
   const { atEarly, store, loaded, counts } = (await aMachine(context)).aTrainer();
-  store.allot([{ level: early, refs: refs(0, 1) }]);
+  store.reserveLevels([{ level: early, refs: refs(0, 1) }]);
   for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));
   assert.deepEqual([loaded, counts.memoryHits, counts.misses], [['0,1'], 2, 0]);
 });

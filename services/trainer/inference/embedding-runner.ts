@@ -153,9 +153,9 @@ function compute(runner: Runner, rows: readonly FullLengthRow[]): Map<FullLength
     const program =
       programs.get(rowBytes) ?? model.prefixProgram({ from: null, targets: [wholePrefix(model.graph)], blockSize });
     programs.set(rowBytes, program);
-    const alike = rows.filter(({ bytes }) => bytes.length === rowBytes);
-    while (alike.length > 0) {
-      const block = alike.splice(0, blockSize);
+    const sameSize = rows.filter(({ bytes }) => bytes.length === rowBytes);
+    while (sameSize.length > 0) {
+      const block = sameSize.splice(0, blockSize);
       const input = new Uint8Array(blockSize * rowBytes);
       for (const [i, { bytes }] of block.entries()) input.set(bytes, i * rowBytes);
       const outputs = program.run(input)[0] as Float32Array;

@@ -42,9 +42,9 @@ export async function evaluateSamples(
     const row = await readSampleInput(models, piece ? { file, ...piece } : file);
     // Unreadable samples are reported later, during evaluation.
     const model = typeof row === 'string' ? models.usual : models.sized(row.bytes.length);
-    const alike = sizes.get(model) ?? [];
-    sizes.set(model, alike);
-    alike.push(index);
+    const sameSize = sizes.get(model) ?? [];
+    sizes.set(model, sameSize);
+    sameSize.push(index);
     if (typeof row === 'string' || !row.cut) continue;
     truncated += 1;
     most = Math.max(most, row.cut.read);

@@ -88,13 +88,13 @@ export async function reviews({ folder, home, cache }: Terminal): Promise<void> 
   }
 }
 
-/** Writes `job.yaml` for object detection, its trained model `OUT`, and `pictures`. */
+/** Writes `job.yaml` for object detection, its trained model `OUT`, and `images`. */
 export async function objects(terminal: Terminal): Promise<void> {
   const { folder } = terminal;
   await writeTinyModel(path.join(folder, 'model'));
   await writeShapes(folder, 20);
-  await mkdir(path.join(folder, 'pictures'));
-  await copyFile(path.join(folder, 'shapes', '000.png'), path.join(folder, 'pictures', 'one.png'));
+  await mkdir(path.join(folder, 'images'));
+  await copyFile(path.join(folder, 'shapes', '000.png'), path.join(folder, 'images', 'one.png'));
   const spec = { ...shapeChanges('objectDetection'), train: { microBatch: 2, ...headFor(1) } };
   await writeFile(path.join(folder, 'job.yaml'), aJob('shapes', spec));
   await terminal.run('thaw run job.yaml --out OUT');

@@ -78,7 +78,7 @@ export const scenes: readonly Scene[] = [
     write: folders.objects,
     steps: [
       { command: 'thaw data check job.yaml --preview samples.html', leaves: ['samples.html'] },
-      { command: 'thaw predict OUT pictures/ --draw marked', shownBy: ['ls marked', /^one\./] },
+      { command: 'thaw predict OUT images/ --draw marked', shownBy: ['ls marked', /^one\./] },
     ],
   },
   {

@@ -26,6 +26,6 @@ export async function makeClaim(kubectl: Kubectl, claim: string, settings: Setti
   }
   // The manifest does not depend on a job, and kubectl chooses the namespace.
   const [object] = workspaceObjects({ spec: {}, metadata: {} } as FineTuneJob, settings);
-  const made = await kubectl.run(['create', '--filename=-', '--output=json'], { input: JSON.stringify(object) });
-  return (JSON.parse(made) as Claim).metadata.namespace;
+  const created = await kubectl.run(['create', '--filename=-', '--output=json'], { input: JSON.stringify(object) });
+  return (JSON.parse(created) as Claim).metadata.namespace;
 }

@@ -27,8 +27,8 @@ export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] 
     const { turns: text, tokens, temperature, topP, stops, seed = randomInt(2 ** 32) } = asked;
     const disconnect = new AbortController();
     response.once('close', () => disconnect.abort());
-    const generate: Generate = (tell) =>
-      queue.write({ text, tokens, temperature, topP, stops, seed }, { tell, signal: disconnect.signal });
+    const generate: Generate = (onText) =>
+      queue.write({ text, tokens, temperature, topP, stops, seed }, { tell: onText, signal: disconnect.signal });
     const head = { id: `chatcmpl-${randomUUID()}`, created: secondsNow(), model: name };
     if (asked.isStreamed) return sendChunks(response, generate, { head, streamsUsage: asked.streamsUsage });
     const generated = await generate(() => undefined);
@@ -48,7 +48,7 @@ export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] 
   ];
 }
 
-type Generate = (tell: (text: string) => void) => Promise<GeneratedText>;
+type Generate = (onText: (text: string) => void) => Promise<GeneratedText>;
 
 async function requestOf(body: Uint8Array): Promise<ChatRequest> {
   const found = await readBody(body, 'application/json', wanted);

@@ -303,7 +303,7 @@ test('a playlist cannot open other files', async (context) => {
 
 for (const [what, limits, reason] of [
   ['a clock', { seconds: 0.05 }, /timed out.* 0.05 s$/],
-  ['the CPU', { processorSeconds: 1 }, /\b1 s of CPU/],
+  ['the CPU', { cpuSeconds: 1 }, /\b1 s of CPU/],
   ['memory', { memoryBytes: 400e6 }, /buffer|frame|memory/],
 ] as const) {
   test(`rejects a video that takes too much of ${what}, and decodes the next one`, async (context) => {

@@ -82,7 +82,7 @@ test('detects system errors from stderr, and a killed decoder from its status', 
     message: /status 1: Resource temporarily unavailable$/,
   });
   await assert.rejects(shell.run(['-c', 'exit 137']), { code: 'OutOfMemory' });
-  assert.deepEqual(await failing('odd'), { output: Buffer.alloc(0), endedWell: false, said: '[error] odd\n' });
+  assert.deepEqual(await failing('odd'), { output: Buffer.alloc(0), succeeded: false, stderr: '[error] odd\n' });
 });
 
 test('a decoder runs under CPU time and memory limits', async (context) => {

@@ -14,19 +14,22 @@ export function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batc
   const part = (of: tf.Tensor, from: number, size: number) => ops.slice(of, [0, 0, from], [samples, timeSteps, size]);
   const logits = ops.sub(part(predicted, 0, classes), priorBias);
   const wanted = part(targets, 0, classes);
-  const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
+  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
   const scores = ops.sigmoid(logits);
   const wrong = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
-  const focus = ops.mul(ops.pow(ops.maximum(wrong, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
-  const ofClasses = ops.mul(ops.sum(ops.mul(entropy, focus), -1, true), part(targets, classes + 3, 1));
+  const focalWeight = ops.mul(ops.pow(ops.maximum(wrong, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
+  const classLoss = ops.mul(ops.sum(ops.mul(bce, focalWeight), -1, true), part(targets, classes + 3, 1));
   const distances = ops.mul(baseDistance, ops.exp(ops.clipByValue(part(predicted, classes, 2), -6, 6)));
-  const ofTimes = ops.mul(temporalIouLoss(ops, distances, part(targets, classes, 2)), part(targets, classes + 2, 1));
-  return ops.sum(ops.add(ofClasses, ofTimes), [1, 2]);
+  const segmentLoss = ops.mul(
+    temporalIouLoss(ops, distances, part(targets, classes, 2)),
+    part(targets, classes + 2, 1),
+  );
+  return ops.sum(ops.add(classLoss, segmentLoss), [1, 2]);
 }
 
 /** Both segments contain the time step, so the smaller distances define their intersection. */
-function temporalIouLoss(ops: Ops, predicted: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
-  const common = ops.sum(ops.minimum(predicted, wanted), -1, true);
-  const union = ops.sum(ops.maximum(predicted, wanted), -1, true);
-  return ops.sub(1, ops.div(common, union));
+function temporalIouLoss(ops: Ops, predicted: tf.Tensor, targets: tf.Tensor): tf.Tensor {
+  const intersection = ops.sum(ops.minimum(predicted, targets), -1, true);
+  const union = ops.sum(ops.maximum(predicted, targets), -1, true);
+  return ops.sub(1, ops.div(intersection, union));
 }

@@ -29,8 +29,10 @@ export const maskIouMeasure: MatchMeasure = {
   truthOf: ({ isIgnored }) => ({ isIgnored }),
   similarityOf(found, truth) {
     const [one, other] = [found.outline as InstanceMask, truth.outline as InstanceMask];
-    const common = maskIntersection(one, other);
-    return common === 0 ? 0 : common / (truth.isIgnored ? maskArea(one) : maskArea(one) + maskArea(other) - common);
+    const intersection = maskIntersection(one, other);
+    return intersection === 0
+      ? 0
+      : intersection / (truth.isIgnored ? maskArea(one) : maskArea(one) + maskArea(other) - intersection);
   },
 };
 

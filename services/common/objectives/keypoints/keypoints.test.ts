@@ -122,8 +122,8 @@ test('cells learn offsets within 1.5 cells of a keypoint', () => {
 test('an object without labeled keypoints absorbs one detection, and a crowd any number', () => {
   const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
   assert.deepEqual(objects.map(oksMeasure(skeleton).truthOf), [
-    { isIgnored: false, isSingle: true },
-    { isIgnored: true, isSingle: true },
-    { isIgnored: true, isSingle: false },
+    { isIgnored: false, isNotCrowd: true },
+    { isIgnored: true, isNotCrowd: true },
+    { isIgnored: true, isNotCrowd: false },
   ]);
 });

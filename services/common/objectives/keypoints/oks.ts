@@ -16,7 +16,7 @@ import { hasKeypoints } from './targets.ts';
 export function oksMeasure({ sigmas }: Skeleton): MatchMeasure {
   return {
     detectionsMax: 20,
-    truthOf: (object) => ({ isIgnored: object.isIgnored || !hasKeypoints(object), isSingle: !object.isIgnored }),
+    truthOf: (object) => ({ isIgnored: object.isIgnored || !hasKeypoints(object), isNotCrowd: !object.isIgnored }),
     similarityOf(found, truth) {
       const known = similarities(found, truth, sigmas).filter((one) => one !== null);
       return known.reduce((sum, one) => sum + one, 0) / known.length;

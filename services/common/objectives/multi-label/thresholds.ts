@@ -11,12 +11,12 @@ const samplesMin = 5;
 /** The threshold of each label, in the order of the outputs. */
 export function tuneThresholds({ counts }: Pick<EvaluationSums, 'counts'>, { outputs }: OutputSpec): readonly number[] {
   const labels = Array.from({ length: outputs }, (_, label) => label);
-  let common: number | undefined;
+  let sharedThreshold: number | undefined;
   return labels.map((label) => {
     const scores = scoresOf(counts, label);
     if (Math.min(scores.support, scores.others) >= samplesMin) return bestThreshold(scores);
-    common ??= bestThreshold(scoresOf(counts, ...labels));
-    return common;
+    sharedThreshold ??= bestThreshold(scoresOf(counts, ...labels));
+    return sharedThreshold;
   });
 }
 

@@ -146,10 +146,10 @@ export function distanceOf(output: number): number {
 
 /** The intersection over union of two boxes. */
 export function boxIou([x, y, width, height]: Box, [left, top, across, down]: Box): number {
-  const common = [
+  const intersection = [
     Math.min(x + width, left + across) - Math.max(x, left),
     Math.min(y + height, top + down) - Math.max(y, top),
   ];
-  const both = Math.max(0, common[0] as number) * Math.max(0, common[1] as number);
+  const both = Math.max(0, intersection[0] as number) * Math.max(0, intersection[1] as number);
   return both / (width * height + across * down - both);
 }

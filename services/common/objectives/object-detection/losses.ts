@@ -22,9 +22,9 @@ export function detectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gam
   const part = (of: tf.Tensor, from: number, size: number) =>
     ops.slice(of, [0, 0, 0, from], [samples, height, width, size]);
   const focal = focalLosses(ops, { outputs: part(outputs, 0, classes), wanted: part(targets, 0, classes), gamma });
-  const ofClasses = ops.mul(ops.sum(focal, -1, true), part(targets, classes + 5, 1));
+  const classLoss = ops.mul(ops.sum(focal, -1, true), part(targets, classes + 5, 1));
   const errors = giouLosses(ops, part(outputs, classes, 4), part(targets, classes, 4));
-  return ops.sum(ops.add(ofClasses, ops.mul(errors, part(targets, classes + 4, 1))), [1, 2, 3]);
+  return ops.sum(ops.add(classLoss, ops.mul(errors, part(targets, classes + 4, 1))), [1, 2, 3]);
 }
 
 interface FocalInputs {
@@ -57,8 +57,8 @@ export function giouLosses(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.
     ) as [tf.Tensor, tf.Tensor, tf.Tensor, tf.Tensor];
     return ops.mul(ops.add(left, right), ops.add(top, bottom));
   };
-  const common = areaOf(ops.minimum(predicted, wanted));
-  const union = ops.sub(ops.add(areaOf(predicted), areaOf(wanted)), common);
+  const intersection = areaOf(ops.minimum(predicted, wanted));
+  const union = ops.sub(ops.add(areaOf(predicted), areaOf(wanted)), intersection);
   const hull = areaOf(ops.maximum(predicted, wanted));
-  return ops.add(ops.sub(1, ops.div(common, union)), ops.div(ops.sub(hull, union), hull));
+  return ops.add(ops.sub(1, ops.div(intersection, union)), ops.div(ops.sub(hull, union), hull));
 }

@@ -23,7 +23,7 @@ test("boxes match by IoU, and by intersection over the detection's area for a cr
 
 const object: GroundTruthFlags = { isIgnored: false };
 const crowd: GroundTruthFlags = { isIgnored: true };
-const hard: GroundTruthFlags = { isIgnored: true, isSingle: true };
+const hard: GroundTruthFlags = { isIgnored: true, isNotCrowd: true };
 
 /** `found` lists each detection's IoU with every ground-truth object, in descending confidence. */
 // biome-ignore format: a table

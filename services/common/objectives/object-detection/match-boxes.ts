@@ -43,7 +43,7 @@ export function matchBoxes(
 export interface GroundTruthFlags {
   readonly isIgnored: boolean;
   /** Set for an ignored object that is not a crowd, so that a second detection of it is a false positive. */
-  readonly isSingle?: boolean;
+  readonly isNotCrowd?: boolean;
 }
 
 export interface MatchOptions<Found, True> {
@@ -91,8 +91,8 @@ interface Choice {
  */
 function bestOf(ious: readonly number[], { wanted, taken, least }: Choice): number {
   let [best, most] = [-1, Math.min(least, 1 - 1e-10)];
-  for (const [index, { isIgnored, isSingle = !isIgnored }] of wanted.entries()) {
-    if (taken.has(index) && isSingle) continue;
+  for (const [index, { isIgnored, isNotCrowd = !isIgnored }] of wanted.entries()) {
+    if (taken.has(index) && isNotCrowd) continue;
     if (best >= 0 && !wanted[best]?.isIgnored && isIgnored) break;
     const iou = ious[index] as number;
     if (iou < most) continue;
@@ -107,7 +107,7 @@ function similarityOf([x, y, width, height]: Box, { box, isIgnored }: GroundTrut
   const across = Math.min(x + width, left + trueWidth) - Math.max(x, left);
   const down = Math.min(y + height, top + trueHeight) - Math.max(y, top);
   if (across <= 0 || down <= 0) return 0;
-  const common = across * down;
+  const intersection = across * down;
   const area = width * height;
-  return common / (isIgnored ? area : area + trueWidth * trueHeight - common);
+  return intersection / (isIgnored ? area : area + trueWidth * trueHeight - intersection);
 }

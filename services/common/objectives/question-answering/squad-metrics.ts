@@ -30,12 +30,12 @@ function compare(found: readonly string[], right: readonly string[]): SquadMetri
   const exact = Number(found.join(' ') === right.join(' '));
   if (found.length === 0 || right.length === 0) return { exact, f1: exact };
   const left = [...right];
-  let common = 0;
+  let intersection = 0;
   for (const word of found) {
     const index = left.indexOf(word);
     if (index < 0) continue;
     left.splice(index, 1);
-    common += 1;
+    intersection += 1;
   }
-  return { exact, f1: (2 * common) / (found.length + right.length) };
+  return { exact, f1: (2 * intersection) / (found.length + right.length) };
 }

@@ -64,9 +64,9 @@ export function classIous(pixels: SparseCounts, classes: number): (number | null
       true_ += dense[label * classes + other] as number;
       predicted += dense[other * classes + label] as number;
     }
-    const common = dense[label * classes + label] as number;
-    const union = true_ + predicted - common;
-    return union === 0 ? null : common / union;
+    const intersection = dense[label * classes + label] as number;
+    const union = true_ + predicted - intersection;
+    return union === 0 ? null : intersection / union;
   });
 }
 

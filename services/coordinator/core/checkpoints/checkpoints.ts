@@ -83,27 +83,27 @@ export function onCheckpointTaken(state: JobState, now: number, from: string, ta
   const isSame = (one: { readonly revision: number; readonly step: number }): boolean =>
     one.revision === revision && one.step === step;
   const before = state.pending.snapshots.find(isSame)?.answers ?? {};
-  const answers = { ...before, [from]: before[from] ?? taken };
+  const replies = { ...before, [from]: before[from] ?? taken };
   const others = state.pending.snapshots.filter((one) => !isSame(one));
-  const all = members.flatMap(({ incarnation }) => answers[incarnation] ?? []);
-  const snapshots = all.length < members.length ? [...others, { revision, step, answers }] : others;
+  const all = members.flatMap(({ incarnation }) => replies[incarnation] ?? []);
+  const snapshots = all.length < members.length ? [...others, { revision, step, answers: replies }] : others;
   const noted: JobState = { ...state, pending: { ...state.pending, snapshots } };
   return all.length < members.length ? { state: noted, effects: [] } : onAllTaken(noted, now, schedule, all);
 }
 
 /**
- * Verifies a checkpoint that all members have reported, and requests that its file be stored. `answers` is in member
+ * Verifies a checkpoint that all members have reported, and requests that its file be stored. `replies` is in member
  * order. A member that holds only part of the state reports no digest.
  */
 function onAllTaken(
   state: JobState,
   now: number,
   schedule: Schedule,
-  answers: readonly SnapshotTaken__Output[],
+  replies: readonly SnapshotTaken__Output[],
 ): Decision {
-  const holding = (_: unknown, i: number): boolean => answers[i]?.digest !== '';
+  const holding = (_: unknown, i: number): boolean => replies[i]?.digest !== '';
   const names = state.generation?.members.filter(holding).map(({ name }) => name) ?? [];
-  const all = answers.filter(holding);
+  const all = replies.filter(holding);
   const [{ step, plan, digest, sums }] = all as [SnapshotTaken__Output];
   const difference = describeDivergence(
     names,
@@ -128,13 +128,13 @@ function onAllTaken(
 
 /** Drops the open plan and all unfinished checkpoints when their generation ends. Later reports are ignored. */
 export function dropPendingCheckpoints(state: JobState): JobState {
-  const answers = state.pending.snapshots.flatMap((one) => Object.values(one.answers));
+  const replies = state.pending.snapshots.flatMap((one) => Object.values(one.answers));
   const pending = { ...state.pending, snapshots: [], schedules: [] };
-  return withDropped({ ...state, openPlan: null, pending }, answers);
+  return withDropped({ ...state, openPlan: null, pending }, replies);
 }
 
-function withDropped(state: JobState, answers: readonly SnapshotTaken__Output[]): JobState {
-  const stored = answers.filter(({ bytes }) => bytes > 0).map(({ digest, step }) => ({ digest, step }));
+function withDropped(state: JobState, replies: readonly SnapshotTaken__Output[]): JobState {
+  const stored = replies.filter(({ bytes }) => bytes > 0).map(({ digest, step }) => ({ digest, step }));
   if (stored.length === 0) return state;
   return { ...state, pending: { ...state.pending, dropped: [...state.pending.dropped, ...stored] } };
 }

@@ -42,12 +42,12 @@ export function addFeatureWork(gain: FeatureCacheReport, works: readonly Feature
  * Records a choice between reading and recomputing features. Choices merge into at most three entries per cache
  * boundary.
  */
-function withChoice(choices: readonly LevelChoice[], made: FeatureChoice__Output): readonly LevelChoice[] {
-  const { level, otherBits, readSeconds, computeSeconds } = made;
-  const chosen = made.reads ? 'read' : 'compute';
-  const isAlike = (one: LevelChoice): boolean =>
+function withChoice(choices: readonly LevelChoice[], reported: FeatureChoice__Output): readonly LevelChoice[] {
+  const { level, otherBits, readSeconds, computeSeconds } = reported;
+  const chosen = reported.reads ? 'read' : 'compute';
+  const isSameLevel = (one: LevelChoice): boolean =>
     one.level === level && one.chosen === chosen && one.otherBits === otherBits;
-  const before = choices.find(isAlike);
+  const before = choices.find(isSameLevel);
   if (!before) return [...choices, { level, chosen, otherBits, times: 1, readSeconds, computeSeconds }];
   const times = before.times + 1;
   const mean = (then: number, now: number): number => then + (now - then) / times;
@@ -57,5 +57,5 @@ function withChoice(choices: readonly LevelChoice[], made: FeatureChoice__Output
     readSeconds: mean(before.readSeconds, readSeconds),
     computeSeconds: mean(before.computeSeconds, computeSeconds),
   };
-  return choices.map((one) => (isAlike(one) ? merged : one));
+  return choices.map((one) => (isSameLevel(one) ? merged : one));
 }

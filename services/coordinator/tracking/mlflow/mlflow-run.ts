@@ -30,7 +30,7 @@ export interface MlflowRun {
   /** Sequence number of the last event whose metrics were sent. */
   readonly sequence: number;
   /** Throws MlflowRefusal if MLflow rejects part of the update. The rest is still sent. */
-  send(figures: MlflowUpdate): Promise<void>;
+  send(update: MlflowUpdate): Promise<void>;
 }
 
 const recordVersion = 1;

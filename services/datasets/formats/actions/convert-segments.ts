@@ -69,12 +69,12 @@ export class SegmentConverter {
 
 /** Warns about class names that differ only in case or punctuation, which suggests a typo. */
 function similarNameWarnings(names: readonly string[]): string[] {
-  const alike = new Map<string, string[]>();
+  const similarNames = new Map<string, string[]>();
   for (const name of names) {
     const key = columnKey(name);
-    if (key !== '') alike.set(key, [...(alike.get(key) ?? []), `"${name}"`]);
+    if (key !== '') similarNames.set(key, [...(similarNames.get(key) ?? []), `"${name}"`]);
   }
-  return [...alike.values()]
+  return [...similarNames.values()]
     .filter(({ length }) => length > 1)
     .map((all) => `${all.join(' and ')} count as ${all.length} classes; use one spelling if they are the same class`);
 }

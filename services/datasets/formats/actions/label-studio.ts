@@ -38,10 +38,10 @@ export const labelStudio = segmentFormat(
       if (name === null) return null;
       const rate = rateNames.map((one) => Number(data[one])).find((one) => one > 0);
       const timeline = { rate: rate ?? defaultFps, place: `${path.basename(file)}:${place ?? line}` };
-      const moments = values.flatMap((value) => segmentsIn(value, timeline));
-      areLabels ||= moments.length > 0;
+      const segments = values.flatMap((value) => segmentsIn(value, timeline));
+      areLabels ||= segments.length > 0;
       usesDefaultFps ||= rate === undefined && values.some(({ ranges }) => Array.isArray(ranges));
-      videos.push({ name, line, moments });
+      videos.push({ name, line, moments: segments });
     }
     if (areTasks && !areLabels) {
       const found = `${plural(videos.length + unlabeled, 'Label Studio task')} but no action segment`;

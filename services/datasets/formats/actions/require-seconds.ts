@@ -16,13 +16,13 @@ export function requireSeconds(videos: readonly MeasuredVideo[], list: string): 
   let [count, late, furthest, areIntegers] = [0, 0, 0, true];
   let example = '';
   for (const { id, seconds, moments } of videos) {
-    for (const { start, end, location: place } of moments) {
+    for (const { start, end, location } of moments) {
       count += 1;
       furthest = Math.max(furthest, end / seconds);
       areIntegers &&= Number.isInteger(start) && Number.isInteger(end);
       if (start <= lastSecond(seconds)) continue;
       late += 1;
-      example ||= `${place} starts at ${start}, but ${id} lasts ${Number(seconds.toFixed(2))} s`;
+      example ||= `${location} starts at ${start}, but ${id} lasts ${Number(seconds.toFixed(2))} s`;
     }
   }
   if (late <= lateFractionMin * count) return;

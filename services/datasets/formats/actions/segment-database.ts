@@ -36,12 +36,12 @@ export const segmentDatabase = segmentFormat(
     if (!/^\s*\{/.test(text) || !/"database"\s*:\s*\{/.test(text)) return null;
     const { database } = parseWithSchema(schema, jsonIn(text, file), () => file);
     const videos = Object.entries(database).map(([name, { subset = '', duration, annotations }]): ListedVideo => {
-      const place = `${path.basename(file)}:${name}`;
-      const moments = annotations.map(({ segment: [start, end], label }) => {
-        return { name: label === ambiguousClass ? ignored : label, start, end, location: place };
+      const location = `${path.basename(file)}:${name}`;
+      const segments = annotations.map(({ segment: [start, end], label }) => {
+        return { name: label === ambiguousClass ? ignored : label, start, end, location };
       });
       // ActivityNet's download script prefixes file names with "v_".
-      return { name, alias: `v_${name}`, set: splitNamed(subset), seconds: duration, moments };
+      return { name, alias: `v_${name}`, set: splitNamed(subset), seconds: duration, moments: segments };
     });
     return { ...withSplits(videos), misplaced: [] };
   },

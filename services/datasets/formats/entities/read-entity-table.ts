@@ -73,14 +73,14 @@ export function* readEntityTable({ header, rows }: CsvRows, file: string): Gener
     throw new ThawError('DataInvalid', `${file}:1: found columns ${header.join(', ')}; ${expected}`);
   }
   for (const { values, line } of rows) {
-    const place = { file, line };
+    const location = { file, line };
     if (areLists) {
       const tokens = listIn(values[words]) ?? (values[words] ?? '').split(/\s+/);
-      yield parseEntityObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, place);
+      yield parseEntityObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, location);
       continue;
     }
     const fields = header.map((name, i) => fieldOf(nameKey(name).toLowerCase(), values[i] ?? ''));
-    const read = parseEntityObject(Object.fromEntries(fields), place);
+    const read = parseEntityObject(Object.fromEntries(fields), location);
     // The CSV reader normalizes line endings to \n, but the offsets may count \r\n. Alignment decides by word
     // boundaries.
     const isText = read && 'names' in read;

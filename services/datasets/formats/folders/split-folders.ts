@@ -14,15 +14,18 @@ interface FolderLocation {
 }
 
 /** Throws DataInvalid with a remedy if the would-be class `folders` are splits. `ids` are their samples. */
-export function rejectSplitFolders(folders: readonly string[], ids: Column<string>, place: FolderLocation): void {
+export function rejectSplitFolders(folders: readonly string[], ids: Column<string>, location: FolderLocation): void {
   const sets = findSplitFolders(folders, ids);
   if (!sets) return;
-  const { root } = place;
+  const { root } = location;
   const sourceOf = (folder: string) =>
     root.startsWith('s3:') ? `${root}/${folder}` : `file:${path.join(root, folder)}`;
   const paths = new Map([...sets].map(([set, folder]) => [set, sourceOf(folder)]));
   const found = `the folders ${folders.join(', ')} are splits, not classes`;
-  throw new ThawError('DataInvalid', `${place.field}: ${place.root}: ${found}; expected ${remedy(paths, place)}`);
+  throw new ThawError(
+    'DataInvalid',
+    `${location.field}: ${location.root}: ${found}; expected ${remedy(paths, location)}`,
+  );
 }
 
 /** Returns the folder of each split; null if the folders are classes. */
@@ -38,9 +41,11 @@ export function findSplitFolders(
   const named = [...sets.values()];
   if (named.length < 2) return null;
   const inner = named.map((folder) => classesWithin(folder, ids));
-  const areAlike = inner.every(({ names }) => names.length > 1 && names.some((name) => inner[0]?.names.includes(name)));
+  const shareClasses = inner.every(
+    ({ names }) => names.length > 1 && names.some((name) => inner[0]?.names.includes(name)),
+  );
   const areWords = folders.every((folder) => splitNamed(folder)) || named.every((folder) => splitNamed(folder));
-  if (!areAlike && !areWords) return null;
+  if (!shareClasses && !areWords) return null;
   return new Map([...sets.keys()].map((set, i) => [set, inner[i]?.folder ?? '']));
 }
 

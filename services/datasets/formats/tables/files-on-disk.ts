@@ -34,8 +34,8 @@ export class FilesOnDisk {
     if (folder?.names.has(name)) return file;
     if (folder) {
       const key = looseKey(name);
-      const alike = folder.byLooseName().get(key);
-      return inFolder(above, alike === undefined ? folder.byStem().get(key) : alike);
+      const candidates = folder.byLooseName().get(key);
+      return inFolder(above, candidates === undefined ? folder.byStem().get(key) : candidates);
     }
     const found = this.find(above);
     return found === null || found === above ? null : this.find(path.join(found, name));

@@ -13,7 +13,7 @@ test('inline texts that share an id are identified by line, and keep their group
     bytes: 5,
     likelyGroup: 'a',
   }));
-  const samples = Object.assign(new SampleList('/d', written), { groupColumn: 'group', regionNames: ['calm'] });
+  const samples = Object.assign(new SampleList('/d', written), { groupColumn: 'group', annotationClasses: ['calm'] });
   const [lines, places] = [new CountList(), new TextList()];
   for (const line of [2, 4]) lines.push(line);
   const named = withUniqueIds(samples, { file: '/d/a.csv', root: '/d', lines, locations: places, column: 'id' });

@@ -68,7 +68,12 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
   const label = hasClasses ? known.label : undefined;
   const indices = unassignedColumns(header, known);
   if (indices.length === 0) return [];
-  const columns = indices.map((place) => ({ place, keys: new CountList(), areNumbers: true, areFiles: true }));
+  const columns = indices.map((columnIndex) => ({
+    place: columnIndex,
+    keys: new CountList(),
+    areNumbers: true,
+    areFiles: true,
+  }));
   const [classes, files] = [new CountList(), new Set<number>()];
   for (const { values } of rows) {
     // Time ranges of one file are always in the same split.

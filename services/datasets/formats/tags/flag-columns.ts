@@ -37,7 +37,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   const remaining = [...header.keys()].filter((index) => !indices.includes(index) && header[index] !== 'label');
   const names = indices.map((index) => header[index] as string);
   const joined = (row: Row): Row => {
-    const positive = indices.filter((place) => isTrue(row, { place, header, file }));
+    const positive = indices.filter((columnIndex) => isTrue(row, { place: columnIndex, header, file }));
     const isBlank = row.values.every((value) => value === '');
     const label = isBlank ? '' : JSON.stringify(positive.map((index) => header[index]));
     const values = [...remaining.map((index) => row.values[index] ?? ''), label];

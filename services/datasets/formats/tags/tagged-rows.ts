@@ -29,8 +29,8 @@ export function taggedRows(
   columns: TableColumns,
   { file, ...given }: ListSource,
 ): TaggedRows {
-  const place = columns.label as number;
-  const cells = { rows, place, column: `${file}, column "${header[place]}"` };
+  const columnIndex = columns.label as number;
+  const cells = { rows, place: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
   const separator = given.separator ?? findSeparator(cells);
   const read = function* (): Generator<Row> {
     for (const row of rows) yield withTags(row, columns, { file, separator });

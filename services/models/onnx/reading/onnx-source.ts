@@ -56,13 +56,13 @@ async function openRemote(source: string, options: OpenOptions): Promise<ModelSo
   const address = parseSourceUrl(source, s3);
   const { file, shown, warning } = await fetchFile(address, { cacheDirectory, fetching });
   const warnings = warning === null ? [] : [warning];
-  const beside = async (name: string): Promise<string> => {
+  const siblingFile = async (name: string): Promise<string> => {
     const fetched = await fetchFile(siblingUrl(address, name), { cacheDirectory, fetching });
     warnings.push(`${fetched.shown} contains the weights of ${address.name} and is not pinned by a digest`);
     return fetched.file;
   };
   const model = await openOnnx(
-    { what: `spec.model.source: ${shown}`, file, dataFile: beside, processor: async () => null },
+    { what: `spec.model.source: ${shown}`, file, dataFile: siblingFile, processor: async () => null },
     inputShape,
   );
   return { ...model, origin: `the ONNX model ${shown}`, warnings: [...model.warnings, ...warnings] };

@@ -52,9 +52,9 @@ export async function makeReportPage({
   const settings = { ...shown.job.model.preprocessing, tokenizer };
   const options = { root: dataRoot, remote, modality: modalityOf(shown.job.task), settings, names: manifest.classes };
   const thumbnails = await makeThumbnails(mistakes, options);
-  const alike = (shown.report.nearDuplicates?.listed ?? []).slice(0, pairsShownMax);
+  const duplicatePairs = (shown.report.nearDuplicates?.listed ?? []).slice(0, pairsShownMax);
   const nearDuplicatePairs = await Promise.all(
-    alike.map(async ({ set, id, other }) => {
+    duplicatePairs.map(async ({ set, id, other }) => {
       const files = [fileOf(set, id), fileOf(other.set, other.id)];
       return (await makeThumbnails(files, options)) as [Thumbnail, Thumbnail];
     }),

@@ -296,7 +296,7 @@ describe('look-alikes', () => {
     assert.match(text, /2 images in the test set and 0 in the validation set/);
     assert.match(text, /9 of 100 in train, 2 of 20 in validation, 3 of 20 in test\. The 1 most similar/);
     assert.match(text, /99\.73 % similar.*test: cat\/1\.png.*train: cat\/7\.png/s);
-    const all = { ...someData({ report: { nearDuplicates } }), lookAlikes: Array(2).fill([gone, gone]) };
+    const all = { ...someData({ report: { nearDuplicates } }), nearDuplicatePairs: Array(2).fill([gone, gone]) };
     assert.doesNotMatch(textOf(all), /most similar/);
   });
 

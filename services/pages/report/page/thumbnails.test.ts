@@ -136,11 +136,11 @@ it('passes a modality either a file location, or bytes and class names', async (
     given.push(Buffer.isBuffer(sample) ? sample.toString() : sample);
     return { jpeg: new Uint8Array(), width: 1, height: 1 };
   };
-  const drawn = async (bytes: Uint8Array, _marks: unknown, names: readonly string[]) =>
+  const drawOverlays = async (bytes: Uint8Array, _marks: unknown, names: readonly string[]) =>
     Buffer.from(`${Buffer.from(bytes)} ${names}`);
   const quote = () => assert.fail('a whole file is no row');
   for (const modality of [
-    { thumbnail, drawn, quote },
+    { thumbnail, drawOverlays, quote },
     { thumbnail, opensFiles: true },
   ]) {
     await makeThumbnails([{ path: 'any', marked: [] }], { root: folder, modality: modality as never, names: ['cat'] });

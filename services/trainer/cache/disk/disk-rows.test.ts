@@ -35,7 +35,7 @@ function opened(root: string, { budgetBytes = 1e6, content = 'content', writer =
 async function filled(context: TestContext, ...indices: number[]) {
   const root = await temporaryFolder(context);
   const { rows } = opened(root);
-  rows.allot([{ level, refs: refs(...indices) }]);
+  rows.reserveLevels([{ level, refs: refs(...indices) }]);
   rows.append(level, entries(...indices));
   const folder = path.join(root, level.key);
   const [pack = ''] = (await readdir(folder)).filter((name) => name.endsWith('.pack'));
@@ -72,13 +72,13 @@ test('another process reads cached rows after verifying them', async (context) =
 test('a rescan finds the blocks that another process has appended', async (context) => {
   const { root, rows } = await filled(context, 0);
   const other = opened(root);
-  other.rows.allot([{ level, refs: refs(5) }]);
+  other.rows.reserveLevels([{ level, refs: refs(5) }]);
   other.rows.append(level, entries(5));
   const unproven = (): boolean[] => refs(0, 5, 1, 2).map((ref) => other.rows.hasUnverified(level, ref));
   assert.deepEqual(unproven(), [true, false, false, false]);
   assert.ok(other.rows.has(level, refs(5)[0] as SampleRef), 'its own rows need no verification');
   for (const index of [1, 2]) {
-    rows.allot([{ level, refs: refs(index) }]);
+    rows.reserveLevels([{ level, refs: refs(index) }]);
     rows.append(level, entries(index));
     await other.rows.rescan(level);
     assert.deepEqual(unproven(), [true, false, true, index === 2]);
@@ -129,7 +129,7 @@ test('space that a running process reserved for its next block is not corruption
 
 test('a bad sample is not written, and a row only once', async (context) => {
   const { rows } = await filled(context, 0);
-  rows.allot([{ level, refs: refs(0, 1, 2) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1, 2) }]);
   rows.append(level, [[refs(1)[0] as SampleRef, 'bad'], ...entries(0, 2, 2)]);
   const held = refs(0, 1, 2).map((ref) => rows.has(level, ref));
   assert.deepEqual([held, rows.bytesWritten], [[true, false, true], 2 * packBlockBytes(1, rowBytes)]);
@@ -140,7 +140,7 @@ test('the budget is used to its last byte, and a level in use is not removed for
   const root = await temporaryFolder(context);
   const { rows } = opened(root, { budgetBytes });
   for (const indices of [[0], [1, 2]]) {
-    rows.allot([{ level, refs: refs(...indices) }]);
+    rows.reserveLevels([{ level, refs: refs(...indices) }]);
     rows.append(level, entries(...indices));
   }
   const held = refs(0, 1, 2).map((ref) => rows.has(level, ref));
@@ -153,7 +153,7 @@ test('the budget is used to its last byte, and a level in use is not removed for
 test('a folder that fails in the middle of a fill has no room any more', async (context) => {
   const root = await temporaryFolder(context);
   const { rows, warnings } = opened(root);
-  rows.allot([{ level, refs: refs(0, 1) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1) }]);
   await writeFile(path.join(root, level.key), 'a file where a folder should be');
   rows.append(level, entries(0));
   assert.deepEqual([rows.roomFor(level), warnings.length], [0, 1]);
@@ -165,7 +165,7 @@ test('a corrupt row is rewritten', async (context) => {
   const { rows } = opened(root);
   const [, , last] = refs(0, 1, 2) as [SampleRef, SampleRef, SampleRef];
   assert.deepEqual(await rows.read(level, [last]), [undefined]);
-  rows.allot([{ level, refs: [last] }]);
+  rows.reserveLevels([{ level, refs: [last] }]);
   rows.append(level, [[last, rowOf(last)]]);
   const [read] = await rows.read(level, [last]);
   assert.deepEqual(new Uint8Array(read ?? []), rowOf(last));
@@ -176,7 +176,7 @@ test('two writers share one folder and never pass its budget', async (context) =
   const budgetBytes = 4000;
   const all = Array.from({ length: 60 }, (_, i) => i);
   const writers = [opened(root, { budgetBytes }), opened(root, { budgetBytes })];
-  for (const { rows } of writers) rows.allot([{ level, refs: refs(...all) }]);
+  for (const { rows } of writers) rows.reserveLevels([{ level, refs: refs(...all) }]);
   for (const index of all) {
     writers[index % 2]?.rows.append(level, entries(index));
     assert.ok((await bytesUnder(root)) <= budgetBytes);
@@ -196,14 +196,14 @@ test('levels of other jobs are evicted, least recently used first', async (conte
   ] as const) {
     const { rows } = opened(root);
     rows.retain([other]);
-    rows.allot([{ level: other, refs: refs(0, 1, 2) }]);
+    rows.reserveLevels([{ level: other, refs: refs(0, 1, 2) }]);
     rows.append(other, entries(0, 1, 2));
     markUsed(root, other, new Date(usedAt));
   }
   const keysNow = (): string[] => storedLevels(root).map(({ key }) => key);
   assert.deepEqual(keysNow(), [former.key, newer.key, level.key]);
   const { rows } = opened(root, { budgetBytes: (await bytesUnder(root)) + 100 });
-  rows.allot([{ level, refs: refs(0, 1, 2, 3) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1, 2, 3) }]);
   assert.deepEqual(keysNow(), [newer.key, level.key]);
   rows.append(level, entries(3));
   assert.ok(rows.has(level, { set: 'train', index: 3, view: 0 }));
@@ -222,11 +222,11 @@ test('a disabled level gets no budget and evicts nothing', async (context) => {
   const other = aLevel('b');
   markUsed(root, other, new Date(1000));
   const { rows } = opened(root, { budgetBytes: (await bytesUnder(root)) + 2 * packBlockBytes(1, rowBytes) });
-  rows.allot([{ level, refs: refs(0, 1, 2, 3) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1, 2, 3) }]);
   assert.equal(rows.roomFor(level), 1);
   rows.disable(level);
   assert.deepEqual([rows.isDisabled(level), rows.roomFor(level)], [true, 0]);
-  rows.allot([{ level, refs: refs(0, 1, 2, 3, 4, 5, 6, 7) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1, 2, 3, 4, 5, 6, 7) }]);
   assert.equal(rows.roomFor(level), 0);
   assert.ok(storedLevels(root).some(({ key }) => key === other.key));
   rows.append(level, entries(3));
@@ -239,7 +239,7 @@ test('a read-only folder disables writing with one warning', {
   const root = await temporaryFolder(context);
   await chmod(root, 0o500);
   const { rows, warnings } = opened(root);
-  rows.allot([{ level, refs: refs(0, 1) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1) }]);
   rows.append(level, entries(0));
   rows.append(level, entries(1));
   assert.equal(warnings.length, 1);
@@ -251,7 +251,7 @@ test('a folder that cannot be made ends writing with one warning', async (contex
   const root = path.join(folder, 'a-file');
   await writeFile(root, '');
   const { rows, warnings } = opened(root);
-  rows.allot([{ level, refs: refs(0, 1) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1) }]);
   rows.append(level, entries(0));
   assert.equal(rows.has(level, { set: 'train', index: 0, view: 0 }), false);
   assert.equal(warnings.length, 1);
@@ -263,7 +263,7 @@ test('verification is skipped only for rows from the same writer that are faster
   const written = [['this', 2], ['other', 2], ['this', 1e-9], ['', 2]] as const; // biome-ignore format: one line
   for (const [index, [writer, rowSeconds]] of written.entries()) {
     const { rows } = opened(root, { writer });
-    rows.allot([{ level, refs: refs(index) }]);
+    rows.reserveLevels([{ level, refs: refs(index) }]);
     rows.append(level, entries(index));
     rows.timed?.(level, rowSeconds);
   }
@@ -282,7 +282,7 @@ test('the note of a writer stays within the budget', async (context) => {
   const root = await temporaryFolder(context);
   const budgetBytes = 1000;
   const { rows } = opened(root, { budgetBytes, writer: 'long'.repeat(200) });
-  rows.allot([{ level, refs: refs(0) }]);
+  rows.reserveLevels([{ level, refs: refs(0) }]);
   rows.append(level, entries(0));
   rows.timed?.(level, 2);
   assert.ok(rows.has(level, refs(0)[0] as SampleRef) && (await bytesUnder(root)) <= budgetBytes);
@@ -290,9 +290,9 @@ test('the note of a writer stays within the budget', async (context) => {
 
 test('a sample without a key gets no room, and is not written', async (context) => {
   const { rows, warnings } = opened(await temporaryFolder(context));
-  rows.allot([{ level, refs: refs(onlyNamed) }]);
+  rows.reserveLevels([{ level, refs: refs(onlyNamed) }]);
   assert.equal(rows.roomFor(level), 0);
-  rows.allot([{ level, refs: refs(onlyNamed, 0, 1) }]);
+  rows.reserveLevels([{ level, refs: refs(onlyNamed, 0, 1) }]);
   rows.append(level, entries(onlyNamed, 0));
   assert.deepEqual([rows.bytesWritten, warnings], [packBlockBytes(1, rowBytes), []]);
 });
@@ -302,7 +302,7 @@ test('without a budget the folder is read, and nothing in it is removed or writt
   markUsed(root, aLevel('b'), new Date(1000));
   const before = storedLevels(root);
   const { rows, warnings } = opened(root, { budgetBytes: 0 });
-  rows.allot([{ level, refs: refs(0, 1) }]);
+  rows.reserveLevels([{ level, refs: refs(0, 1) }]);
   rows.append(level, entries(1));
   assert.deepEqual([(await rows.read(level, refs(0)))[0]?.[0], storedLevels(root), warnings], [1, before, []]);
 });
@@ -312,7 +312,7 @@ test('the budget goes to levels in their order, and a level that is not named ag
   const budgetBytes = packHeaderBytes + 5 * packBlockBytes(1, rowBytes);
   const { rows } = opened(await temporaryFolder(context), { budgetBytes });
   const roomAfter = (...levels: Level[]): number[] => {
-    rows.allot(levels.map((one) => ({ level: one, refs: refs(0, 1, 2) })));
+    rows.reserveLevels(levels.map((one) => ({ level: one, refs: refs(0, 1, 2) })));
     return [rows.roomFor(level), rows.roomFor(other)];
   };
   assert.deepEqual(roomAfter(level, other), [3, 2]);
@@ -338,7 +338,7 @@ test('a writer adds notes only to its own packs, and only if a slow disk beats r
     return refs(0, 1).map((ref) => next.has(level, ref));
   };
   assert.deepEqual(believedAfter(2), [false, false]);
-  rows.allot([{ level, refs: refs(1) }]);
+  rows.reserveLevels([{ level, refs: refs(1) }]);
   rows.append(level, entries(1));
   assert.deepEqual([believedAfter(0.99), believedAfter(1), warnings], [[false, false], [false, true], []]);
 });

@@ -160,7 +160,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       const rows = rowsToAppend(opened, entries, keyOf);
       if (rows.length > 0) bytesWritten += orGiveUp(() => appendBlock(opened, rows, options), 0);
     },
-    allot(demands: readonly Demand[]) {
+    reserveLevels(demands: readonly Demand[]) {
       if (!writes) return;
       orGiveUp(() => {
         const wanted = demands.map(({ level, refs }) => ({ opened: openLevel(level), refs }));

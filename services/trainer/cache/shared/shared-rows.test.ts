@@ -33,7 +33,7 @@ function opened(root: string, { waitingBytesMax = 1e6, instead = {} as Partial<S
   const files = { ...sharedFolder(root, now), ...instead };
   const rows = sharedRows({ files, keyOf, counts, log, now, waitingBytesMax });
   rows.retain([level]);
-  rows.allot([{ level, refs: [] }]);
+  rows.reserveLevels([{ level, refs: [] }]);
   const unproven = (...indices: number[]): boolean[] => refs(...indices).map((ref) => rows.hasUnverified(level, ref));
   return { rows, counts, warnings, clock, unproven };
 }
@@ -172,7 +172,7 @@ test('a read-only folder is logged once and still read', async (context) => {
   const other: Level = { ...level, key: 'b'.repeat(64) };
   const { rows, warnings, unproven } = opened(root);
   await rows.rescan(level);
-  rows.allot([{ level: other, refs: [] }]);
+  rows.reserveLevels([{ level: other, refs: [] }]);
   for (const index of [1, 2]) {
     rows.append(other, entries(index));
     await rows.publish();
@@ -206,10 +206,10 @@ test('a disabled or unneeded level accepts no rows, and a disabled one returns n
   const { root, rows, file } = await shared(context, 0);
   const [ref] = refs(0) as [SampleRef];
   assert.deepEqual([rows.roomFor(level), rows.bytesWritten], [Number.POSITIVE_INFINITY, (await readFile(file)).length]);
-  rows.allot([]);
+  rows.reserveLevels([]);
   rows.append(level, entries(1));
   assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isDisabled(level)], [0, true, false]);
-  rows.allot([{ level, refs: [] }]);
+  rows.reserveLevels([{ level, refs: [] }]);
   rows.disable(level);
   rows.append(level, entries(2));
   assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isDisabled(level)], [0, false, true]);
@@ -254,7 +254,7 @@ test('replicates shared rows that fit locally, and local rows that are not share
   const { root, rows } = await shared(context, 2, 1, 0, 3);
   const all = refs(0, 1, 2, 3, 7, 8);
   const memory = memoryRows(4 * rowBytes);
-  memory.allot([{ level, refs: all }]);
+  memory.reserveLevels([{ level, refs: all }]);
   memory.put(level, entries(1, 7));
   const toSpread = (place: typeof rows): number[] =>
     featureStore(memory, null, place)
@@ -264,7 +264,7 @@ test('replicates shared rows that fit locally, and local rows that are not share
   const unproven = opened(root).rows;
   await unproven.rescan(level);
   assert.deepEqual(toSpread(unproven), [7]);
-  rows.allot([]);
+  rows.reserveLevels([]);
   assert.deepEqual(toSpread(rows), [2, 0]);
   const store = featureStore(memory, null, rows);
   await store.replicate(level, refs(8, 2));

@@ -135,7 +135,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     },
     publish: () => writer.publish(),
     throttle: () => writer.throttle(),
-    allot(demands) {
+    reserveLevels(demands) {
       for (const opened of levels.values()) opened.isDemanded = false;
       for (const { level } of demands) levelOf(level).isDemanded = true;
     },

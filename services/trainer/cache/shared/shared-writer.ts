@@ -58,8 +58,9 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
       options.written(level, file);
     } catch (thrown) {
       const reason = thrown instanceof Error ? thrown.message : String(thrown);
-      const place = files.displayName;
-      if (isOpen) log.warn({ place }, `stopped writing to the shared feature cache: ${reason}; the job continues`);
+      const location = files.displayName;
+      if (isOpen)
+        log.warn({ place: location }, `stopped writing to the shared feature cache: ${reason}; the job continues`);
       isOpen = false;
     }
   };

@@ -190,7 +190,7 @@ interface RouteOptions {
  */
 function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions) {
   const { partition } = program;
-  const onTheWay = levels
+  const intermediate = levels
     .filter((other) => !sameBoundary(other.partition, partition) && isPrefixOf(other.partition, partition))
     .sort((a, b) => b.partition.prefix.length - a.partition.prefix.length);
   const own = levels.find((other) => sameBoundary(other.partition, partition))?.level ?? null;
@@ -203,7 +203,7 @@ function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions
     );
     return openRoute({ program, model, own, from, passed, opened });
   };
-  const routes = [...onTheWay, null].map(route).filter((found) => found !== null);
+  const routes = [...intermediate, null].map(route).filter((found) => found !== null);
   return {
     routes,
     dispose() {

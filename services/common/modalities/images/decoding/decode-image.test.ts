@@ -327,9 +327,9 @@ test("a decoder error's first line becomes a bad sample, unless it is a resource
 });
 
 const decodeElsewhere = `
-import { decodePicture } from ${JSON.stringify(path.join(import.meta.dirname, 'decode-image.ts'))};
+import { decodeImage } from ${JSON.stringify(path.join(import.meta.dirname, 'decode-image.ts'))};
 import { readFileSync } from 'node:fs';
-const pixels = await decodePicture(readFileSync(0), { height: 33, width: 21, resize: 'crop' });
+const pixels = await decodeImage(readFileSync(0), { height: 33, width: 21, resize: 'crop' });
 process.stdout.write(pixels);
 `;
 

@@ -36,15 +36,15 @@ export class ListedNames {
       return folder === '' ? found : found.filter((image) => image.startsWith(`${folder}/`));
     };
     const near = parts.length > 1 ? longest(parts, below(parts.slice(-2).join('/'))) : [];
-    const alike = near.length > 0 ? near : below(parts.at(-1) ?? '');
+    const candidates = near.length > 0 ? near : below(parts.at(-1) ?? '');
     // A path whose folder does not exist here still matches if only one image has that name.
-    if (parts.length > 1 && alike.length > 1 && near.length === 0) return;
-    for (const image of alike) {
+    if (parts.length > 1 && candidates.length > 1 && near.length === 0) return;
+    for (const image of candidates) {
       const before = this.#entries.get(image);
       const hasFolder = near.length > 0;
       if (before?.hasFolder && !hasFolder) continue;
       const isOther = before?.set !== undefined && set !== undefined && before.set !== set;
-      const isAmbiguous = alike.length > 1 && (isOther || before?.isAmbiguous === true);
+      const isAmbiguous = candidates.length > 1 && (isOther || before?.isAmbiguous === true);
       this.#entries.set(image, { hasFolder, isAmbiguous, set: isAmbiguous ? undefined : (set ?? before?.set) });
     }
   }

@@ -24,8 +24,8 @@ export function testResultsSection({ report }: PageData): Section {
 
 /** Renders the test's detail tables, including the confusion matrix and per-class metrics of a classifier. */
 export function testTables(test: Omit<TestReport, 'epoch' | 'badSamples'>): Markup[] {
-  const ofClasses = classifierTest(test);
-  return [...(ofClasses ? [classTables(ofClasses)] : []), ...metricTables(test)];
+  const classification = classifierTest(test);
+  return [...(classification ? [classTables(classification)] : []), ...metricTables(test)];
 }
 
 function classTables(test: Test): Markup {
