@@ -102,9 +102,9 @@ function smallGraph(family: Family): Graph {
 }
 
 function sampleShape(task: TaskName): number[] {
-  const { canBeInline: standsInLists, hasTimeRanges: hasStretches } = modalityOf(task);
-  if (standsInLists) return [tokens];
-  return [...(hasStretches ? [frames] : []), size.height, size.width, 3];
+  const { canBeInline, hasTimeRanges } = modalityOf(task);
+  if (canBeInline) return [tokens];
+  return [...(hasTimeRanges ? [frames] : []), size.height, size.width, 3];
 }
 
 function supportsTask(graph: Graph, task: TaskName): boolean {

@@ -187,8 +187,8 @@ function repeatedSamples(
   });
 }
 
-function unreadWarnings({ bytes, isFromServer: isOfServer }: StampedFiles): string[] {
-  if (isOfServer) return [];
+function unreadWarnings({ bytes, isFromServer }: StampedFiles): string[] {
+  if (isFromServer) return [];
   const all = bytes.reduce((sum, one) => sum + one, 0);
   return [
     `${bytes.length} files (${bytesText(all)}) are too large to hash before training: they are identified by name, ` +

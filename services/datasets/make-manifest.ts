@@ -109,8 +109,8 @@ function annotationColumn(indices: Uint32Array, parts: ManifestParts): PieceColu
 
 /** Returns a sample's annotations with the manifest's class indices. */
 function annotationsAt({ listed, classes }: Pick<ManifestParts, 'listed' | 'classes'>, index: number): Uint8Array {
-  const { annotationClasses: regionNames } = listed;
-  return remapClasses(listed.at(index)?.regions, (label) => classes.indexOf(regionNames[label] as string));
+  const { annotationClasses } = listed;
+  return remapClasses(listed.at(index)?.regions, (label) => classes.indexOf(annotationClasses[label] as string));
 }
 
 function pairsAt(pairs: Uint32Array, indices: Uint32Array): Uint32Array {

@@ -30,16 +30,13 @@ export function addClusterTargetOptions(command: Command): Command {
     .option('--context <name>', 'kubectl context (default: the current context)');
 }
 
-function optionConflict(
-  command: Command,
-  { localOnly: onlyHere = [], clusterOnly: onlyThere = [] }: OptionScopes,
-): string | null {
+function optionConflict(command: Command, { localOnly = [], clusterOnly = [] }: OptionScopes): string | null {
   const isGiven = (name: string): boolean => command.getOptionValueSource(camelCase(name)) === 'cli';
   if (!isGiven('kube')) {
-    const alone = ['namespace', 'context', ...onlyThere].find(isGiven);
+    const alone = ['namespace', 'context', ...clusterOnly].find(isGiven);
     return alone === undefined ? null : `--${alone} requires --kube; it applies only to jobs on a cluster`;
   }
-  const local = onlyHere.find(isGiven);
+  const local = localOnly.find(isGiven);
   return local === undefined ? null : `--${local} cannot be used with --kube; it applies only to local runs`;
 }
 

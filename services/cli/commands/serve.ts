@@ -169,8 +169,8 @@ export function requestExample(result: TrainedModel, url: string): string {
     const request = `'{"text": "The", "tokens": 50}' -H 'accept: text/event-stream'`;
     return `for text generation\n  curl --no-buffer -d ${request} ${url}generate`;
   }
-  const { noun, canBeInline: standsInLists } = modalityOf(task);
-  if (standsInLists) {
+  const { noun, canBeInline } = modalityOf(task);
+  if (canBeInline) {
     const isAsked = objectiveOf(task).labels === 'answers';
     const ofText = readsPairs(result) ? '{"text": "It rains.", "text_pair": "It is wet."}' : '{"text": "your text"}';
     const sent = isAsked ? '{"question": "Who?", "context": "It was me."}' : ofText;

@@ -130,7 +130,7 @@ export function entryFields(work: EmbeddingContext, samples: readonly NamedFile[
 export function hasOwnText(
   { scratch }: EmbeddingContext,
   { file }: NamedFile,
-  { canBeInline: standsInLists = false }: Modality,
+  { canBeInline = false }: Modality,
 ): boolean {
-  return standsInLists && file.startsWith(scratch + path.sep);
+  return canBeInline && file.startsWith(scratch + path.sep);
 }

@@ -38,11 +38,11 @@ type Headed = Pick<PredictionFormat, 'headings' | 'showsAll'>;
  */
 export function predictionTable(
   predictions: readonly FilePrediction[],
-  { headings, showsAll: namesAll, top, columns }: Headed & { readonly top: number; readonly columns: number },
+  { headings, showsAll, top, columns }: Headed & { readonly top: number; readonly columns: number },
 ): string {
   const shown = predictions.map(({ name, shown }) => ({
     name: plainText(name),
-    ranked: shown.length > 0 ? shown.slice(0, namesAll ? undefined : top) : nothing,
+    ranked: shown.length > 0 ? shown.slice(0, showsAll ? undefined : top) : nothing,
   }));
   const pairs = Math.max(0, ...shown.map(({ ranked }) => ranked.length));
   const names = ['file', ...shown.map(({ name }) => name)];

@@ -11,7 +11,7 @@ import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
-import type { BadSample as LabeledText } from './evaluation.ts';
+import type { BadSample as SkippedSample } from './evaluation.ts';
 import type { LabeledData } from './labeled-data.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 
@@ -19,7 +19,7 @@ export interface TokenizedSequences {
   readonly samples: LabeledSamples;
   /** Preprocessing settings for these sequences. */
   readonly preprocessing: object;
-  readonly badSamples: readonly LabeledText[];
+  readonly badSamples: readonly SkippedSample[];
 }
 
 export interface SequenceOptions {
@@ -53,13 +53,13 @@ export async function tokenizeSequences(
 ): Promise<TokenizedSequences> {
   const { tokenizer } = result.preprocessing as TextSettings;
   const preprocessing = pretokenizedSettings(result);
-  const { openChunker: openCutter } = modalityOf(result.task);
+  const { openChunker } = modalityOf(result.task);
   const { labels } = objectiveOf(result.task);
   invariant(
-    tokenizer !== undefined && openCutter !== undefined,
+    tokenizer !== undefined && openChunker !== undefined,
     'a text model has a tokenizer and splits texts into sequences',
   );
-  const cutter = await openCutter({
+  const cutter = await openChunker({
     settings: preprocessing,
     input: preprocessing,
     graph: result.graph,
@@ -74,7 +74,7 @@ export async function tokenizeSequences(
   const cut = cutter.begin('test');
   const ids: string[] = [];
   const regions: Uint8Array[] = [];
-  const badSamples: LabeledText[] = [];
+  const badSamples: SkippedSample[] = [];
   const handle = await open(file, 'wx');
   try {
     for (const [index, id] of data.ids.entries()) {

@@ -63,7 +63,7 @@ export function superviseProcess(options: SupervisorOptions): SupervisedProcess 
 }
 
 async function restartLoop(options: SupervisorOptions, started: (child: Child) => void): Promise<FinalExit> {
-  const { restart: startAgain, gaveReason, isOver, warn, wait } = options;
+  const { restart, gaveReason, isOver, warn, wait } = options;
   let { child } = options.first;
   let end = await endOf(options.first, options);
   for (let deaths = 0; ; ) {
@@ -78,7 +78,7 @@ async function restartLoop(options: SupervisorOptions, started: (child: Child) =
     if (afterMilliseconds > 0) await wait(afterMilliseconds);
     if (isOver()) return { child, how };
     try {
-      const next = await startAgain();
+      const next = await restart();
       ({ child } = next);
       started(child);
       end = await endOf(next, options);

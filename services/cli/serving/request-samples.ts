@@ -56,9 +56,9 @@ async function read(body: Uint8Array, contentType: string, model: ModelInputKind
 /** Describes the request body that this task expects. */
 export function expectedBody({ task, hasPairs }: ModelInputKind): string {
   if (objectiveOf(task).labels === 'answers') return 'JSON: {"question": "…", "context": "…"}, or an array of them';
-  const { noun, canBeInline: standsInLists } = modalityOf(task);
+  const { noun, canBeInline } = modalityOf(task);
   const fields = hasPairs ? '{"text": "…", "text_pair": "…"}' : '{"text": "…"}';
-  const json = standsInLists ? `, or JSON: ${fields}, or an array of them` : '';
+  const json = canBeInline ? `, or JSON: ${fields}, or an array of them` : '';
   return `the bytes of one ${noun}, or a multipart form with several files${json}`;
 }
 

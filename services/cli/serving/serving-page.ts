@@ -91,12 +91,12 @@ export function servingPage(result: ServedModel): ServedPage {
 
 function predictionPage(result: ServedModel): PageParts {
   const { name, task } = result;
-  const { noun, canBeInline: standsInLists } = modalityOf(task);
+  const { noun, canBeInline } = modalityOf(task);
   const hasQuestion = objectiveOf(task).labels === 'answers';
   const first = readsPairs(result)
     ? markup`<p><label>First text<br><textarea id="first" rows="4" cols="70" required></textarea></label></p>`
     : null;
-  const fields = standsInLists
+  const fields = canBeInline
     ? markup`${first}${hasQuestion ? markup`<p><label>Question<br><input id="question" size="60" required></label></p>` : null}
 <p><label>${first ? 'Second text' : 'Text'}<br><textarea id="text" rows="10" cols="70" required></textarea></label></p><p><button>Predict</button></p>`
     : markup`<p><label>Drop your ${noun} anywhere on this page, or choose a file: <input id="file" type="file"></label></p>`;

@@ -70,10 +70,10 @@ export function inapplicableFields(
 /** Problems with test views for a task whose samples have no views or whose predictions cannot be averaged. */
 function inapplicableViews({ task, data: { testViews } }: Pick<JobFile['spec'], 'task' | 'data'>): Problem[] {
   if (!testViews) return [];
-  const { isCropped, hasTimeRanges: hasStretches } = modalityOf(task);
+  const { isCropped, hasTimeRanges } = modalityOf(task);
   const path = ['data', 'testViews'];
   if (!isCropped || !objectiveOf(task).learning.logitsOf) return [{ path, message: 'found testViews; expected none' }];
-  if (hasStretches || testViews.clips === 1) return [];
+  if (hasTimeRanges || testViews.clips === 1) return [];
   return [{ path: [...path, 'clips'], message: `found ${testViews.clips} clips; expected only crops` }];
 }
 

@@ -198,7 +198,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
   const { count, stepsSkipped, learningRate, totals } = sums ?? noSums;
   const total = (name: string): number => (totals[name] ?? 0) / fixedPointScale;
   const { cursor, directive, plan } = state;
-  const { isCorrect: isRight } = evaluatedModel(plan, 'validation').objective.learning;
+  const { isCorrect } = evaluatedModel(plan, 'validation').objective.learning;
   const train = directive?.work.kind === 'train' ? directive.work.train : null;
   const steps = train ? train.lastStep - train.epochFirstStep + 1 : 0;
   const largest = (part: 'data' | 'features' | 'compute' | 'exchange' | 'apply'): number =>
@@ -209,7 +209,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
     steps,
     loss: total('loss') / Math.max(count, 1) + penalty,
     penalty,
-    ...(isRight && { accuracy: total('correct') / Math.max(count, 1) }),
+    ...(isCorrect && { accuracy: total('correct') / Math.max(count, 1) }),
     learningRate,
     stepsSkipped,
     trainSeconds: (now - cursor.epochStartedAt) / 1000,

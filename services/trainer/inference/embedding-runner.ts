@@ -80,12 +80,12 @@ export async function openEmbedder(model: EmbeddingModel): Promise<EmbeddingRunn
 /** The cache level of the pooled embeddings, before normalization. */
 export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSize: number): Level {
   const { graph, weights, place, cacheDirectory } = model;
-  const { rules, canBeInline: standsInLists } = modalityOf(model.task);
+  const { rules, canBeInline } = modalityOf(model.task);
   const partition = wholePrefix(graph);
   const width = embeddingDimension(graph, place);
   const isPooled = partition.boundaryFloats > width;
   // Texts are keyed by their tokens, so the tokenizer is not part of the level key.
-  const settings = standsInLists ? { known: 'by tokens' } : model.preprocessing;
+  const settings = canBeInline ? { known: 'by tokens' } : model.preprocessing;
   const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
   const findings = weightDigestCache(cacheDirectory === null ? {} : { cacheDirectory });
   const key = prefixKey({ graph, preprocessing, engineClass, blockSize, rules }, partition, (name) => {

@@ -47,9 +47,9 @@ export async function decodeClipBatch(
   );
   const filters = ['-filter_complex_threads', '1', '-filter_complex', concatFilter(requests)];
   const options = [...logOptions, ...inputs.flat(), ...filters, '-map', '[clips]', '-fps_mode', 'passthrough'];
-  const { output, stderr, succeeded: endedWell } = await shell.run([...options, ...pixelsOut], batchTimeoutSeconds);
+  const { output, stderr, succeeded } = await shell.run([...options, ...pixelsOut], batchTimeoutSeconds);
   const ends = endsOf(requests.map(({ span }) => span.frames * height * width * 3));
-  if (!endedWell || output.length !== ends.at(-1)) return [];
+  if (!succeeded || output.length !== ends.at(-1)) return [];
   const [, ...headers] = (stderr.split('[info] Stream mapping:')[0] as string).split(/^\[info\] Input #/m);
   return requests.map(({ span }, i) => {
     const [header = '', timestamps] = [headers[i], loggedTimestamps(stderr, i)];

@@ -148,12 +148,8 @@ function firstSecond({ start, end }: Required<TimeRange>, { frames, framesPerSec
 }
 
 /** Builds a clip from the decoder's output. Throws BadSample. */
-function clipFrom(
-  { output, succeeded: endedWell, stderr }: Decoded,
-  wanted: ClipFrames,
-  { first }: ClipSpan,
-): Uint8Array {
-  if (!endedWell) throw new BadSample(explainFailure(stderr, first) || 'the decoder exited without an error message');
+function clipFrom({ output, succeeded, stderr }: Decoded, wanted: ClipFrames, { first }: ClipSpan): Uint8Array {
+  if (!succeeded) throw new BadSample(explainFailure(stderr, first) || 'the decoder exited without an error message');
   if (output.length === 0) throw new TooFewFrames(`the video has no frame at ${Number(first.toFixed(2))} s`);
   return clipOfPixels({ pixels: output, transfer: hdrTransferOf(stderr) }, wanted);
 }

@@ -39,12 +39,12 @@ export async function tarReader(
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
   const lines = new LineCache(path.join(cacheDirectory, tarFolder, name));
   const known = new Map((await lines.read()).map((line) => [line.slice(0, stampDigits), line]));
-  return async ({ stamp: look, use }) => {
-    const key = digestOf(look ?? '').slice(-stampDigits);
-    const found = look === null ? null : samplesIn(known.get(key));
+  return async ({ stamp, use }) => {
+    const key = digestOf(stamp ?? '').slice(-stampDigits);
+    const found = stamp === null ? null : samplesIn(known.get(key));
     if (found) return found;
     const samples = await use((tar) => readTarSamples(tar, options));
-    if (look !== null) await lines.add(`${key} ${asciiJson(samples)}`);
+    if (stamp !== null) await lines.add(`${key} ${asciiJson(samples)}`);
     return samples;
   };
 }
