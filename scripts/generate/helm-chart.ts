@@ -44,8 +44,9 @@ export async function helmChart(
   const about = { apiVersion: 'v2', name: 'thaw', description, type: 'application', version, appVersion: version };
   const files = ['finetunejobs.crd.yaml', 'finetunesweeps.crd.yaml', 'access.yaml'];
   const manifests = await Promise.all(files.map((name) => read(`cluster/${name}`)));
-  const ofCluster = parseAllDocuments(manifests.join('---\n'));
-  for (const document of ofCluster) document.setIn(['metadata', 'annotations'], { 'helm.sh/resource-policy': 'keep' });
+  const clusterObjects = parseAllDocuments(manifests.join('---\n'));
+  for (const document of clusterObjects)
+    document.setIn(['metadata', 'annotations'], { 'helm.sh/resource-policy': 'keep' });
   const operator = parseAllDocuments(await read('operator/operator.yaml'));
   const deployment = operator[0] as Document;
   const everywhere = parseAllDocuments(await read('base/access.yaml'));
@@ -67,7 +68,7 @@ export async function helmChart(
   const texts = {
     'Chart.yaml': head('package.json') + stringify(about),
     'values.yaml': head('deploy/k8s') + values,
-    'templates/cluster.yaml': `${head('deploy/k8s/cluster')}{{- if .Values.cluster }}\n${textOf(ofCluster)}{{- end }}\n`,
+    'templates/cluster.yaml': `${head('deploy/k8s/cluster')}{{- if .Values.cluster }}\n${textOf(clusterObjects)}{{- end }}\n`,
     'templates/operator.yaml': `${head('deploy/k8s')}${secretNames}${textOf([...access, ...operator])}${rights}${whenMany}`,
     'templates/NOTES.txt': notes,
   };
@@ -107,9 +108,9 @@ function fill(deployment: Document, { patches = [] }: Kustomization): void {
   const listed = { name: onlyNamespaces, value: '«namespaces»' };
   for (const item of ['«if onlyNamespace»', onlyNamespace?.value, '«else if namespaces»', listed, '«end»'])
     deployment.addIn([...container, 'env'], item);
-  const ofPod = ['imagePullSecrets', 'nodeSelector', 'tolerations', 'affinity', 'priorityClassName'];
+  const podFields = ['imagePullSecrets', 'nodeSelector', 'tolerations', 'affinity', 'priorityClassName'];
   set([...podSpec, 'securityContext'], '«with podSecurityContext»');
-  for (const field of ofPod) set([...podSpec, field], `«with ${field}»`);
+  for (const field of podFields) set([...podSpec, field], `«with ${field}»`);
 }
 
 /** Repeats the bindings for each listed namespace. Inside `range`, the release is `$.Release`. */

@@ -15,8 +15,8 @@ export function valuePath(setting: string): string {
   return names[setting] ?? setting;
 }
 
-/** `settings`: the data of the operator's ConfigMap, where images are placeholders. `ofPod`: fields of its pod. */
-export function chartValues(settings: Readonly<Record<string, string>>, ofPod: object): string {
+/** `settings`: the data of the operator's ConfigMap, where images are placeholders. `podFields`: fields of its pod. */
+export function chartValues(settings: Readonly<Record<string, string>>, podFields: object): string {
   const {
     image: _image,
     trainerImage: _trainerImage,
@@ -45,5 +45,5 @@ ${value({ workspace: { size, access, storageClass } })}${ofJobs}
 # With two replicas, one is the leader and the other is a standby.
 ${value({ replicas: 1 })}
 # The operator's pod.
-${value({ ...ofPod, nodeSelector: architectureSelector(defaultArchitecture), affinity: {}, priorityClassName: '' })}`;
+${value({ ...podFields, nodeSelector: architectureSelector(defaultArchitecture), affinity: {}, priorityClassName: '' })}`;
 }

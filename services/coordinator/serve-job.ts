@@ -75,9 +75,9 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     uid,
     token,
     log,
-    started(ofRun: ShutdownHandle): void {
+    started(runHandle: ShutdownHandle): void {
       early.check();
-      shutdown = ofRun;
+      shutdown = runHandle;
     },
     // Called once this coordinator owns the job, and therefore the output folder.
     async taken() {

@@ -11,9 +11,9 @@ const blobFloats = 2 ** 27;
 
 /** Groups the weights into blobs. Weights that trainers use in place, without a copy, come first in layer order. */
 export function weightBlobs(graph: Graph, weights: Weights): Weights[] {
-  const ofAdapters = new Set(graph.adapters?.flatMap(adapterKernels));
+  const adapterWeights = new Set(graph.adapters?.flatMap(adapterKernels));
   // Randomly initialized weights are stored separately from the pretrained ones, which other jobs share.
-  const isRandomlyInitialized = (name: string): boolean => name.startsWith('head/') || ofAdapters.has(name);
+  const isRandomlyInitialized = (name: string): boolean => name.startsWith('head/') || adapterWeights.has(name);
   const inGraph = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const fed = fedWeights(graph);
   const select = (is: (name: string) => boolean): Weights => new Map([...weights].filter(([name]) => is(name)));

@@ -5,11 +5,11 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { columnKey, usualNames } from './formats/tables/column-names.ts';
+import { columnKey, commonColumnNames } from './formats/tables/column-names.ts';
 import { readRows } from './formats/tables/csv-rows.ts';
 import { FilesOnDisk } from './formats/tables/files-on-disk.ts';
 import { isUnlabeled } from './formats/tables/missing.ts';
-import { usualPair } from './formats/tables/text-pairs.ts';
+import { defaultPairColumns } from './formats/tables/text-pairs.ts';
 import { guessTags } from './guess-tags.ts';
 
 type ClassTask = 'imageClassification' | 'videoClassification' | 'textClassification';
@@ -51,7 +51,7 @@ export async function guessTable(file: string, field: string): Promise<GuessedTa
   const task = (['imageClassification', 'videoClassification'] as const).find((one) =>
     columns.some(containsFilesOf(one, folder)),
   );
-  const pair = task ? undefined : usualPair(header)?.map((index) => columns[index] as Column);
+  const pair = task ? undefined : defaultPairColumns(header)?.map((index) => columns[index] as Column);
   const samples = task
     ? columns.find(containsFilesOf(task, folder))
     : (pair?.[0] ?? columns.toSorted((a, b) => characterCount(b) - characterCount(a))[0]);
@@ -77,8 +77,10 @@ export async function guessTable(file: string, field: string): Promise<GuessedTa
         ![samples, pair?.[1]].includes(column) && column.distinct > 1 && 2 * column.distinct <= column.values.length,
     )
     .toSorted((a, b) => a.distinct - b.distinct);
-  const usual = usualNames('label').map((names) => labels.find(({ name }) => names.includes(columnKey(name))));
-  const label = usual.find((column) => column !== undefined) ?? labels[0];
+  const labelColumns = commonColumnNames('label').map((names) =>
+    labels.find(({ name }) => names.includes(columnKey(name))),
+  );
+  const label = labelColumns.find((column) => column !== undefined) ?? labels[0];
   if (!samples || !label) {
     const found = `found columns ${header.join(', ')}`;
     throw new ThawError(

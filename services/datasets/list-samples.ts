@@ -36,14 +36,14 @@ export async function listSamples(
 ): Promise<SampleListing & { readonly format: DataFormat }> {
   const decisive = split.kind === 'explicit' ? await locate(split.train, `${foldersField}.train`, options) : main;
   const dataPath = await DataPath.at(decisive, sourceField);
-  const usual = (await tarsAt(dataPath, known.of)) ? 'webdataset' : dataPath.isFile ? 'csv' : 'imageFolder';
-  if (wanted !== undefined && wanted !== usual && supportsTables(known.labels)) {
+  const defaultFormat = (await tarsAt(dataPath, known.of)) ? 'webdataset' : dataPath.isFile ? 'csv' : 'imageFolder';
+  if (wanted !== undefined && wanted !== defaultFormat && supportsTables(known.labels)) {
     // The job may have specified jsonl, which maps to csv.
     const format = wanted === 'csv' ? 'csv/jsonl' : wanted;
     const found = `found ${format} for ${decisive}, which is a ${dataPath.isFile ? 'file' : 'folder'}`;
-    throw new ThawError('DataInvalid', `spec.data.format: ${found}; expected ${usual}, or no format`);
+    throw new ThawError('DataInvalid', `spec.data.format: ${found}; expected ${defaultFormat}, or no format`);
   }
-  const format = wanted ?? usual;
+  const format = wanted ?? defaultFormat;
   const { dataRules, cacheDirectory } = options;
   const { labels, of, columns, encoding, endMark } = known;
   const lengths = new DurationCache(cacheDirectory);

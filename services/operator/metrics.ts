@@ -18,7 +18,7 @@ export interface MetricSources {
 const stoppedStates = ['Queued', 'Suspended', 'Suspending', 'Paused'];
 /** States of a started job whose coordinator is not responding. */
 const absentStates = ['Unreachable', 'Pending', 'Preparing'];
-const ofJob = ['finetunejob', 'finetunejob_namespace'] as const;
+const jobLabels = ['finetunejob', 'finetunejob_namespace'] as const;
 
 export function operatorMetrics(registry: Registry, { jobs: all, sweeps, requests }: MetricSources): void {
   // A recurring job mirrors its active run, which is already counted.
@@ -36,24 +36,24 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
   labeledCallbackGauge(registry, {
     name: 'thaw_operator_job_info',
     help: '1 for each FineTuneJob, with its state and the reason why it failed or is not running.',
-    labelNames: [...ofJob, 'state', 'reason'],
-    read: () => ofEach((job) => [[{ state: stateOf(job), reason: reasonOf(job) }, 1]]),
+    labelNames: [...jobLabels, 'state', 'reason'],
+    read: () => labeledMetric((job) => [[{ state: stateOf(job), reason: reasonOf(job) }, 1]]),
   });
   labeledCallbackGauge(registry, {
     name: 'thaw_operator_job_result',
     help: 'Test metrics of a completed job, such as accuracy. Exported for as long as the FineTuneJob exists.',
-    labelNames: [...ofJob, 'metric'],
+    labelNames: [...jobLabels, 'metric'],
     read: () =>
-      ofEach(({ status }) =>
+      labeledMetric(({ status }) =>
         Object.entries(status?.result?.metrics ?? {}).map(([metric, value]) => [{ metric }, Number(value)]),
       ),
   });
   labeledCallbackGauge(registry, {
     name: 'thaw_operator_coordinator_up',
     help: '1 if the coordinator of a started, unfinished job is responding, otherwise 0.',
-    labelNames: ofJob,
+    labelNames: jobLabels,
     read: () =>
-      ofEach((job) => {
+      labeledMetric((job) => {
         const { status, spec } = job;
         if (!status?.startTime || status.completionTime || spec.suspend || stoppedStates.includes(stateOf(job)))
           return [];
@@ -63,7 +63,7 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
   callbackCounters(registry)('thaw_operator_requests_total', 'Requests to the API server.', requests);
   sweepMetrics(registry, sweeps);
 
-  function ofEach<Labels extends Readonly<Record<string, string>>>(
+  function labeledMetric<Labels extends Readonly<Record<string, string>>>(
     read: (job: FineTuneJob) => readonly (readonly [Labels, number])[],
   ) {
     return jobs().flatMap((job) => {

@@ -5,21 +5,22 @@ import { labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import type { Registry } from 'prom-client';
 
-const ofSweep = ['finetunesweep', 'finetunesweep_namespace'] as const;
+const sweepLabels = ['finetunesweep', 'finetunesweep_namespace'] as const;
 
 export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<string, FineTuneSweep>): void {
   labeledCallbackGauge(registry, {
     name: 'thaw_operator_sweep_info',
     help: '1 for each FineTuneSweep, with its state and the reason why it failed or no trial is training.',
-    labelNames: [...ofSweep, 'state', 'reason'],
-    read: () => ofEach(({ status }) => [[{ state: status?.state ?? 'Pending', reason: status?.reason ?? '' }, 1]]),
+    labelNames: [...sweepLabels, 'state', 'reason'],
+    read: () =>
+      labeledMetric(({ status }) => [[{ state: status?.state ?? 'Pending', reason: status?.reason ?? '' }, 1]]),
   });
   labeledCallbackGauge(registry, {
     name: 'thaw_operator_sweep_trials',
     help: 'Started trials of a sweep, by state: running, paused, trained, failed or impossible.',
-    labelNames: [...ofSweep, 'state'],
+    labelNames: [...sweepLabels, 'state'],
     read: () =>
-      ofEach(({ status }) =>
+      labeledMetric(({ status }) =>
         (['running', 'paused', 'trained', 'failed', 'impossible'] as const).map((state) => {
           return [{ state }, status?.trials.filter((trial) => trial.state === state).length ?? 0];
         }),
@@ -28,9 +29,9 @@ export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<strin
   labeledCallbackGauge(registry, {
     name: 'thaw_operator_trial_result',
     help: "Validation metric at a trial's last comparison, labeled with its hyperparameters.",
-    labelNames: [...ofSweep, 'finetunejob', 'settings'],
+    labelNames: [...sweepLabels, 'finetunejob', 'settings'],
     read: () =>
-      ofEach((sweep) =>
+      labeledMetric((sweep) =>
         (sweep.status?.trials ?? []).flatMap(({ number, settings, standings }) => {
           const last = standings.at(-1);
           return last ? [[{ finetunejob: trialName(sweep, number), settings }, last.value] as const] : [];
@@ -38,7 +39,7 @@ export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<strin
       ),
   });
 
-  function ofEach<Labels extends Readonly<Record<string, string>>>(
+  function labeledMetric<Labels extends Readonly<Record<string, string>>>(
     read: (sweep: FineTuneSweep) => readonly (readonly [Labels, number])[],
   ) {
     return [...sweeps().values()].flatMap((sweep) => {

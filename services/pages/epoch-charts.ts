@@ -48,7 +48,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
     namedMetricsIn(metrics ?? {}).find(({ name }) => name === main?.name)?.value;
   const trained = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
   const rate = [seriesOf('learning rate', 3, epochs, [])(({ learningRate }) => learningRate)];
-  const metrics = [
+  const charts = [
     figure('Loss', { id: 'chart-loss', series: loss, yText: shortText, ...frame }),
     ...(main
       ? [
@@ -70,7 +70,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       ? []
       : [{ name: `tested and exported (epoch ${chosenEpoch + 1})`, swatch: { kind: 'mark' } } as const]),
   ]);
-  return { figures: metrics, legend: key };
+  return { figures: charts, legend: key };
 }
 
 /** Chart of the accuracy on the previous task, beginning before training. */

@@ -51,9 +51,9 @@ function savedFloats(graph: Graph, layers: readonly Layer[], { trainable, statis
     return /Attention|Multiply|MaxPool/.test(kind) || weights.some(({ name }) => trained.has(name));
   };
   const inputs = new Set(layers.filter(savesInputs).flatMap((layer) => layer.inputs));
-  const ofInputs = graph.layers.filter(({ path }) => inputs.has(path)).map(floatsOf);
+  const inputFloats = graph.layers.filter(({ path }) => inputs.has(path)).map(floatsOf);
   const internal = layers.map((layer) => (measured.has(layer.path) ? floatsOf(layer) : internalFloats(layer)));
-  return [...ofInputs, ...internal].reduce((sum, floats) => sum + floats, 0);
+  return [...inputFloats, ...internal].reduce((sum, floats) => sum + floats, 0);
 }
 
 /** Floats per sample that a layer saves in addition to its inputs. */

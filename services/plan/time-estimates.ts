@@ -36,10 +36,10 @@ export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
   );
   // The full forward pass already counts one window per sample.
   const otherWindows = windows ? windows.test - samples.test : 0;
-  const ofOtherWindows = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
+  const otherWindowsCost = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
   const tested = job.data.testViews ? totalTestViews(job, samples) : samples.test;
   const times: EstimatedTimes = {
-    testSeconds: tested * forward(graph.layers.map(({ path }) => path)) + ofOtherWindows,
+    testSeconds: tested * forward(graph.layers.map(({ path }) => path)) + otherWindowsCost,
     probeSeconds:
       probedBlocks * blockSizeOf(graph) * Math.max(...stages.map(({ partition }) => forward(partition.prefix))),
     stages: stages.map((prepared, index) => {
@@ -83,8 +83,9 @@ export function relativeSpeedOf(prepared: PreparedJob, { stages }: Pick<Measured
   const [stage, times] = [prepared.stages.at(-1), stages.at(-1)];
   if (!stage || !times) return undefined;
   // Include the frozen layers, because a head-only step is dominated by overhead rather than MACs.
-  const usual = estimateForwardSeconds(prepared, stage.partition.prefix) + estimateShardSeconds(prepared, stage);
-  return usual / (times.frozenSeconds + times.shardSeconds);
+  const estimatedSeconds =
+    estimateForwardSeconds(prepared, stage.partition.prefix) + estimateShardSeconds(prepared, stage);
+  return estimatedSeconds / (times.frozenSeconds + times.shardSeconds);
 }
 
 /** Multiply-accumulates (MACs) per second of a typical trainer. */

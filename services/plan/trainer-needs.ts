@@ -136,8 +136,8 @@ function weightBytes({ graph, weights, stages }: PreparedJob, trained: readonly 
   // A mapped weight of 16 bits is converted for each use.
   let converted = 0;
   for (const { name, shape } of graph.layers.flatMap((layer) => layer.weights)) {
-    const ofFed = changing.has(name) ? fedCopies : isHalf(name) ? 1 / 2 : 1;
-    const copies = fed.has(name) ? ofFed : constantCopies;
+    const copiesOfWeight = changing.has(name) ? fedCopies : isHalf(name) ? 1 / 2 : 1;
+    const copies = fed.has(name) ? copiesOfWeight : constantCopies;
     floats += copies * elementsOf(shape);
     if (copies < 1) converted = Math.max(converted, elementsOf(shape));
   }

@@ -21,7 +21,7 @@ const meanings = {
   EMFILE: ['too many files are open', 'raise the limit (ulimit -n)'],
 };
 /** The one error that another folder does not fix. */
-const ofProcess = 'EMFILE';
+const processLimitCode = 'EMFILE';
 const makesFolders = ['mkdir', 'mkdtemp'];
 
 /** Descriptions of system calls. Others are shown by name. */
@@ -56,7 +56,7 @@ export function storageProblem(thrown, known = {}, env = process.env) {
   const meaning = Object.hasOwn(meanings, code) ? meanings[code] : null;
   if (meaning === null || !(isOfFile || known.path)) return null;
   const file = known.path ?? thrown.path ?? (code === 'ENOSPC' ? fullFolder(env) : null);
-  const setting = code === ofProcess || file === null ? null : settingOf(file, syscall, env);
+  const setting = code === processLimitCode || file === null ? null : settingOf(file, syscall, env);
   const [wrong, remedy] = meaning;
   const doing = known.doing ?? operations[syscall] ?? syscall;
   return `${doing} failed${file === null ? '' : ` at ${file}`}: ${wrong}; ${remedy}${setting === null ? '' : `, or ${setting}`}`;

@@ -266,7 +266,7 @@ function gpuMetrics(registry: Registry, gpu: () => GpuMonitor | null): void {
 function boardMetrics(registry: Registry, board: ProgressBoard): void {
   const gauge = callbackGauges(registry);
   /** A gauge for a per-step metric; it is absent before the first step. */
-  const ofSteps = (name: string, help: string, field: BoardField) =>
+  const stepMetric = (name: string, help: string, field: BoardField) =>
     gauge(name, help, () => (board.get('stepSeconds') > 0 ? board.get(field) : null));
   gauge('thaw_trainer_generation', 'Generation number of the current trainer group.', () => board.get('generation'));
   gauge('thaw_trainer_stage', 'Index of the stage, from 0.', () => board.get('stage'));
@@ -278,11 +278,11 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
   gauge('thaw_trainer_ticks', 'Micro-batches, blocks and chunks done; stops rising if the trainer hangs.', () =>
     board.get('ticks'),
   );
-  ofSteps('thaw_trainer_loss', 'Training loss of the last step, penalty included.', 'loss');
-  ofSteps('thaw_trainer_accuracy', 'Training accuracy of the last step, 0..1.', 'accuracy');
-  ofSteps('thaw_trainer_learning_rate', 'Learning rate of the last step.', 'learningRate');
-  ofSteps('thaw_trainer_gradient_norm', 'Global norm of the last gradient, before clipping.', 'gradientNorm');
-  ofSteps(
+  stepMetric('thaw_trainer_loss', 'Training loss of the last step, penalty included.', 'loss');
+  stepMetric('thaw_trainer_accuracy', 'Training accuracy of the last step, 0..1.', 'accuracy');
+  stepMetric('thaw_trainer_learning_rate', 'Learning rate of the last step.', 'learningRate');
+  stepMetric('thaw_trainer_gradient_norm', 'Global norm of the last gradient, before clipping.', 'gradientNorm');
+  stepMetric(
     'thaw_trainer_samples_per_second',
     'Samples per second over all trainers in the last step.',
     'samplesPerSecond',
@@ -296,7 +296,7 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
   counter(
     'thaw_trainer_sample_wait_seconds_total',
     'Seconds of the features phase that the engine spent waiting for data loading.',
-    () => board.get('allWaitedSeconds'),
+    () => board.get('featureWaitSeconds'),
   );
   // Another thread writes the board concurrently, so a phase's total may briefly appear to decrease.
   const reached = new Map<string, number>();

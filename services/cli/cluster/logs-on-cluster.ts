@@ -35,7 +35,7 @@ export async function printPodLogs(
   const pods = found ? await podsOf(kubectl, found) : [];
   if (found && follow && terminalCondition(found) === null) {
     await unlessStopped(world, (stopping) => followPods(named, found, { trainer, stopping }, print), kubectl.close);
-  } else if (pods.length > 0) print(await readPodLogs(kubectl, ofTrainer(pods, trainer)));
+  } else if (pods.length > 0) print(await readPodLogs(kubectl, trainerPods(pods, trainer)));
   else if (found && isSweep(found)) {
     const next = `\`${world.command} logs ${named.name}-1 --kube${kubectl.flags}\` shows the stored logs of the first trial`;
     throw new ThawError('SourceNotFound', `no trial of ${named.name} has pods now; ${next}`);
@@ -43,7 +43,7 @@ export async function printPodLogs(
 }
 
 /** The pods of one trainer, or all. Throws SourceNotFound for a trainer that does not exist. */
-function ofTrainer(pods: readonly LoggedPod[], trainer: string | undefined): readonly LoggedPod[] {
+function trainerPods(pods: readonly LoggedPod[], trainer: string | undefined): readonly LoggedPod[] {
   const found = pods.filter((one) => isSelectedPod(one, trainer));
   if (found.length > 0) return found;
   const there = pods.map(({ process }) => process).join(', ');

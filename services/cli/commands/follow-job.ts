@@ -89,9 +89,10 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     lose,
     ...realTime,
   });
-  const { isAutoscaled, trainers: usual } = options;
+  const { isAutoscaled, trainers: defaultTrainers } = options;
   const follow =
-    isAutoscaled && createAutoscaler((replicas) => scale(jobs, replicas), { isAutoscaled, usual: usual.wanted });
+    isAutoscaled &&
+    createAutoscaler((replicas) => scale(jobs, replicas), { isAutoscaled, usual: defaultTrainers.wanted });
   const show = (update: JobUpdate__Output): void => {
     if (update.status) isDecided = isTerminalPhase(update.status.state);
     view.update(update);

@@ -76,11 +76,11 @@ async function suggestedRun(
   const replaced = advice.set.map(nameOf);
   const isKept = (name: string): boolean => !replaced.some((outer) => name === outer || name.startsWith(`${outer}.`));
   // Epochs are a field of the schedule, and are dropped with it.
-  const ofSchedule = (name: string): string => (name === epochsField ? 'train.schedule.epochs' : name);
-  const savedText = fieldOverrides(options).filter(
-    (field) => isKept(nameOf(field)) && isKept(ofSchedule(nameOf(field))),
+  const scheduleField = (name: string): string => (name === epochsField ? 'train.schedule.epochs' : name);
+  const retainedOverrides = fieldOverrides(options).filter(
+    (field) => isKept(nameOf(field)) && isKept(scheduleField(nameOf(field))),
   );
-  const set = [...savedText, ...advice.set];
+  const set = [...retainedOverrides, ...advice.set];
   const isValid = await readJobText(jobFile)
     .then((text) => parseJobFile(text, jobFile, set))
     .then(

@@ -56,7 +56,7 @@ export function runCommand(world: World): Command {
     .option('--listen <address>', "host or host:port that the run's processes listen on", listenAddress, '127.0.0.1:0')
     .option('--certs <folder>', 'use mutual TLS with the certificates in this folder (from thaw certs)')
     .option('--insecure-plaintext', 'accept connections from other machines without TLS', false)
-    .option('--detach', 'run in the background and log to OUT.log', false)
+    .option('--detach', 'run in the background and log to OUTPUT_FOLDER.log', false)
     .option('--json', 'print events as JSON lines to stdout', false)
     .action(async (given: string | undefined, options: RunOptions, command: Command) => {
       const wrong = usageError(given, options);
@@ -134,17 +134,17 @@ async function trainLocally(
   const stopping = watchSignals(env, () => {
     for (const child of children) void child.stop(0);
   });
-  const { trainers: ofJob } = parsed.job.spec;
+  const { trainers: jobTrainers } = parsed.job.spec;
   const isAutoscaled =
-    ofJob.autoscale !== undefined || (options.trainers === undefined && !hasExplicitReplicas(parsed));
+    jobTrainers.autoscale !== undefined || (options.trainers === undefined && !hasExplicitReplicas(parsed));
   const ending = await train({
     world,
     jobFile: jobFile === null ? null : path.resolve(world.cwd, jobFile),
     out,
     options,
-    trainers: options.trainers ?? ofJob.replicas,
+    trainers: options.trainers ?? jobTrainers.replicas,
     isAutoscaled: () => isAutoscaled,
-    ofJob,
+    ofJob: jobTrainers,
     view,
     stopping,
     children,

@@ -32,12 +32,14 @@ export async function openCandidates(
   job: string,
   candidates: readonly Candidate[],
 ): Promise<OpenedCandidate[]> {
-  const ofHub = candidates.filter(({ source }) => isHubSource(source));
+  const hubCandidates = candidates.filter(({ source }) => isHubSource(source));
   const asking = { cacheDirectory: world.cacheDirectory, hub: world.hub, fetching: downloadReporter(world) };
-  await Promise.all(ofHub.map(({ source }) => withModelInErrors(source, () => requireKnownModel(source, asking))));
+  await Promise.all(
+    hubCandidates.map(({ source }) => withModelInErrors(source, () => requireKnownModel(source, asking))),
+  );
   const opened: OpenedCandidate[] = [];
   let parameters = 0;
-  for (const candidate of [...candidates.filter((one) => !ofHub.includes(one)), ...ofHub]) {
+  for (const candidate of [...candidates.filter((one) => !hubCandidates.includes(one)), ...hubCandidates]) {
     const prepare = (): Promise<PreparedJob> =>
       withModelInErrors(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
     const held = [await prepare()];

@@ -33,9 +33,9 @@ export async function openEmbedder(world: World, model: string, options: Embedde
   const source = asSource(model);
   const location = source.startsWith('file:') ? path.resolve(options.folder, source.slice('file:'.length)) : null;
   if (location !== null && !existsSync(location)) {
-    const ofHub =
+    const fromHub =
       /^\w[\w.-]*\/\w[\w.-]*$/.test(model) && !existsSync(path.dirname(location)) && !model.startsWith('out/');
-    const remedy = ofHub ? `; for a model on the hub, write hf:${model}` : await suggestSimilarFile(location);
+    const remedy = fromHub ? `; for a model on the hub, write hf:${model}` : await suggestSimilarFile(location);
     const expected = 'expected the output folder of a finished run, or a model such as hf:timm/resnet18.a1_in1k';
     throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
   }

@@ -195,12 +195,13 @@ async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<
 async function modelOfSet({ world }: EmbeddingContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
   const { model, set: fields, commit, digest, samples } = set.about;
   const modelOptions = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
-  const ofRecord = async (): Promise<Embedder> => {
+  const recordedEmbedder = async (): Promise<Embedder> => {
     // Try the recorded commit first, because the branch may have moved. Some mirrors only support branches.
     const atCommit = commit && (await openEmbedder(world, model, { ...modelOptions, commit }).catch(() => null));
     return atCommit || openEmbedder(world, model, modelOptions);
   };
-  const opening = given === undefined ? ofRecord() : openEmbedder(world, given, { ...modelOptions, folder: world.cwd });
+  const opening =
+    given === undefined ? recordedEmbedder() : openEmbedder(world, given, { ...modelOptions, folder: world.cwd });
   const embedder = await opening.catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
     const found = `cannot open its model from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;

@@ -38,10 +38,10 @@ const vectorColumn: readonly SchemaElement[] = [
 /** Starts the file. `fields` is the union of all entries' fields. */
 export function parquetWriter(file: string, about: EmbeddingMetadata, fields: readonly EntryField[]): EmbeddingWriter {
   const temporary = temporaryName(file);
-  const ofEntries = fields.map((name) => ({ name, ...entryColumns[name] }));
+  const entryFields = fields.map((name) => ({ name, ...entryColumns[name] }));
   const writer = new ParquetWriter({
     writer: fileWriter(temporary),
-    schema: [{ name: 'root', num_children: fields.length + 1 }, ...ofEntries, ...vectorColumn],
+    schema: [{ name: 'root', num_children: fields.length + 1 }, ...entryFields, ...vectorColumn],
     kvMetadata: [{ key: recordKey, value: JSON.stringify(about) }],
   });
   let group: { entry: Entry; vector: Float32Array }[] = [];

@@ -137,8 +137,8 @@ async function forTexts(source: ModelSource, { model }: JobSpec, options: Senten
     const found = `found a model with ${inputShapeOf(whole)} numeric inputs and no tokenizer`;
     throw new ThawError('NotSupported', `${model.source}: ${found}; expected an image, video or text model`);
   }
-  const { tokensMax: usualMax, ...steps } = await sentenceModules(model.source, options);
-  const { tokens: wantedMax = usualMax } = (model.input ?? {}) as { readonly tokens?: number };
+  const { tokensMax: defaultMax, ...steps } = await sentenceModules(model.source, options);
+  const { tokens: wantedMax = defaultMax } = (model.input ?? {}) as { readonly tokens?: number };
   const tokensMax = wantedMax !== undefined && wantedMax < contextLengthOf(whole) ? wantedMax : undefined;
   const tokens = Math.min(shortestBucketTokens, tokensMax ?? contextLengthOf(whole));
   const graph = replaceHead(whole, { cut: model.cut ?? lastTokenStates(whole), head: [], inputShape: [tokens] });

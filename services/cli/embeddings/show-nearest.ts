@@ -163,11 +163,11 @@ async function thumbnailOf({ text, file, offset, bytes }: LocatedEntry, { about 
     });
     return thumbnail as Thumbnail;
   }
-  const ofFile = (): Promise<string> =>
+  const fileText = (): Promise<string> =>
     readSampleFile({ file: file ?? '', bytes: undefined, content: undefined, ...piece })
       .then((read) => readText(read))
       .catch(() => '(its file can no longer be read)');
-  const characters = [...(text ?? (await ofFile())).slice(0, 2 * quotedCharactersMax + 2)];
+  const characters = [...(text ?? (await fileText())).slice(0, 2 * quotedCharactersMax + 2)];
   const rest = characters.length > quotedCharactersMax ? '…' : '';
   return { kind: 'quoted', text: characters.slice(0, quotedCharactersMax).join('') + rest };
 }

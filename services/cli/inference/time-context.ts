@@ -24,14 +24,15 @@ export async function timeContext(
 ): Promise<PredictionContext> {
   const model = modelOutput(graph);
   const timeSteps = outputs.length / model.outputs;
-  const ofWindow = (model.grid?.width ?? 1) / windowing.count;
-  const seen = { width: (timeSteps / ofWindow) * windowing.seconds, height: 1 };
-  const seconds = (await modalityOf(task).secondsOf?.(file)) ?? seen.width;
+  const timeStepsPerWindow = (model.grid?.width ?? 1) / windowing.count;
+  // A video's width is the number of seconds that its windows cover.
+  const inputExtent = { width: (timeSteps / timeStepsPerWindow) * windowing.seconds, height: 1 };
+  const seconds = (await modalityOf(task).secondsOf?.(file)) ?? inputExtent.width;
   return {
     ...model,
     grid: { width: timeSteps, height: 1 },
     size: { width: seconds, height: 1 },
-    placement: { ...seen, map: identityAffine },
+    placement: { ...inputExtent, map: identityAffine },
     scoreMin,
   };
 }

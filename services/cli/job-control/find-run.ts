@@ -25,8 +25,8 @@ async function findClusterRun(world: World, given: string, target: ClusterTarget
   if (named.resource === sweepResource) return clusterRun(world, named, await readObject<FineTuneSweep>(named));
   const job = await readJob(named);
   if (job) return clusterRun(world, named, job);
-  const ofSweep = { ...named, resource: sweepResource };
+  const sweepTarget = { ...named, resource: sweepResource };
   // The sweep CRD may be missing, or the user may lack permission to read sweeps.
-  const sweep = await readObject<FineTuneSweep>(ofSweep).catch(() => null);
-  return clusterRun(world, sweep ? ofSweep : named, sweep);
+  const sweep = await readObject<FineTuneSweep>(sweepTarget).catch(() => null);
+  return clusterRun(world, sweep ? sweepTarget : named, sweep);
 }

@@ -78,12 +78,12 @@ async function listedSweep(folder: string, record: SweepRecord): Promise<ListedR
   const mark = await readJobMarker(resultFiles(folder).jobMark);
   const tested = testedMetrics(trials);
   const means = Object.fromEntries(tested.map(({ name, mean }) => [name, mean]));
-  const ofBest = trials.find(({ number }) => number === winner)?.settings ?? {};
+  const bestSettings = trials.find(({ number }) => number === winner)?.settings ?? {};
   return {
     ...{ folder, name: parseSweep(record).sweep.metadata.name, state: mark ? stateOf(mark) : 'Stopped' },
     begunAt: (await stat(files.trials)).birthtimeMs,
     test: best?.report ? { ...definedTest(best.report.test), ...means } : null,
-    settings: tested.length > 0 ? {} : ofBest,
+    settings: tested.length > 0 ? {} : bestSettings,
     trials: trials.length,
   };
 }

@@ -15,7 +15,9 @@ export interface TestedRuns {
 }
 
 export function testedSections({ figures, together }: TestedRuns): Section[] {
-  const ofAll = new Map(namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]));
+  const pooledMetrics = new Map(
+    namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]),
+  );
   const table = tableMarkup<TestedMetric>({
     caption: 'Test metrics',
     rows: figures,
@@ -23,7 +25,7 @@ export function testedSections({ figures, together }: TestedRuns): Section[] {
       { title: 'metric', cell: ({ name }) => metricTitle(name) },
       { title: 'mean ± standard deviation', isNumber: true, cell: spreadText },
       ...(together
-        ? [{ title: 'pooled folds', isNumber: true, cell: ({ name }: TestedMetric) => ofAll.get(name) ?? none }]
+        ? [{ title: 'pooled folds', isNumber: true, cell: ({ name }: TestedMetric) => pooledMetrics.get(name) ?? none }]
         : []),
     ],
   });

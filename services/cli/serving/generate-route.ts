@@ -69,7 +69,8 @@ async function requestOf(body: Uint8Array, contentType: string): Promise<Generat
 
 function requestFields(sent: RequestBody): unknown {
   if (sent.kind === 'json') return sent.value;
-  if (sent.kind === 'form') return Object.fromEntries(sent.fields.map(([name, value]) => [name, ofField(name, value)]));
+  if (sent.kind === 'form')
+    return Object.fromEntries(sent.fields.map(([name, value]) => [name, parseField(name, value)]));
   const text = decodeText(sent.bytes);
   if (typeof text === 'string' && text !== '') return { text };
   const found = typeof text === 'string' ? 'an empty body' : text.found;
@@ -77,7 +78,7 @@ function requestFields(sent: RequestBody): unknown {
 }
 
 /** Converts a form field from its string value. */
-function ofField(name: string, value: string): unknown {
+function parseField(name: string, value: string): unknown {
   if (name === 'text') return value;
   return name === 'stream' ? value === 'true' : Number(value);
 }

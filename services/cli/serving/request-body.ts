@@ -32,7 +32,8 @@ export async function readBody(body: Uint8Array, contentType: string, wanted: st
     .map((name) => name.trim());
   const boundary = formStart.exec(Buffer.from(body.subarray(0, 1000)).toString('latin1'))?.[1];
   try {
-    if (boundary !== undefined || type === 'multipart/form-data') return await ofParts(body, { contentType, boundary });
+    if (boundary !== undefined || type === 'multipart/form-data')
+      return await parseMultipart(body, { contentType, boundary });
     const encoding = encodingOf(contentType);
     const text = type.includes('json') || typesByDefault.has(type) ? decodeText(body, encoding) : null;
     if (type.includes('json')) return { kind: 'json', value: JSON.parse(stringIn(text)) };
@@ -42,7 +43,7 @@ export async function readBody(body: Uint8Array, contentType: string, wanted: st
         'a file with its zero bytes stripped, as `curl -d` sends it; use `curl --data-binary @FILE`',
       );
     if (typeof text !== 'string') return rawFile; // the sample reader reports invalid text
-    const other = ofJsonText(text) ?? (type === formType ? ofFormText(text) : requireNoForm(text));
+    const other = parseJsonText(text) ?? (type === formType ? parseFormText(text) : requireNoForm(text));
     return other ?? (encoding === undefined ? rawFile : { kind: 'file', bytes: Buffer.from(text) });
   } catch (thrown) {
     if (!(thrown instanceof AmbiguousBody || thrown instanceof SyntaxError)) throw thrown;
@@ -59,7 +60,7 @@ class AmbiguousBody extends Error {
 /** Matches the start of a multipart body. Many clients send the wrong Content-Type or omit the boundary. */
 const formStart = /^--([^\r\n]{1,200})\r\n(?:[\w-]{1,40}:[^\r\n]{0,200}\r\n){0,3}?content-disposition: *form-data/i;
 
-async function ofParts(
+async function parseMultipart(
   body: Uint8Array,
   { contentType, boundary }: { readonly contentType: string; readonly boundary: string | undefined },
 ): Promise<RequestBody> {
@@ -82,7 +83,7 @@ async function ofParts(
 const jsonStart = /^\s*(?:\[\s*)?\{\s*(?:["'}]|\w+\s*:|$)/;
 
 /** Parses text that is or looks like JSON. Returns null for other text, even if it starts with a bracket. */
-function ofJsonText(text: string): RequestBody | null {
+function parseJsonText(text: string): RequestBody | null {
   if (!/^\s*[[{]/.test(text)) return null;
   try {
     return { kind: 'json', value: JSON.parse(text) };
@@ -96,7 +97,7 @@ const fieldStart = /^[\w.[\]-]+=/;
 const howToEncode = "; send it with `curl --data-urlencode 'text=…'`, or send plain text as application/octet-stream";
 
 /** Parses a URL-encoded form. Returns null for plain text, which `curl -d` also labels as a form. */
-function ofFormText(text: string): RequestBody | null {
+function parseFormText(text: string): RequestBody | null {
   const isEncoded = !/[\s\u0080-\uffff]/.test(text.trimEnd());
   if (!fieldStart.test(text)) {
     if (!isEncoded || !/%[0-9a-f]{2}|[^+]\+[^+]/i.test(text)) return null;

@@ -45,8 +45,8 @@ export async function samplesOf(body: Uint8Array, contentType: string, model: Mo
 
 async function read(body: Uint8Array, contentType: string, model: ModelInputKind): Promise<SentSamples> {
   const sent = await readBody(body, contentType, expectedBody(model));
-  if (sent.kind === 'json') return ofJson(sent.value, model);
-  if (sent.kind === 'form') return ofForm(sent, model);
+  if (sent.kind === 'json') return samplesFromJson(sent.value, model);
+  if (sent.kind === 'form') return samplesFromForm(sent, model);
   if (body.length === 0) throw new ThawError('DataInvalid', `found an empty body; expected ${expectedBody(model)}`);
   if (objectiveOf(model.task).labels === 'answers')
     throw new ThawError('DataInvalid', `found a raw file or plain text; expected ${expectedBody(model)}`);
@@ -63,7 +63,10 @@ export function expectedBody({ task, hasPairs }: ModelInputKind): string {
 }
 
 /** Files always get an array response. A single text field is treated like a single JSON object. */
-function ofForm({ fields, files }: Extract<RequestBody, { kind: 'form' }>, model: ModelInputKind): SentSamples {
+function samplesFromForm(
+  { fields, files }: Extract<RequestBody, { kind: 'form' }>,
+  model: ModelInputKind,
+): SentSamples {
   const { task } = model;
   const names = [...new Set(fields.map(([name]) => name))];
   const isText = modalityOf(task).canBeInline === true && (files.length === 0 || names.includes('text'));
@@ -75,10 +78,10 @@ function ofForm({ fields, files }: Extract<RequestBody, { kind: 'form' }>, model
   if (!isList && names.length < fields.length)
     throw new ThawError('DataInvalid', `${found}, some of them repeated; expected ${expectedBody(model)}`);
   const value = isList ? fields.map((field) => Object.fromEntries([field])) : Object.fromEntries(fields);
-  return ofJson(value, model, 'a form');
+  return samplesFromJson(value, model, 'a form');
 }
 
-function ofJson(value: unknown, model: ModelInputKind, what = 'unexpected JSON'): SentSamples {
+function samplesFromJson(value: unknown, model: ModelInputKind, what = 'unexpected JSON'): SentSamples {
   const isList = Array.isArray(value);
   const samples = (isList ? value : [value]).map((one, i) => {
     const text = textOf(one, model);

@@ -68,6 +68,6 @@ export function prepareSweep(
 /** Returns a digest per stage of all inputs that affect its result and are known before training. */
 function stageFactsOf({ plan, graph, modelDigest }: PreparedJob): string[] {
   const { facts, dataDigest, stages } = plan;
-  const ofJob = digestOfJson({ facts, dataDigest, graph, modelDigest });
-  return stages.map((_, stage) => digestOfJson([ofJob, ...stages.slice(0, stage + 1).map((one) => one.facts)]));
+  const jobKey = digestOfJson({ facts, dataDigest, graph, modelDigest });
+  return stages.map((_, stage) => digestOfJson([jobKey, ...stages.slice(0, stage + 1).map((one) => one.facts)]));
 }

@@ -73,7 +73,7 @@ async function started({
   if (finished) return finished;
   const jobText = await readJobText(jobFile);
   const parsed = parseJobFile(jobText, jobFile);
-  const { trainers: ofJob } = parsed.job.spec;
+  const { trainers: jobTrainers } = parsed.job.spec;
   const isFree = options.trainers === undefined && !hasExplicitReplicas(parsed);
   let isOver = false;
   const run: Run = {
@@ -87,9 +87,9 @@ async function started({
       overwrite: !hasStarted,
       ...(hasStarted && { resume: out }),
     },
-    trainers: options.trainers ?? ofJob.replicas,
-    isAutoscaled: (stage) => ofJob.autoscale !== undefined || (isFree && isAlone(stage)),
-    ofJob,
+    trainers: options.trainers ?? jobTrainers.replicas,
+    isAutoscaled: (stage) => jobTrainers.autoscale !== undefined || (isFree && isAlone(stage)),
+    ofJob: jobTrainers,
     view: {
       ...{ starting: () => undefined, page: () => undefined, end: () => undefined },
       update: (update) => view.update(update),

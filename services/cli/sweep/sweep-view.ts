@@ -153,9 +153,11 @@ const shownTrials = 5;
 function testedText({ record }: Succeeded, { page, predict }: SweepCommands): string {
   const { trials, seconds, together } = record;
   const tested = trials.filter(({ test }) => test !== undefined);
-  const ofAll = new Map(namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]));
+  const pooledMetrics = new Map(
+    namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]),
+  );
   const rows = testedMetrics(tested).map((testMetric) => {
-    return [metricTitle(testMetric.name), spreadText(testMetric), ofAll.get(testMetric.name) ?? ''];
+    return [metricTitle(testMetric.name), spreadText(testMetric), pooledMetrics.get(testMetric.name) ?? ''];
   });
   const header = ['test', 'mean ± std', ...(together ? [`pooled (${together.count} samples)`] : [])];
   const table = [header, ...rows];
@@ -218,8 +220,8 @@ function jsonView({ stdout, stderr }: Streams): SweepView {
         const { trial, report, record } = ending;
         const { weightsDigest, test } = report;
         const winner = { number: trial.number, settings: trial.settings, weightsDigest, test: metricsIn(test) };
-        const ofAll = trial.test && { tested: testedMetrics(record.trials), together: record.together };
-        emit({ kind: 'sweepEnded', outcome: 'succeeded', ...winner, ...ofAll, predictCommand: predict });
+        const pooledMetrics = trial.test && { tested: testedMetrics(record.trials), together: record.together };
+        emit({ kind: 'sweepEnded', outcome: 'succeeded', ...winner, ...pooledMetrics, predictCommand: predict });
       } else if (ending.kind === 'stopped') emit({ kind: 'sweepEnded', outcome: 'cancelled' });
       else emit({ kind: 'sweepEnded', outcome: 'failed', code: ending.code, message: ending.message });
     },

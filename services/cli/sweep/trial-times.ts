@@ -29,19 +29,19 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   const { augment, views, split, source } = job.data;
   // Folds of one dataset differ only in their splits, so they share cached features.
   const data = split.kind === 'hash' && split.fold ? source : plan.dataDigest;
-  const ofRows = { modelDigest, data, input: job.model.preprocessing, augment, views };
+  const featureKey = { modelDigest, data, input: job.model.preprocessing, augment, views };
   const cuts = stageCuts(
     graph,
     job.stages.map((stage) => withEveryBlock(stage, graph)),
   );
-  return prepared.stages.map(({ partition, plan: ofStage }, index) => {
-    const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, ofStage)) : 0;
+  return prepared.stages.map(({ partition, plan: stagePlan }, index) => {
+    const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, stagePlan)) : 0;
     // Features after a previously trained layer depend on all earlier stages.
     const isTrained = cuts.slice(0, index).some(({ trained }) => partition.prefix.some((path) => trained.has(path)));
     const before = isTrained ? plan.stages.slice(0, index).map(({ facts }) => facts) : [];
     return {
       trainSeconds: trainSeconds(prepared, index),
-      features: digestOfJson([ofRows, partition.boundary, before]),
+      features: digestOfJson([featureKey, partition.boundary, before]),
       passSeconds: (rows * estimateForwardSeconds(prepared, partition.prefix)) / plan.replicas,
       isStoredBefore: isCachedEarlier(cuts, index),
     };

@@ -22,12 +22,12 @@ export function packAnswer({ first, last, right, window }: Packed): Uint8Array {
 
 function windowNumbers({ start, place, count, mayLack, words }: ContextWindow): number[] {
   let previousEnd = 0;
-  const ofWords = words.flatMap((word) => {
+  const wordFields = words.flatMap((word) => {
     const gap = word.start - previousEnd;
     previousEnd = word.end;
     return [gap, word.end - word.start, word.tokens];
   });
-  return [start, place, count, Number(mayLack), words[0]?.token ?? 0, words.length, ...ofWords];
+  return [start, place, count, Number(mayLack), words[0]?.token ?? 0, words.length, ...wordFields];
 }
 
 export function unpackAnswer(bytes: Uint8Array): Packed {

@@ -41,14 +41,14 @@ const ropeTheta = 10_000;
  * frequencies repeat after half of an axis' dimensions, not per pair. V-JEPA 2 was pretrained this way.
  */
 function anglesOf([frames, rows, columns]: PatchGrid, width: number): Float64Array {
-  const ofAxis = 2 * Math.floor(Math.floor(width / 3) / 2);
-  const half = ofAxis / 2;
+  const axisWidth = 2 * Math.floor(Math.floor(width / 3) / 2);
+  const half = axisWidth / 2;
   const angles = new Float64Array(frames * rows * columns * width);
   for (let patch = 0; patch * width < angles.length; patch++) {
     const at = [Math.floor(patch / (rows * columns)), Math.floor(patch / columns) % rows, patch % columns];
     for (const [axis, position] of at.entries()) {
-      for (let i = 0; i < ofAxis; i++) {
-        angles[patch * width + axis * ofAxis + i] = position / ropeTheta ** ((i % half) / half);
+      for (let i = 0; i < axisWidth; i++) {
+        angles[patch * width + axis * axisWidth + i] = position / ropeTheta ** ((i % half) / half);
       }
     }
   }

@@ -25,8 +25,8 @@ export const table: LayerKind = {
   run(ops, call) {
     const { outputShape } = call.layer;
     const [samples = 0, ...sizes] = first(call).shape;
-    const ofEach = ops.slice(ops.reshape(first(call), [samples, elementsOf(sizes)]), [0, 0], [samples, 1]);
-    const rows = ops.add(ops.mul(ofEach, 0), ops.reshape(call.weight('table'), [elementsOf(outputShape)]));
+    const perSample = ops.slice(ops.reshape(first(call), [samples, elementsOf(sizes)]), [0, 0], [samples, 1]);
+    const rows = ops.add(ops.mul(perSample, 0), ops.reshape(call.weight('table'), [elementsOf(outputShape)]));
     return ops.reshape(rows, [samples, ...outputShape]);
   },
   keras: ({ config }) => ({ table: config.table, learns: config.learns }),

@@ -86,9 +86,9 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
   const position = ({ path, atKey }: Problem): string => {
     const [outer, inner, ...rest] = path;
     if (outer !== 'spec' || inner !== 'job') return file.locate(path, atKey ?? false);
-    const ofJob = base.pathInFile(['spec', ...rest]);
-    if (jobFile) return jobFile.locate(ofJob, atKey ?? false);
-    return file.locate(['spec', 'job', ...ofJob.slice(1)], atKey ?? false);
+    const jobPath = base.pathInFile(['spec', ...rest]);
+    if (jobFile) return jobFile.locate(jobPath, atKey ?? false);
+    return file.locate(['spec', 'job', ...jobPath.slice(1)], atKey ?? false);
   };
   const formatProblem = (problem: Problem): string =>
     `${position(problem)}: ${printPath(problem.path)}: ${problem.message}`;

@@ -12,9 +12,9 @@ const assumedBlocks = 12;
 export function stagesOfJob({ spec }: JobFile): JobStages {
   const stages = resolveStages(spec, { blocks: assumedBlocks });
   const { schedule: _schedule, optimizer: _ofStages, ...train } = spec.train;
-  const ofJob = canonicalJson([spec.task, spec.model, spec.data, train, spec.retention ?? null]);
+  const jobKey = canonicalJson([spec.task, spec.model, spec.data, train, spec.retention ?? null]);
   return {
-    facts: stages.map((_, stage) => canonicalJson([ofJob, ...stages.slice(0, stage + 1)])),
+    facts: stages.map((_, stage) => canonicalJson([jobKey, ...stages.slice(0, stage + 1)])),
     epochs: stages.map(({ length }) => (length.kind === 'epochs' ? length.epochs : Number.POSITIVE_INFINITY)),
     metric: selectionMetric(spec, stages),
   };

@@ -98,6 +98,6 @@ interface Changed {
  */
 function sharedOf(changed: readonly Changed[]): number {
   const last = Math.min(...changed.map(({ stages }) => stages.facts.length)) - 1;
-  const ofRanges = changed.filter(({ parameter }) => !parameter.values).map(({ common }) => common);
-  return Math.max(0, Math.min(last, Math.max(...changed.map(({ common }) => common)), ...ofRanges));
+  const rangeChanges = changed.filter(({ parameter }) => !parameter.values).map(({ common }) => common);
+  return Math.max(0, Math.min(last, Math.max(...changed.map(({ common }) => common)), ...rangeChanges));
 }

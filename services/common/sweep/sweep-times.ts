@@ -50,16 +50,16 @@ interface Trials {
 
 export function sweepTimes({ first, changed, sharedStages, trials }: Trials): SweepTimes {
   /** The first trial uses one end of each parameter's range; a typical trial uses the middle. */
-  const usual = (of: (trial: Omit<ChangedTrial, 'parameter'>) => number): number =>
+  const typical = (of: (trial: Omit<ChangedTrial, 'parameter'>) => number): number =>
     changed.reduce((sum, trial) => sum + (of(trial) - of(first)) / 2, of(first));
   const trainSeconds = ({ stages }: TrialTimes, from: number, to?: number): number =>
     stages.slice(from, to).reduce((sum, stage) => sum + stage.trainSeconds, 0);
-  const own = usual(({ times, epochs }) => trainSeconds(times, sharedStages) / Math.max(1, epochs));
+  const own = typical(({ times, epochs }) => trainSeconds(times, sharedStages) / Math.max(1, epochs));
   return {
     startSeconds: first.times.startSeconds,
-    testSeconds: usual(({ times }) => times.testSeconds),
+    testSeconds: typical(({ times }) => times.testSeconds),
     passSeconds: allPasses(first.times, changed, trials),
-    sharedSeconds: usual(({ times }) => trainSeconds(times, 0, sharedStages)),
+    sharedSeconds: typical(({ times }) => trainSeconds(times, 0, sharedStages)),
     epochSeconds: Math.max(0, own),
   };
 }
@@ -68,15 +68,15 @@ export function sweepTimes({ first, changed, sharedStages, trials }: Trials): Sw
  * Total feature extraction time. The first trial's passes repeat for each value of a parameter that changes features.
  */
 function allPasses(first: TrialTimes, changed: readonly ChangedTrial[], trials: number): number {
-  const ofFirst = newPasses(first, new Set());
-  if (ofFirst === 0) return 0;
+  const firstPasses = newPasses(first, new Set());
+  if (firstPasses === 0) return 0;
   const known = new Set(first.stages.map(({ features }) => features));
   const others = changed.map(({ parameter, times }) => {
     const more = newPasses(times, known);
-    return more === 0 ? 0 : (Math.min(trials, countOf(parameter)) - 1) * (more / ofFirst);
+    return more === 0 ? 0 : (Math.min(trials, countOf(parameter)) - 1) * (more / firstPasses);
   });
   const times = others.reduce((product, more) => product * (1 + more), 1);
-  return ofFirst * Math.min(trials, times);
+  return firstPasses * Math.min(trials, times);
 }
 
 /** Seconds that a trial needs for the features that are not cached yet. */

@@ -33,10 +33,10 @@ export function watchOomKills(read: ReadText = readText): () => string | null {
 
 function killsSoFar(read: ReadText): Kills {
   const own = readCgroupFile('memory.events', null, read) ?? readCgroupFile('memory.oom_control', 'memory', read);
-  const ofGroup = countIn(own);
-  return ofGroup === null
+  const cgroupCount = countIn(own);
+  return cgroupCount === null
     ? { count: countIn(read('/proc/vmstat')) ?? 0, isOwn: false }
-    : { count: ofGroup, isOwn: true };
+    : { count: cgroupCount, isOwn: true };
 }
 
 function countIn(text: string | null): number | null {

@@ -104,7 +104,7 @@ function previousTaskReport({ oldTask, plan, stages, test }: JobState): { readon
 
 function stageReport({ plan }: JobState, stage: StageRecord): StageReport {
   const { epochs, best, reused, endedAt, rolledBack } = stage;
-  const ofBest = epochs.find(({ epoch }) => epoch === best?.epoch);
+  const bestEpoch = epochs.find(({ epoch }) => epoch === best?.epoch);
   const { name = '', metric = 'loss' } = plan.stages[stage.stage] ?? {};
   return {
     name,
@@ -115,7 +115,7 @@ function stageReport({ plan }: JobState, stage: StageRecord): StageReport {
     seconds: stageSeconds(stage),
     reused: reused && { ...reused, trainedAt: new Date(endedAt ?? 0).toISOString() },
     best: { epoch: best?.epoch ?? 0, metric, value: best?.value ?? 0 },
-    validation: ofBest?.validation ?? null,
+    validation: bestEpoch?.validation ?? null,
     history: epochs,
   };
 }

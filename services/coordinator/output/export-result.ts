@@ -94,8 +94,8 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const advice = adviceFor(prepared.job, baseReport);
   const { columns, testViews } = prepared.job.data;
   const { labelForm } = prepared;
-  const ofData = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
-  const report = { ...baseReport, ...(testViews && { testViews }), ...ofData, ...(advice && { advice }) };
+  const datasetFields = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
+  const report = { ...baseReport, ...(testViews && { testViews }), ...datasetFields, ...(advice && { advice }) };
   const plain = withoutPackedAttention(withoutAdapters(prepared.graph));
   const { job, manifest, tokenizer, transformersConfig } = prepared;
   const model: ExportableModel = {

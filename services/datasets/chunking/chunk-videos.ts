@@ -53,7 +53,7 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
   chunks.sort((one, other) => compareNames(one.id, other.id));
   const rows = Uint32Array.from(chunks.keys());
   const chunkAt = (row: number): Chunk => chunks[row] as Chunk;
-  const ofVideos = Uint32Array.from(chunks, ({ video }) => video);
+  const videoByChunk = Uint32Array.from(chunks, ({ video }) => video);
   const regions = new PieceList();
   for (const chunk of chunks) regions.push(segmentsOf(videos, chunk, { set, seconds, count }));
   const { contents, looks, byteLengths } = videos;
@@ -62,27 +62,27 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
     paths: textColumn(rows, (row) => videos.paths.at(chunkAt(row).video) as string),
     labels: new Float64Array(chunks.length),
     byteLengths:
-      Array.from(byteLengths).length === 0 ? [] : Float64Array.from(ofVideos, (row) => byteLengths[row] ?? 0),
+      Array.from(byteLengths).length === 0 ? [] : Float64Array.from(videoByChunk, (row) => byteLengths[row] ?? 0),
     regions: regions.packed(),
     stretches: Uint32Array.from(
       chunks.flatMap(({ first, windows }) => {
         return timeRangeMilliseconds({ start: first * seconds, end: (first + windows) * seconds }).map(Math.round);
       }),
     ),
-    ...(contents && { contents: textColumn(ofVideos, (row) => contents.at(row) as string) }),
-    ...(looks && { looks: textColumn(ofVideos, (row) => looks.at(row) as string) }),
+    ...(contents && { contents: textColumn(videoByChunk, (row) => contents.at(row) as string) }),
+    ...(looks && { looks: textColumn(videoByChunk, (row) => looks.at(row) as string) }),
   };
 }
 
 /** Counts the windows of a manifest whose rows are chunks. */
 export function windowCounts({ sets }: DataManifest, { seconds, count }: Windowing): WindowCounts {
   const countOf = (chunks: SampleColumns): number => {
-    const ofVideos = new Map<string, number>();
+    const videoByChunk = new Map<string, number>();
     for (const [row, video] of [...chunks.paths].entries()) {
       const { end = 0 } = timeRangeOf(chunks, row) ?? {};
-      ofVideos.set(video, Math.max(ofVideos.get(video) ?? 0, Math.round(end / seconds)));
+      videoByChunk.set(video, Math.max(videoByChunk.get(video) ?? 0, Math.round(end / seconds)));
     }
-    return [...ofVideos.values()].reduce((sum, windows) => sum + windows, 0);
+    return [...videoByChunk.values()].reduce((sum, windows) => sum + windows, 0);
   };
   const { train, validation, test } = sets;
   return { train: countOf(train), validation: countOf(validation), test: countOf(test), ofSample: count, seconds };

@@ -33,7 +33,7 @@ export interface Units {
 type Counts = Map<string, number>;
 
 export function unitsOf(samples: Column<SplitSample>): Units {
-  const ofSamples = new Uint32Array(samples.length);
+  const unitBySample = new Uint32Array(samples.length);
   const sizes: number[] = [];
   const labels: string[] = [];
   /** Index of each unit's first sample. */
@@ -51,7 +51,7 @@ export function unitsOf(samples: Column<SplitSample>): Units {
       labels.push(label);
     }
     sizes[unit] = (sizes[unit] ?? 0) + 1;
-    ofSamples[index] = unit;
+    unitBySample[index] = unit;
     index += 1;
     if (!shows) continue;
     const shown: Counts = classes.get(unit) ?? new Map();
@@ -67,7 +67,16 @@ export function unitsOf(samples: Column<SplitSample>): Units {
   const countsOf = (unit: number): Iterable<readonly [string, number]> =>
     classes.get(unit) ?? [[labels[unit] as string, 1]];
   const order = hashOrder(firsts.length, (unit) => unitName(samples.at(firsts[unit] as number) as SplitSample));
-  return { order, sizes, labels, classesOf, countsOf, ofSamples, hasGroups: classes.size > 0, showSeveral };
+  return {
+    order,
+    sizes,
+    labels,
+    classesOf,
+    countsOf,
+    ofSamples: unitBySample,
+    hasGroups: classes.size > 0,
+    showSeveral,
+  };
 }
 
 /** Returns the string whose hash determines the unit's split. Changing it would change every split. */

@@ -91,8 +91,8 @@ export async function fetchHubFile(listed: ListedFile, options: HubFileOptions):
 /** Copies the file from the container image or huggingface_hub's cache. Returns false if neither has it. */
 async function copyLocalFile(listed: ListedFile, part: string, options: HubFileOptions): Promise<boolean> {
   const { clientCache, repository, shipped = shippedFolder('hub') } = options;
-  const ofClient = clientCache === undefined ? [] : [clientBlob(clientCache, repository, listed)];
-  for (const file of [cachedFilePath(shipped, listed), ...ofClient]) {
+  const clientBlobs = clientCache === undefined ? [] : [clientBlob(clientCache, repository, listed)];
+  for (const file of [cachedFilePath(shipped, listed), ...clientBlobs]) {
     if ((await listedDigest(file, listed)) === null) continue;
     await copyFile(file, part, constants.COPYFILE_FICLONE);
     return true;
@@ -126,12 +126,12 @@ async function listedDigest(
   if ((await sizeOnDisk(file)) !== bytes) return null;
   if (sha256 !== null) return (await cachedDigestOf(file, digestCache)) === `sha256:${sha256}` ? sha256 : null;
   const own = createHash('sha256');
-  const ofGit = createHash('sha1').update(`blob ${bytes}\0`);
+  const gitHash = createHash('sha1').update(`blob ${bytes}\0`);
   for await (const chunk of createReadStream(file)) {
     own.update(chunk as Buffer);
-    ofGit.update(chunk as Buffer);
+    gitHash.update(chunk as Buffer);
   }
-  return ofGit.digest('hex') === blob ? own.digest('hex') : null;
+  return gitHash.digest('hex') === blob ? own.digest('hex') : null;
 }
 
 async function sizeOnDisk(file: string): Promise<number | null> {

@@ -115,10 +115,10 @@ async function findCommit(
       const as = `using the cached copy of hf:${repository} at commit ${known.commit}`;
       return { ...known, warning: `${as}: ${thrown.message}` };
     }
-    const ofClient = clientCache === undefined ? null : await clientCommit(clientCache, name);
-    if (ofClient) {
-      const as = `using hf:${repository} from ${clientCache}, at commit ${ofClient.commit}`;
-      return { version: 1, licence: null, ...ofClient, warning: `${as}: ${thrown.message}` };
+    const cachedByClient = clientCache === undefined ? null : await clientCommit(clientCache, name);
+    if (cachedByClient) {
+      const as = `using hf:${repository} from ${clientCache}, at commit ${cachedByClient.commit}`;
+      return { version: 1, licence: null, ...cachedByClient, warning: `${as}: ${thrown.message}` };
     }
     throw new ThawError(
       'SourceNotFound',

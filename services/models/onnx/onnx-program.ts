@@ -19,10 +19,10 @@ export function onnxProgram(model: Model): Program {
   const program = modelProgram(model, 'prepared', {
     inputName: input.name,
     weightName: (layer, name) => sourceNames(layer)?.weights[name.slice(layer.path.length + 1)],
-    around: (recording, ops) => (layer, inputs, usual) => {
+    around: (recording, ops) => (layer, inputs, defaultLayer) => {
       const write = sourceNames(layer) && writers[layer.kind];
-      if (!write) return usual.run(inputs);
-      const weights = layer.weights.map(({ name }) => usual.value(name));
+      if (!write) return defaultLayer.run(inputs);
+      const weights = layer.weights.map(({ name }) => defaultLayer.value(name));
       return write({ layer, x: inputs[0] as Value, weights, recording, ops });
     },
   });

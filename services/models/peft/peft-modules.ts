@@ -105,8 +105,8 @@ export function fromPeftModules(
     if (!own) continue;
     const adapter = { layer, rank: own.rank, scale: module.scale };
     adapters.push(adapter);
-    const [ofDown, ofUp] = adapterKernels(adapter);
-    weights.set(ofDown, own.down).set(ofUp, own.up);
+    const [downKernel, upKernel] = adapterKernels(adapter);
+    weights.set(downKernel, own.down).set(upKernel, own.up);
   }
   return { adapters, weights };
 }

@@ -27,7 +27,7 @@ export interface ModelToRecord {
   /** Overrides the name of a weight in the exported file. */
   readonly weightName?: ((layer: Layer, name: string) => string | undefined) | undefined;
   /** Overrides how a layer is traced. It can call `run` to trace the layer normally on any inputs. */
-  readonly around?: ((layer: Layer, inputs: readonly Value[], usual: DefaultLayer) => Value) | undefined;
+  readonly around?: ((layer: Layer, inputs: readonly Value[], defaultLayer: DefaultLayer) => Value) | undefined;
 }
 
 export interface DefaultLayer {

@@ -42,22 +42,22 @@ const convPoolTypes = {
 } as const;
 
 function convPoolNode(builder: GraphBuilder, operation: ConvPoolOperation, values: readonly Value[]): NewNode {
-  const ofImage = (pair: readonly [number, number]): readonly number[] => [1, ...pair, 1];
+  const toNhwc = (pair: readonly [number, number]): readonly number[] => [1, ...pair, 1];
   const { kind, strides, padding } = operation;
   const attributes = {
     T: 'float32',
-    strides: ofImage(strides),
+    strides: toNhwc(strides),
     padding: { text: padding.toUpperCase() },
     data_format: { text: 'NHWC' },
   } as const;
   const [x, kernel] = values as [Value, Value];
   const op = convPoolTypes[kind];
   if ('size' in operation) {
-    return { op, inputs: [builder.nameOf(x)], attributes: { ...attributes, ksize: ofImage(operation.size) } };
+    return { op, inputs: [builder.nameOf(x)], attributes: { ...attributes, ksize: toNhwc(operation.size) } };
   }
   const { dilations } = operation;
   const own = kind === 'conv' ? kernel : dilateKernel(kernel, dilations);
-  const how = kind === 'conv' ? { ...attributes, dilations: ofImage(dilations) } : attributes;
+  const how = kind === 'conv' ? { ...attributes, dilations: toNhwc(dilations) } : attributes;
   return { op, inputs: [builder.nameOf(x), builder.nameOf(own)], attributes: how };
 }
 

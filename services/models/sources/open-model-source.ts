@@ -32,8 +32,8 @@ export async function openModelSource(named: string, options: OpenOptions): Prom
   if (isOnnxSource(source)) return openOnnxSource(source, options);
   if (isRemote(source)) return openRemote(source, options);
   if (isKerasFile(source)) return openKerasFile(source.slice('file:'.length), options);
-  const ofFolder = await openFolder(source, options);
-  if (ofFolder) return ofFolder;
+  const folderModel = await openFolder(source, options);
+  if (folderModel) return folderModel;
   const raw = await readSource(source, options);
   const read = readLayersModel(raw.topology, { prefix: 'backbone', inputShape: options.inputShape });
   const stored = decodeWeights(raw.weightSpecs, raw.weightBytes, raw.weightsName);

@@ -47,8 +47,9 @@ const labelsSchema = z.object({
 /** Finds the architecture that a config describes; `what` names the model in errors. Throws NotSupported. */
 export function readTorchConfig(config: unknown, what: string): TorchConfig {
   const { architecture, architectures, model_type: type } = (config ?? {}) as Readonly<Record<string, unknown>>;
-  const ofTimm = typeof architecture === 'string' && timmArchitectures.get(architecture);
-  if (ofTimm) return { build: ofTimm, kind: architecture, ...timmSettings(architecture, config, what) };
+  const timmArchitecture = typeof architecture === 'string' && timmArchitectures.get(architecture);
+  if (timmArchitecture)
+    return { build: timmArchitecture, kind: architecture, ...timmSettings(architecture, config, what) };
   const known = transformersClasses.find((one) => one.type === type);
   if (known) {
     const classes = Object.keys(read(labelsSchema, config, what).id2label).length;

@@ -98,14 +98,14 @@ export function torchTensors({ stored }: TorchGraph, weights: Weights): Weights 
     const written = write(weights.get(name) as Tensor);
     for (const [i, { name: key, part, rank }] of tensors.entries()) {
       const all = parts.get(key) ?? [];
-      all[part?.index ?? 0] = ofRank(written[i] as Tensor, rank);
+      all[part?.index ?? 0] = withRank(written[i] as Tensor, rank);
       parts.set(key, all);
     }
   }
   return new Map([...parts].map(([name, all]) => [name, joined(all)]));
 }
 
-function ofRank(tensor: Tensor, rank = tensor.shape.length): Tensor {
+function withRank(tensor: Tensor, rank = tensor.shape.length): Tensor {
   const { shape } = tensor;
   return rank === shape.length
     ? tensor

@@ -35,12 +35,12 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
     return facts.hasNormsAfter ? norm(`${part}_norm`, added) : added;
   };
   const attentionInput = norm('norm1', x);
-  const project = (part: string, ofHeads: number): string =>
-    dense(part, attentionInput, ofHeads * headWidth, { use_bias: biases !== 'none' });
-  const withRope = (part: string, ofHeads: number): string => {
-    const projected = project(part, ofHeads);
-    const normed = hasHeadNorms ? norm(`${part}_norm`, projected, { heads: ofHeads }) : projected;
-    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: ofHeads, places, ...rotary });
+  const project = (part: string, headCount: number): string =>
+    dense(part, attentionInput, headCount * headWidth, { use_bias: biases !== 'none' });
+  const withRope = (part: string, headCount: number): string => {
+    const projected = project(part, headCount);
+    const normed = hasHeadNorms ? norm(`${part}_norm`, projected, { heads: headCount }) : projected;
+    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: headCount, places, ...rotary });
   };
   const parts = [withRope('query', heads), withRope('key', keyHeads), project('value', keyHeads)];
   const mixed = add(`${name}attention`, 'Attention', parts, {

@@ -143,14 +143,17 @@ async function openForClips<File extends { readonly file: string }>(
 ): Promise<Omit<Found<File>, 'origin'>> {
   const { what, inputShape = [] } = options;
   const [name, older] = ['video_preprocessor_config.json', 'preprocessor_config.json'];
-  const ofVideos = await fetch(name);
-  const file = ofVideos ?? (await fetch(older));
-  const processor = readImageProcessor(file && (await readModelJson(file.file)), `${what}: ${ofVideos ? name : older}`);
+  const videoConfig = await fetch(name);
+  const file = videoConfig ?? (await fetch(older));
+  const processor = readImageProcessor(
+    file && (await readModelJson(file.file)),
+    `${what}: ${videoConfig ? name : older}`,
+  );
   const { preprocessing, interpolation } = processor;
   const { usual } = facts.family;
-  const { frames: usualFrames, side } = facts.usualSize;
+  const { frames: defaultFrames, side } = facts.usualSize;
   const [height = side, width = side] = inputShape.slice(-3);
-  const { frames = usualFrames } = options;
+  const { frames = defaultFrames } = options;
   requireClipPatches(facts, { frames, height, width });
   const { tensors, files } = await readTensors(fetch, options);
   const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);

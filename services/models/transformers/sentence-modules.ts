@@ -62,15 +62,16 @@ export async function sentenceModules(source: string, options: SentenceOptions):
   if (!/^Transformer, Pooling(, Normalize)?$/.test(steps)) {
     refuse('modules.json', `the modules ${steps}`, 'Transformer, Pooling and optionally Normalize');
   }
-  const ofPooling = path.posix.join(modules[1]?.path ?? '', 'config.json');
+  const poolingConfig = path.posix.join(modules[1]?.path ?? '', 'config.json');
   const config =
-    (await read(ofPooling, poolingSchema)) ?? refuse(ofPooling, 'no such file', 'the config of the Pooling module');
+    (await read(poolingConfig, poolingSchema)) ??
+    refuse(poolingConfig, 'no such file', 'the config of the Pooling module');
   const chosen = Object.keys(config).filter((key) => key.startsWith('pooling_mode_') && config[key] === true);
   const modes = [config.pooling_mode ?? chosen.map((key) => key.slice('pooling_mode_'.length))].flat().join(' and ');
-  const pooling = poolings.get(modes) ?? refuse(ofPooling, `the pooling "${modes}"`, 'mean, max, cls or lasttoken');
-  const ofPrompts = 'config_sentence_transformers.json';
-  const { default_prompt_name: prompt, prompts } = (await read(ofPrompts, promptSchema)) ?? {};
-  if (prompt && prompts?.[prompt]) refuse(ofPrompts, `the default prompt "${prompt}"`, 'a model without one');
+  const pooling = poolings.get(modes) ?? refuse(poolingConfig, `the pooling "${modes}"`, 'mean, max, cls or lasttoken');
+  const promptsConfig = 'config_sentence_transformers.json';
+  const { default_prompt_name: prompt, prompts } = (await read(promptsConfig, promptSchema)) ?? {};
+  if (prompt && prompts?.[prompt]) refuse(promptsConfig, `the default prompt "${prompt}"`, 'a model without one');
   const reading = await read('sentence_bert_config.json', readingSchema);
   const tokensMax = reading?.max_seq_length ?? (await read('tokenizer_config.json', tokenizerSchema))?.model_max_length;
   return {

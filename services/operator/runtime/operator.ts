@@ -146,20 +146,20 @@ export function runOperator(options: OperatorOptions): Operator {
     const held = ownedBy(deployments, job).map((one): [PodRole, Deployment] => {
       return [one.metadata.labels?.[labels.role] as PodRole, one];
     });
-    const ofRole = new Map(held.map(([role, one]) => [role, deploymentFacts(one)]));
+    const factsByRole = new Map(held.map(([role, one]) => [role, deploymentFacts(one)]));
     const now = clock.wall();
-    const ofEarlier = [...pods.objects.values()].filter(({ metadata: { namespace, labels: found } }) => {
+    const earlierPods = [...pods.objects.values()].filter(({ metadata: { namespace, labels: found } }) => {
       const isOfName = namespace === job.metadata.namespace && found?.[labels.job] === job.metadata.name;
       return isOfName && found[labels.uid] !== job.metadata.uid;
     });
     const isForeign = taken.isForeign(job);
     return {
       job,
-      deployments: ofRole,
+      deployments: factsByRole,
       isForeign,
       ...partitionByLiveness(ownedBy(pods, job), now),
-      earlier: partitionByLiveness(ofEarlier, now).pods.map(({ name }) => name),
-      coordinator: await links.facts(job, !isForeign && (ofRole.get('coordinator')?.replicas ?? 0) > 0),
+      earlier: partitionByLiveness(earlierPods, now).pods.map(({ name }) => name),
+      coordinator: await links.facts(job, !isForeign && (factsByRole.get('coordinator')?.replicas ?? 0) > 0),
       queue: await workloads.facts(job),
       now,
     };

@@ -72,9 +72,9 @@ ${mark ? markMarkup(mark, frame) : null}${drawn.map((one) => seriesMarkup(one, {
 
 /** The first and the last x of all bands and points. */
 function extentOf({ bands, series }: LineChart): readonly [number, number] {
-  const ofBands = bands.flatMap(({ from, to }) => [from, to]);
-  const ofPoints = series.flatMap(({ points }) => [...points.slice(0, 1), ...points.slice(-1)]).map(({ x }) => x);
-  const all = [...ofBands, ...ofPoints];
+  const bandEdges = bands.flatMap(({ from, to }) => [from, to]);
+  const seriesEnds = series.flatMap(({ points }) => [...points.slice(0, 1), ...points.slice(-1)]).map(({ x }) => x);
+  const all = [...bandEdges, ...seriesEnds];
   return all.length === 0 ? [0, 1] : [Math.min(...all), Math.max(...all)];
 }
 

@@ -17,8 +17,8 @@ export function fitOf(store: FeatureStore, level: Level, refs: readonly SampleRe
   const { rowBytes } = level;
   const held = refs.filter((ref) => store.tierOf(level, ref) !== null).length;
   const wanted = refs.length;
-  const ofFolders = store.folders.every((folder) => folder.isDisabled(level)) ? 'left' : 'used';
-  const disk = store.folders.length === 0 ? 'none' : ofFolders;
+  const folderStatus = store.folders.every((folder) => folder.isDisabled(level)) ? 'left' : 'used';
+  const disk = store.folders.length === 0 ? 'none' : folderStatus;
   return { held, wanted, heldBytes: held * rowBytes, wantedBytes: wanted * rowBytes, disk };
 }
 

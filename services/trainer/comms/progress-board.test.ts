@@ -36,7 +36,7 @@ it('counts what a phase has done, and over all phases only what was prepared', (
   board.tick(5);
   board.waited(1);
   assert.deepEqual(told('done', 'total', 'ticks', 'waitedSeconds'), [5, 0, 3, 1]);
-  assert.deepEqual([told('prepared', 'allWaitedSeconds'), board.phase()], [[31, 2], 'compute']);
+  assert.deepEqual([told('prepared', 'featureWaitSeconds'), board.phase()], [[31, 2], 'compute']);
 });
 
 it('reports the seconds in the current phase, and the total per phase', (context) => {

@@ -17,6 +17,7 @@ const metricFields = [
   'gradientNorm',
   'samplesPerSecond',
   'stepSeconds',
+  // Moving average of the step time, excluding the all-reduce.
   'ownSeconds',
   'exchangeSeconds',
   'gradientBytes',
@@ -24,7 +25,8 @@ const metricFields = [
   'total',
   'waitedSeconds',
   'prepared',
-  'allWaitedSeconds',
+  // Cumulative wait for data loading during feature extraction.
+  'featureWaitSeconds',
 ] as const;
 export type BoardField = (typeof metricFields)[number];
 
@@ -57,7 +59,7 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
   const values = new Float64Array(buffer);
   const at = (field: (typeof fields)[number]): number => fields.indexOf(field);
   const [phaseAt, sinceAt, ticksAt, doneAt, totalAt] = [at('phase'), at('since'), at('ticks'), at('done'), at('total')];
-  const [waitedAt, allWaitedAt, preparedAt] = [at('waitedSeconds'), at('allWaitedSeconds'), at('prepared')];
+  const [waitedAt, allWaitedAt, preparedAt] = [at('waitedSeconds'), at('featureWaitSeconds'), at('prepared')];
   const value = (index: number): number => values[index] ?? 0;
   const current = (): Phase => phases[value(phaseAt)] ?? 'loading';
   /** Milliseconds since the present phase was entered. */

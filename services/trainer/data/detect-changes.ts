@@ -20,13 +20,13 @@ export function detectChanges(samples: SampleReader, { manifest, root }: SampleR
   const requireSame = (location: SamplePosition, fingerprint: () => Uint8Array): void => {
     const { looks, ids } = columnsOf(manifest, location.set);
     if (!looks) return;
-    const ofSet = known.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
-    known.set(location.set, ofSet);
+    const splitDigests = known.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
+    known.set(location.set, splitDigests);
     const start = location.index * contentBytes;
-    const before = ofSet.toString('hex', start, start + contentBytes);
+    const before = splitDigests.toString('hex', start, start + contentBytes);
     if (/[^0]/.test(before))
       requireContent({ ...sampleFile(manifest, root, location), content: before }, fingerprint());
-    else ofSet.write(contentOf(fingerprint()), start, 'hex');
+    else splitDigests.write(contentOf(fingerprint()), start, 'hex');
   };
   return {
     expect: (locations) => samples.expect(locations),

@@ -148,8 +148,8 @@ function compute(runner: Runner, rows: readonly FullLengthRow[]): Map<FullLength
   const { models, programs, cache } = runner;
   const vectors = new Map<FullLengthRow, Float32Array>();
   for (const rowBytes of new Set(rows.map(({ bytes }) => bytes.length))) {
-    const { model, blockSize: usualSize } = models.sized(rowBytes);
-    const blockSize = cache ? usualSize : 1;
+    const { model, blockSize: defaultBlockSize } = models.sized(rowBytes);
+    const blockSize = cache ? defaultBlockSize : 1;
     const program =
       programs.get(rowBytes) ?? model.prefixProgram({ from: null, targets: [wholePrefix(model.graph)], blockSize });
     programs.set(rowBytes, program);

@@ -95,8 +95,10 @@ async function evaluate(
     checkCanceled,
   });
   const features = windowing ? featuresOfWindows(source, windowsIn(manifest, windowing)) : source;
-  const ofIndices = evaluationParts(indices.length, blockSize).map((rows) => rows.map((row) => indices[row] as number));
-  const parts = new Map(ofIndices.entries());
+  const indexBatches = evaluationParts(indices.length, blockSize).map((rows) =>
+    rows.map((row) => indices[row] as number),
+  );
+  const parts = new Map(indexBatches.entries());
   return evaluateParts({
     set: 'test',
     parts,

@@ -90,15 +90,15 @@ export function predictWindows(program: StageProgram, { features, blockSize, cou
       for (const [i, window] of windows.entries()) rows.set(window, (part * count + i) * floats);
     }
     const outputs = program.answers(rows);
-    const ofWindow = outputs.length / blockSize / count;
-    if (joined.length === 0) joined = new Float32Array(features.length * ofWindow);
+    const outputsPerWindow = outputs.length / blockSize / count;
+    if (joined.length === 0) joined = new Float32Array(features.length * outputsPerWindow);
     for (let part = 0; part < held; part++) {
       const at = (first + part) * step;
       // The first part is used from its start; later parts take over where their center is nearer than the last.
       const from = first + part === 0 ? 0 : Math.floor((count - step) / 2);
       const until = Math.min(count, features.length - at);
-      const own = outputs.subarray((part * count + from) * ofWindow, (part * count + until) * ofWindow);
-      joined.set(own, (at + from) * ofWindow);
+      const own = outputs.subarray((part * count + from) * outputsPerWindow, (part * count + until) * outputsPerWindow);
+      joined.set(own, (at + from) * outputsPerWindow);
     }
   }
   return joined;

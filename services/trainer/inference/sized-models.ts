@@ -41,17 +41,19 @@ export async function openSizedModels(loaded: EngineModel, model: Described): Pr
   const whole = (await modality.openFullLength?.(settings, graph)) ?? null;
   const reader = await modality.open({ settings, augment: [] });
   const { rowBytes } = reader;
-  const usual = sizedModel(loaded, model, {
+  const defaultModel = sizedModel(loaded, model, {
     reader: whole?.sized(rowBytes).reader ?? reader,
     blockSize: blockSizeOf(graph),
   });
-  const opened = new Map<number, SizedModel>([[rowBytes, usual]]);
+  const opened = new Map<number, SizedModel>([[rowBytes, defaultModel]]);
   if (!whole) {
-    const read = async (sample: Sample): Promise<FullLengthRow> => ({ bytes: await usual.reader.read(sample, null) });
-    return { usual, hasVariableSize: false, read, sized: () => usual };
+    const read = async (sample: Sample): Promise<FullLengthRow> => ({
+      bytes: await defaultModel.reader.read(sample, null),
+    });
+    return { usual: defaultModel, hasVariableSize: false, read, sized: () => defaultModel };
   }
   return {
-    usual,
+    usual: defaultModel,
     hasVariableSize: true,
     read: whole.read,
     sized(rowBytes) {

@@ -62,12 +62,12 @@ async function install(world: World, options: InstallOptions): Promise<void> {
   // An upgrade never widens the operator's permissions unless --for requests it.
   const before = namespacesManagedBy(await getLiveObjects(kubectl, given.filter(isOperator)), given);
   const served = wanted === undefined ? before : wanted;
-  const ofOperator = restrictToNamespaces(given, served);
+  const operatorObjects = restrictToNamespaces(given, served);
   if (ofCluster.length === 0) await ensureCrd(world, kubectl, options);
-  await apply(kubectl, [...(await missingNamespaces(kubectl, manifests)), ...ofCluster, ...ofOperator]);
+  await apply(kubectl, [...(await missingNamespaces(kubectl, manifests)), ...ofCluster, ...operatorObjects]);
   await removeObjects(kubectl, obsoleteBindings(given, before, served));
-  const operators = ofOperator.filter(isOperator);
-  for (const { metadata } of ofOperator.filter(({ kind }) => kind === 'Deployment')) {
+  const operators = operatorObjects.filter(isOperator);
+  for (const { metadata } of operatorObjects.filter(({ kind }) => kind === 'Deployment')) {
     const { name, namespace = 'default' } = metadata;
     const waiting = (why: string): void => void writeText(world.stderr, `${name}: ${why}\n`);
     await untilRolledOut(kubectl, { name, namespace, waiting });

@@ -62,8 +62,12 @@ export async function readManifests(world: World, kubectl: Kubectl, options: Man
   );
   const ids = new Set((await clusterObjects()).map(idOf));
   const isOfCluster = (object: ClusterObject): boolean => ids.has(idOf(object));
-  const ofOperator = objects.filter((object) => !isOfCluster(object) && object.kind !== 'Namespace');
-  return { ofCluster: objects.filter(isOfCluster), ofOperator, namespaces: await namespacesOf(objects) };
+  const operatorObjects = objects.filter((object) => !isOfCluster(object) && object.kind !== 'Namespace');
+  return {
+    ofCluster: objects.filter(isOfCluster),
+    ofOperator: operatorObjects,
+    namespaces: await namespacesOf(objects),
+  };
 }
 
 /**

@@ -86,9 +86,9 @@ function keyOf(operator: OperatorDeployment): ClusterObject {
  * Whether an object belongs to this operator. A binding of the same name may belong to an operator in another
  * namespace.
  */
-function isOwn(object: ClusterObject, ofOperator: readonly ClusterObject[]): boolean {
+function isOwn(object: ClusterObject, operatorObjects: readonly ClusterObject[]): boolean {
   if (object.kind !== 'ClusterRoleBinding') return true;
-  const namespaces = new Set(ofOperator.map(({ metadata }) => metadata.namespace));
+  const namespaces = new Set(operatorObjects.map(({ metadata }) => metadata.namespace));
   return ((object as ClusterRoleBinding).subjects ?? []).every(({ namespace }) => namespaces.has(namespace));
 }
 
@@ -129,7 +129,7 @@ async function removeJobs(
 /** Deletes the FineTuneJob CRD. Throws ClusterFailed while it is still in use. */
 async function removeCrd(
   kubectl: Kubectl,
-  ofCluster: readonly ClusterObject[],
+  clusterObjects: readonly ClusterObject[],
   { jobs }: Pick<UninstallOptions, 'jobs'>,
 ): Promise<void> {
   const [operator] = await listOperators(kubectl);
@@ -142,7 +142,7 @@ async function removeCrd(
     const found = `removing the CRD would delete ${plural(left.length, 'FineTuneJob')}`;
     throw new ThawError('ClusterFailed', `${found}; pass --jobs to confirm`);
   }
-  await removeObjects(kubectl, ofCluster);
+  await removeObjects(kubectl, clusterObjects);
 }
 
 async function listJobs(kubectl: Kubectl): Promise<readonly ClusterObject[]> {

@@ -37,8 +37,8 @@ export function augmentedClip(
   { settings, augment, stream }: AugmentOptions & { readonly settings: ClipSettings },
 ): Uint8Array {
   const frameBytes = clip.length / settings.frames;
-  const ofFrames = augment.filter((one) => one.kind !== 'moment' && one.kind !== 'crop');
-  const { steps } = sampleView(ofFrames, stream, null);
+  const frameAugmentations = augment.filter((one) => one.kind !== 'moment' && one.kind !== 'crop');
+  const { steps } = sampleView(frameAugmentations, stream, null);
   const frames = new Uint8Array(clip.length);
   for (let start = 0; start < clip.length; start += frameBytes) {
     frames.set(applyAugmentations(clip.subarray(start, start + frameBytes), steps, settings), start);

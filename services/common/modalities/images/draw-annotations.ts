@@ -26,8 +26,8 @@ export async function drawAnnotations(
   const layers = overlay.flatMap((one) => {
     const { regions, isTruth = false } = one;
     const mask = maskIn(regions);
-    const ofMask = mask ? [maskLayer({ mask, isTruth }, info, sharp)] : [];
-    return regions.kind === 'mask' ? ofMask : [...ofMask, boxLayer(one, info, names)];
+    const maskLayers = mask ? [maskLayer({ mask, isTruth }, info, sharp)] : [];
+    return regions.kind === 'mask' ? maskLayers : [...maskLayers, boxLayer(one, info, names)];
   });
   return sharp(data)
     .composite((await Promise.all(layers)).map((input) => ({ input })))

@@ -44,8 +44,8 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   const read = (bytes: Uint8Array): string => readText(bytes, encoding);
   const encode = (bytes: Uint8Array): readonly number[] => tokenizer.encode(read(bytes));
   // The separator tokens of a pair add to its length.
-  const ofPair = hasQuestions || arePairs ? tokenizer.between : [];
-  const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + ofPair.length);
+  const separatorTokens = hasQuestions || arePairs ? tokenizer.between : [];
+  const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + separatorTokens.length);
   const isChosen = requested.input.tokens === undefined;
   const keepsTokens = hasWordTokens(requested);
   const counted = { texts: 0, cutOff: 0 };
@@ -215,8 +215,8 @@ async function chooseSequenceLength(
     }
   }
   lengths.sort((a, b) => a - b);
-  const usual = lengths[Math.ceil(untruncatedFraction * lengths.length) - 1] ?? defaultSequenceLength;
-  const requested = labels === 'replies' ? Math.max(usual, defaultSequenceLength) : usual;
+  const typicalLength = lengths[Math.ceil(untruncatedFraction * lengths.length) - 1] ?? defaultSequenceLength;
+  const requested = labels === 'replies' ? Math.max(typicalLength, defaultSequenceLength) : typicalLength;
   return Math.min(tokensStep * Math.ceil(requested / tokensStep), most);
 }
 

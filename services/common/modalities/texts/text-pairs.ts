@@ -23,11 +23,11 @@ export function encodePair(sample: string, tokens: number, { encodePart, ends, b
   const [begin, end] = ends;
   const parts = [encodePart(first), encodePart(second)] as const;
   const room = tokens - begin.length - between.length - end.length;
-  const [ofFirst, ofSecond] = truncatedLengths(room, [parts[0].length, parts[1].length]);
+  const [firstLength, secondLength] = truncatedLengths(room, [parts[0].length, parts[1].length]);
   const ids = new Int32Array(tokens).fill(-1);
-  ids.set([...begin, ...parts[0].slice(0, ofFirst), ...between, ...parts[1].slice(0, ofSecond), ...end]);
+  ids.set([...begin, ...parts[0].slice(0, firstLength), ...between, ...parts[1].slice(0, secondLength), ...end]);
   const whole = parts[0].length + parts[1].length;
-  return { ids, all: tokens - room + whole, isCutOff: ofFirst + ofSecond < whole };
+  return { ids, all: tokens - room + whole, isCutOff: firstLength + secondLength < whole };
 }
 
 /** Returns the number of tokens to keep of each text. The shorter is truncated only if it exceeds half the budget. */

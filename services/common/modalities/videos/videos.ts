@@ -50,8 +50,8 @@ export const videoModality: Modality<VideoTypes> = {
     windows: z.int().positive(),
   }),
   describe(settings) {
-    const ofWindow = clipModality.describe(settings);
-    return 'windows' in settings ? `${settings.windows} windows, each ${ofWindow}` : ofWindow;
+    const windowText = clipModality.describe(settings);
+    return 'windows' in settings ? `${settings.windows} windows, each ${windowText}` : windowText;
   },
   windows({ windows: count, ...settings }) {
     return { count, seconds: settings.frames / settings.framesPerSecond, settings };

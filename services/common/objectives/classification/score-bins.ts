@@ -55,12 +55,12 @@ export function macroAuc({ positives, negatives }: ScoreHistograms, classes: num
 
 /** Returns the AUC of one class, or null if it has no positives or no negatives. */
 function areaOf(positives: Float64Array, negatives: Float64Array): number | null {
-  let [above, below, ofClass] = [0, 0, 0];
+  let [above, below, inClass] = [0, 0, 0];
   for (let bin = 0; bin < scoreBins; bin++) {
     const [own, others] = [positives[bin] as number, negatives[bin] as number];
     above += own * (2 * below + others);
     below += others;
-    ofClass += own;
+    inClass += own;
   }
-  return ofClass === 0 || below === 0 ? null : above / (2 * ofClass * below);
+  return inClass === 0 || below === 0 ? null : above / (2 * inClass * below);
 }

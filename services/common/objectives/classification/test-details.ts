@@ -13,9 +13,9 @@ import { perClassMetrics } from './metrics.ts';
 export function classDetails(sums: EvaluationSums, { names, ids, samples }: TestedSamples): TestDetails {
   const { confusion = noCounts } = sums.counts;
   return {
-    perClass: perClassMetrics(confusion, names.length).map((ofClass, label) => ({
+    perClass: perClassMetrics(confusion, names.length).map((classStats, label) => ({
       class: names[label] as string,
-      ...ofClass,
+      ...classStats,
       ...samplesOf(samples, label),
     })),
     ...confusionOf(confusion, names),

@@ -77,7 +77,7 @@ function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], ce
   const { columns, rows, logits, boxes } = cells;
   const [left, top, width, height] = box;
   const known = new Map<number, number>();
-  const ofCell = (cell: number, predicted: Box): number => {
+  const cellValue = (cell: number, predicted: Box): number => {
     const best = neighbors.reduce((most, other) => Math.max(most, boxIou(predicted, other.box)), cellIouMin);
     const value = Math.min(logits[cell] as number, iouMarginScale * (boxIou(predicted, box) - best));
     known.set(cell, value);
@@ -90,7 +90,7 @@ function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], ce
     at(column, row) {
       const cell = Math.min(rows - 1, Math.max(0, row)) * columns + Math.min(columns - 1, Math.max(0, column));
       const predicted = boxes[cell];
-      return predicted ? (known.get(cell) ?? ofCell(cell, predicted)) : (logits[cell] as number);
+      return predicted ? (known.get(cell) ?? cellValue(cell, predicted)) : (logits[cell] as number);
     },
   };
 }

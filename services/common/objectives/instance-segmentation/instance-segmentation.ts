@@ -51,9 +51,9 @@ export const instanceSegmentation: Objective<Boxes> = {
     outputActivation: () => 'linear',
     targetSize: (model) => wholeTargetSize(model, maskChannels),
     addTarget(row, label, { grid }) {
-      const [ofBoxes, ofCells] = splitTarget(row, gridOf(grid), maskChannels);
-      addBoxTargets(ofBoxes, label, gridOf(grid));
-      addMaskTargets(ofCells, label, gridOf(grid));
+      const [boxTargets, maskTargets] = splitTarget(row, gridOf(grid), maskChannels);
+      addBoxTargets(boxTargets, label, gridOf(grid));
+      addMaskTargets(maskTargets, label, gridOf(grid));
     },
     losses(ops, batch, { gamma = 2 }) {
       const split = splitBatch(ops, batch, maskChannels, Number(gamma));

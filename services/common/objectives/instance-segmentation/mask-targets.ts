@@ -108,6 +108,6 @@ export function maskLosses(ops: Ops, { outputs, targets }: SplitBatch): tf.Tenso
     ...[tf.Tensor, tf.Tensor, tf.Tensor, tf.Tensor],
   ];
   const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, share));
-  const ofCover = ops.mul(ops.mul(entropy, counts), foregroundWeight);
-  return ops.sum(ops.add(ofCover, ops.mul(giouLosses(ops, distances, wanted), boxCounts)), [1, 2, 3]);
+  const maskLoss = ops.mul(ops.mul(entropy, counts), foregroundWeight);
+  return ops.sum(ops.add(maskLoss, ops.mul(giouLosses(ops, distances, wanted), boxCounts)), [1, 2, 3]);
 }

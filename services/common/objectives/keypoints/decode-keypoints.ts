@@ -23,16 +23,18 @@ export function decodeKeypoints(outputs: Float32Array, context: PredictionContex
   const grid = gridOf(context.grid);
   const extra = keypointChannels(context.skeleton);
   const { objects, rest } = splitOutput(outputs, grid, extra);
-  const ofPoint = (point: number) => (cell: number) =>
+  const keypointValue = (point: number) => (cell: number) =>
     rest.subarray(cell * extra.outputs + point * keypointOutputs, cell * extra.outputs + (point + 1) * keypointOutputs);
-  const votes = Array.from({ length: extra.outputs / keypointOutputs }, (_, point) => votesIn(ofPoint(point), grid));
+  const votes = Array.from({ length: extra.outputs / keypointOutputs }, (_, point) =>
+    votesIn(keypointValue(point), grid),
+  );
   const { map, width, height } = context.placement;
   const back = inverse(map);
   return objects
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {
       const points = votes.map((own, point): Keypoint => {
-        const [x, y, score] = refineByVotes(own, estimateOf(object, ofPoint(point)(object.cell), grid));
+        const [x, y, score] = refineByVotes(own, estimateOf(object, keypointValue(point)(object.cell), grid));
         const [left, top] = transformPoint(back, (x * width) / grid.width, (y * height) / grid.height);
         return [hundredths(left), hundredths(top), hundredths(score)];
       });

@@ -44,9 +44,9 @@ export function hasKeypoints({ pose }: LabeledBox): boolean {
 
 /** Writes objects and their keypoints into a target. Objects without labeled keypoints are ignored. */
 export function addKeypointTargets(row: Float32Array, label: Boxes, grid: GridSize, skeleton: Skeleton): void {
-  const [ofBoxes, target] = splitTarget(row, grid, keypointChannels(skeleton));
+  const [boxTargets, target] = splitTarget(row, grid, keypointChannels(skeleton));
   const boxes = label.boxes.map((box) => (hasKeypoints(box) ? box : { ...box, isIgnored: true }));
-  const positives = addBoxTargets(ofBoxes, { ...label, boxes }, grid);
+  const positives = addBoxTargets(boxTargets, { ...label, boxes }, grid);
   const scale = { across: grid.width / label.width, down: grid.height / label.height };
   const targets = { target, grid, points: skeleton.names.length, ...scale };
   addRegressionTargets(targets, positives);

@@ -115,10 +115,10 @@ export function scoresOf(counts: Counts, ...labels: readonly number[]): LabelSco
 function* operatingPoints(own: SparseCounts, others: SparseCounts): Generator<OperatingPoint> {
   let [right, wrong, i, j] = [0, 0, own.cells.length - 1, others.cells.length - 1];
   while (i >= 0 || j >= 0) {
-    const [ofOwn, ofOthers] = [own.cells[i] ?? -1, others.cells[j] ?? -1];
-    const cell = Math.max(ofOwn, ofOthers);
-    if (ofOwn === cell) right += own.counts[i--] as number;
-    if (ofOthers === cell) wrong += others.counts[j--] as number;
+    const [ownCell, otherCell] = [own.cells[i] ?? -1, others.cells[j] ?? -1];
+    const cell = Math.max(ownCell, otherCell);
+    if (ownCell === cell) right += own.counts[i--] as number;
+    if (otherCell === cell) wrong += others.counts[j--] as number;
     yield { probability: probabilityOf(cell), right, wrong };
   }
 }

@@ -38,9 +38,9 @@ export function averagePrecisions(
 ): (readonly number[] | null)[] {
   const { objects = { cells: [], counts: [] } } = counts;
   const wanted = new Map(objects.cells.map((cell, i) => [cell, objects.counts[i] as number]));
-  const ofClass = Array.from({ length: classes }, (): DetectionGroup[] => []);
-  for (const one of detectionGroupsIn(counts)) ofClass[one.label]?.push(one);
-  return ofClass.map((found, label) => {
+  const groupsByClass = Array.from({ length: classes }, (): DetectionGroup[] => []);
+  for (const one of detectionGroupsIn(counts)) groupsByClass[one.label]?.push(one);
+  return groupsByClass.map((found, label) => {
     const sum = wanted.get(label) ?? 0;
     if (sum === 0) return null;
     return iouThresholds.map((_, index) => averagePrecision(found, 1 << index, sum));

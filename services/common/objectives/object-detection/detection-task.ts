@@ -58,9 +58,9 @@ export function boxIouMatching({
           isIgnored,
           box: [left, top, right - left, bottom - top] as const,
         }));
-      const ofClass = found.filter((one) => one.label === label);
+      const classDetections = found.filter((one) => one.label === label);
       return {
-        found: matchBoxes(ofClass, own, iouThresholds),
+        found: matchBoxes(classDetections, own, iouThresholds),
         objects: own.filter(({ isIgnored }) => !isIgnored).length,
       };
     });

@@ -28,9 +28,9 @@ function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Ac
     add(part, evaluated) {
       const { classes, shown } = detection.match(evaluated, request, part);
       let wrong = 0;
-      for (const [label, ofClass] of classes.entries()) {
-        countBoxes(part, label, ofClass);
-        wrong += mistakesIn(detection, ofClass.found, ofClass.objects);
+      for (const [label, classStats] of classes.entries()) {
+        countBoxes(part, label, classStats);
+        wrong += mistakesIn(detection, classStats.found, classStats.objects);
       }
       if (!request.isTest || wrong === 0) return;
       const { width, height } = evaluated.label;

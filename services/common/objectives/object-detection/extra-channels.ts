@@ -67,12 +67,12 @@ export function splitOutput(output: Float32Array, grid: GridSize, more: ExtraCha
   const cells = grid.height * grid.width;
   const channels = output.length / cells;
   const own = channels - more.outputs;
-  const [ofBoxes, rest] = [new Float32Array(cells * own), new Float32Array(cells * more.outputs)];
+  const [boxTargets, rest] = [new Float32Array(cells * own), new Float32Array(cells * more.outputs)];
   for (let cell = 0; cell < cells; cell++) {
-    ofBoxes.set(output.subarray(cell * channels, cell * channels + own), cell * own);
+    boxTargets.set(output.subarray(cell * channels, cell * channels + own), cell * own);
     rest.set(output.subarray(cell * channels + own, (cell + 1) * channels), cell * more.outputs);
   }
-  return { objects: decodeObjects(ofBoxes, grid, true), rest };
+  return { objects: decodeObjects(boxTargets, grid, true), rest };
 }
 
 /** Defines how detections are matched to the ground truth, in original image coordinates. */
@@ -94,9 +94,9 @@ export function matchObjects(
   const classes = 1 + [...found, ...truths].reduce((most, { label }) => Math.max(most, label), -1);
   return Array.from({ length: classes }, (_, label) => {
     const own = truths.filter((one) => one.label === label).map((object) => ({ object, ...truthOf(object) }));
-    const ofClass = found.filter((one) => one.label === label);
+    const classDetections = found.filter((one) => one.label === label);
     return {
-      found: matchDetections(ofClass, own, {
+      found: matchDetections(classDetections, own, {
         at: iouThresholds,
         detectionsMax,
         similarityOf: (one, { object }) => similarityOf(one, object),

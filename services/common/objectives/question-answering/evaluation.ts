@@ -40,13 +40,13 @@ export function answerAccumulator({ isTest }: Pick<EvaluationRequest, 'isTest'>)
         part.keep('mistakes', { sample, rank: found.probability * (1 - f1), about });
       }
       if (window.count > 1) {
-        const ofWords = scoreAnswer(textOf(read), label.right);
+        const wordMetrics = scoreAnswer(textOf(read), label.right);
         const counts: WindowCounts = {
           index: window.place + 1,
           score: quantizeScore(read.score),
           noneScore: window.mayLack ? quantizeScore(read.noneScore) : 1,
-          exact: ofWords.exact + 1,
-          f1: Math.round(ofWords.f1 * f1Steps) + 1,
+          exact: wordMetrics.exact + 1,
+          f1: Math.round(wordMetrics.f1 * f1Steps) + 1,
           exactIfNone: scoreAnswer('', label.right).exact + 1,
         };
         for (const [i, field] of fields.entries()) part.count('windows', sample * fields.length + i, counts[field]);

@@ -22,7 +22,7 @@ export function onTookOver(state: JobState, now: number): Decision {
 
 /**
  * Whether unrecoverable in-memory data was lost with the previous process: the test metrics after the trainers were
- * released, a checkpoint being loaded because no trainer was left, or the schedule of the checkpoint that a run awaits
+ * released, a checkpoint being loaded because no trainer was left, or the progress in the checkpoint that a run awaits
  * at its pause point. If so, the job rolls back to the newest checkpoint.
  */
 export function isLostWithProcess({ phase, directive, generation, reuseKnown, stopping }: JobState): boolean {

@@ -65,7 +65,7 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
   return { state: stillGathering(logged), effects: search };
 }
 
-/** The checkpoint's schedule, advanced to the checkpoint's step. */
+/** The job progress stored in a checkpoint, advanced to the checkpoint's step. */
 function positionOf({ schedule, step }: Checkpoint): Partial<JobState> {
   const { cursor, ...rest } = schedule;
   return { ...rest, cursor: { ...cursor, step }, reuseKnown: true };

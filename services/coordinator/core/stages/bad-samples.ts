@@ -51,8 +51,8 @@ function firstOf(samples: Listed, charactersMax: number): Listed {
 }
 
 function overLimit({ plan, badSamples }: JobState, split: SetName): string {
-  const ofSplit = badSamples.listed.filter((sample) => sample.split === split);
-  const lines = ofSplit.slice(0, badSamplesInMessage).map(({ id, reason }) => `  ${id}: ${reason}`);
+  const splitSamples = badSamples.listed.filter((sample) => sample.split === split);
+  const lines = splitSamples.slice(0, badSamplesInMessage).map(({ id, reason }) => `  ${id}: ${reason}`);
   const count = badSamples.counts[split] ?? 0;
   const more = count > lines.length ? [`  and ${count - lines.length} more`] : [];
   return [

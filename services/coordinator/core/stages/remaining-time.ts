@@ -56,7 +56,8 @@ export function remainingSeconds(state: TimedState, reached: ProgressSoFar, step
   const ownPass = pass(plan.usualTimes.stages[current]?.passSeconds ?? 0);
   const waiting = stages.length === 0 ? startSeconds(plan.usualTimes, reached) : -elapsedPassSeconds(ownPass, reached);
   const training =
-    sumOf(steps.map((count, stage) => count * stepOf(stage))) + epochs * (reached.betweenSeconds ?? usualEpochSeconds);
+    sumOf(steps.map((count, stage) => count * stepOf(stage))) +
+    epochs * (reached.betweenSeconds ?? defaultEpochSeconds);
   return waiting + training + pass(passes + plan.usualTimes.testSeconds);
 }
 
@@ -102,11 +103,11 @@ function measuredStep(stages: readonly StageRecord[], { step, stepSeconds }: Pro
  */
 export function totalPassSeconds(state: TimedState, { done, total, phaseSeconds }: PassBeat): number {
   const { plan, stages, generation } = state;
-  const usual = plan.usualTimes?.stages[stages.length - 1]?.passSeconds ?? 0;
-  const [share, weight] = [done / total, usual > 0 ? priorWeight : 0];
-  const usualOfOne = usual / (generation?.members.length || plan.replicas);
-  if (done === 0) return Math.max(usualOfOne, 2 * phaseSeconds);
-  return (phaseSeconds + weight * usualOfOne) / (share + weight);
+  const estimated = plan.usualTimes?.stages[stages.length - 1]?.passSeconds ?? 0;
+  const [share, weight] = [done / total, estimated > 0 ? priorWeight : 0];
+  const estimatedPerTrainer = estimated / (generation?.members.length || plan.replicas);
+  if (done === 0) return Math.max(estimatedPerTrainer, 2 * phaseSeconds);
+  return (phaseSeconds + weight * estimatedPerTrainer) / (share + weight);
 }
 
 /** Fraction of a pass at which the measured throughput has the same weight as the plan's estimate. */
@@ -118,43 +119,43 @@ type PassBeat = Pick<Heartbeat__Output, 'done' | 'total' | 'phaseSeconds'>;
 const computedMin = 0.3;
 
 /** Default seconds to validate and store an epoch, until measured. */
-const usualEpochSeconds = 0.1;
+const defaultEpochSeconds = 0.1;
 
 /** Default overhead per step in seconds (gradient exchange and feature reads), until measured. */
-const usualStepSeconds = 0.02;
+const defaultStepSeconds = 0.02;
 
 /** Scales the plan's single-trainer time estimates to the actual trainers. */
 function scaledTimes(
   { plan, stages, generation }: TimedState,
-  usual: EstimatedTimes,
+  estimated: EstimatedTimes,
   { measured, passSeconds }: { readonly measured: Measured | null; readonly passSeconds: number },
 ) {
   const trainers = generation?.members.length || plan.replicas;
-  const computing = usual.stages.map(({ shardSeconds }) => Math.ceil(plan.shards / trainers) * shardSeconds);
-  const ofPass = passTimeRatio(stages, usual, passSeconds) * trainers;
-  const usualPace = ofPass > computedMin ? ofPass : 1;
+  const computing = estimated.stages.map(({ shardSeconds }) => Math.ceil(plan.shards / trainers) * shardSeconds);
+  const passRatio = passTimeRatio(stages, estimated, passSeconds) * trainers;
+  const estimatedPace = passRatio > computedMin ? passRatio : 1;
   const { stage: known, seconds } = measured ?? {
     stage: 0,
-    seconds: usualStepSeconds + usualPace * (computing[0] ?? 0),
+    seconds: defaultStepSeconds + estimatedPace * (computing[0] ?? 0),
   };
-  const ofKnown = computing[known] ?? 0;
+  const knownCompute = computing[known] ?? 0;
   // Overhead such as gradient exchange takes the same time in all stages.
-  const pace = ofKnown > seconds / 2 ? seconds / ofKnown : usualPace;
+  const pace = knownCompute > seconds / 2 ? seconds / knownCompute : estimatedPace;
   return {
-    pass: (oneTrainer: number): number => (usualPace * oneTrainer) / trainers,
-    stepOf: (stage: number): number => Math.max(seconds / 2, seconds + pace * ((computing[stage] ?? 0) - ofKnown)),
+    pass: (oneTrainer: number): number => (estimatedPace * oneTrainer) / trainers,
+    stepOf: (stage: number): number => Math.max(seconds / 2, seconds + pace * ((computing[stage] ?? 0) - knownCompute)),
   };
 }
 
 /** Duration of the newest feature pass relative to the single-trainer estimate, or 0 if none was measured. */
-function passTimeRatio(stages: readonly StageRecord[], usual: EstimatedTimes, passSeconds: number): number {
-  const usualOf = (stage: number): number => usual.stages[stage]?.passSeconds ?? 0;
-  const current = usualOf(stages.length - 1);
+function passTimeRatio(stages: readonly StageRecord[], estimated: EstimatedTimes, passSeconds: number): number {
+  const estimatedOf = (stage: number): number => estimated.stages[stage]?.passSeconds ?? 0;
+  const current = estimatedOf(stages.length - 1);
   if (passSeconds > 0 && current > 0) return passSeconds / current;
   const isSeen = ({ reused, epochs, epochsDone }: StageRecord, stage: number): boolean =>
-    reused === null && usualOf(stage) > 0 && epochsDone > 0 && epochs.length === epochsDone;
+    reused === null && estimatedOf(stage) > 0 && epochsDone > 0 && epochs.length === epochsDone;
   const seen = stages.findLastIndex(isSeen);
-  return seen < 0 ? 0 : (stages[seen]?.epochs[0]?.seconds.features ?? 0) / usualOf(seen);
+  return seen < 0 ? 0 : (stages[seen]?.epochs[0]?.seconds.features ?? 0) / estimatedOf(seen);
 }
 
 /**

@@ -63,7 +63,7 @@ export interface JobState {
   readonly directive: DirectiveState | null;
   /** The work of joining trainers while the others train, or null if none is joining. */
   readonly preparation: Preparation | null;
-  /** Set once the first pass over the data is complete; absent before, and in jobs without one. */
+  /** Set once the initial feature extraction into the shared cache is complete. Absent in jobs without that cache. */
   readonly isPassOver?: true;
   /** Highest directive revision so far; it keeps growing when the job is resumed. */
   readonly directivesIssued: number;
@@ -343,7 +343,7 @@ export type OpenPlan = { readonly number: number } & (
   | { readonly kind: 'halt'; readonly revision: number; readonly wanted: number }
 );
 
-/** The schedule's progress as of the directive that contains the checkpoint's step. */
+/** The job's progress (stage, epoch, step and stage results) as of the directive that contains the checkpoint's step. */
 export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'held' | 'startedAt'> {
   readonly oldTask?: NonNullable<JobState['oldTask']>;
   readonly baseline?: NonNullable<JobState['baseline']>;

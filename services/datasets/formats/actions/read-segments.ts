@@ -26,10 +26,10 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
   const labels = [...fitted.classes.names.keys()];
   const lines = new CountList();
   for (const [i, { id, file, seconds, line, set, group, likelyGroup }] of videos.entries()) {
-    const ofVideo = (boxes[i] ?? []).flatMap((box) =>
+    const videoSegments = (boxes[i] ?? []).flatMap((box) =>
       (box.label === null ? labels : [box.label]).map((label) => ({ ...box, label })),
     );
-    const regions = packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes: ofVideo });
+    const regions = packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes: videoSegments });
     const stretch = { start: 0, end: seconds };
     samples.push({
       ...{ id, file, label: '', regions, stretch },

@@ -61,8 +61,9 @@ function jsonIn(text: string, file: string): unknown {
  * validation set because its training videos are trimmed.
  */
 function withSplits(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'warnings'> {
-  const isSecret = (set: SplitName): boolean => all.every((video) => video.set !== set || video.moments.length === 0);
-  const secret = splitNames.filter((set) => all.some((video) => video.set === set) && isSecret(set));
+  const isUnlabeled = (set: SplitName): boolean =>
+    all.every((video) => video.set !== set || video.moments.length === 0);
+  const secret = splitNames.filter((set) => all.some((video) => video.set === set) && isUnlabeled(set));
   const videos = all.filter(({ set }) => set === undefined || !secret.includes(set));
   const left = all.length - videos.length;
   const warnings =

@@ -57,8 +57,8 @@ type SegmentColumns = TableColumns & { readonly label: number; readonly stretch:
 /** Throws DataInvalid if a column is missing. */
 function columnsOf(list: CsvRows, source: SegmentSource): SegmentColumns {
   const { file, field, of, group, columns: named, mayLackNamed, dataRules } = source;
-  const ofVideos = { ...of, hasTimeRanges: true, canBeInline: false };
-  const found = findColumns(list, { file, field, of: ofVideos, group, named, mayLackNamed, dataRules });
+  const videoModality = { ...of, hasTimeRanges: true, canBeInline: false };
+  const found = findColumns(list, { file, field, of: videoModality, group, named, mayLackNamed, dataRules });
   const { label, stretch } = found;
   if (label === undefined || !stretch) throw new ThawError('DataInvalid', `${file}: ${missingTimesMessage(list)}`);
   const mayGroup = field === 'spec.data.source' && group === undefined && found.likelyGroup === undefined;

@@ -104,8 +104,8 @@ function splitsOf(found: readonly ListedConversation[], named: string | undefine
 /** Throws DataInvalid if the split field puts a group into two splits. */
 function requireWholeGroups(found: readonly ListedConversation[], sets: readonly (SplitName | undefined)[]): void {
   const setOfGroup = new Map<string, SplitName | undefined>();
-  for (const [i, { group, set: ofFile, place }] of found.entries()) {
-    if (group === undefined || ofFile) continue;
+  for (const [i, { group, set: fileSplit, place }] of found.entries()) {
+    if (group === undefined || fileSplit) continue;
     const other = setOfGroup.get(group) ?? sets[i];
     if (other !== sets[i]) {
       const conflict = `group "${group}" is in ${sets[i]} here but in ${other} above`;

@@ -42,10 +42,10 @@ export class EntityAligner {
   /** `id` identifies the text in warnings. */
   align({ text, names }: ListedText, id: string): AlignedText {
     const plain = normalizeNewlines(text);
-    const usual = offsetConverter(text, this.#counting, true);
+    const defaultConverter = offsetConverter(text, this.#counting, true);
     const found: AlignedEntity[] = [];
     for (const listed of names) {
-      const span = spanOf(listed, usual, plain) ?? spanInAnyUnit(listed, text, plain);
+      const span = spanOf(listed, defaultConverter, plain) ?? spanInAnyUnit(listed, text, plain);
       if (!span)
         return { names: [], misplaced: misalignmentReason(listed, text, offsetConverter(text, this.#counting)) };
       const shown = plain.slice(span.start, span.end);
@@ -98,10 +98,10 @@ const countedMax = 10_000;
  */
 function inferOffsetUnit(texts: Iterable<ListedText>): OffsetConvention {
   const fitting = new Map<OffsetConvention, number>();
-  let usual: OffsetConvention | undefined;
+  let defaultConverter: OffsetConvention | undefined;
   let counted = 0;
   for (const { text, names, counting: own } of texts) {
-    usual ??= own;
+    defaultConverter ??= own;
     if (counted >= countedMax) break;
     if (names.length === 0 || !hasAmbiguousOffsets(text)) continue;
     counted += 1;
@@ -114,7 +114,7 @@ function inferOffsetUnit(texts: Iterable<ListedText>): OffsetConvention {
   }
   const most = Math.max(...fitting.values());
   const best = offsetConventions.filter((counting) => fitting.get(counting) === most);
-  const likely = usual ?? 'characters';
+  const likely = defaultConverter ?? 'characters';
   return best.includes(likely) ? likely : (best[0] ?? likely);
 }
 

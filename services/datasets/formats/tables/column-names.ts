@@ -7,7 +7,7 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 export interface TableColumns {
   /** Column of the file's path, or of the sample itself. */
   readonly path: number;
-  readonly holdsSamples: boolean;
+  readonly hasInlineSamples: boolean;
   /** Column of the second text of a pair; absent for single texts. */
   readonly textPair?: number | undefined;
   /** Column of the label; absent for tasks without labels. */
@@ -31,10 +31,10 @@ export interface TimeRangeColumns {
 }
 
 /** Columns that are recognized individually by name. text-pairs.ts recognizes pairs of text columns. */
-export type UsualColumn = Exclude<NamedColumn, 'textPair'> | 'group';
+export type KnownColumn = Exclude<NamedColumn, 'textPair'> | 'group';
 
 /** Common names of each column, by priority: a line applies only if no column matches an earlier line. */
-const names: Readonly<Record<UsualColumn, readonly string[]>> = {
+const names: Readonly<Record<KnownColumn, readonly string[]>> = {
   path: [
     'path',
     'file files filename filepath filepaths relativepath relpath image images img imagefile imagename imagepath imgpath picture ' +
@@ -60,7 +60,7 @@ const names: Readonly<Record<UsualColumn, readonly string[]>> = {
   group: ['group', 'groups groupid groupname'],
 };
 
-export function usualNames(column: UsualColumn): readonly (readonly string[])[] {
+export function commonColumnNames(column: KnownColumn): readonly (readonly string[])[] {
   return names[column].map((line) => line.split(' '));
 }
 

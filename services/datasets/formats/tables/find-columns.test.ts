@@ -47,13 +47,13 @@ const taken: readonly (readonly [
     'a named column of files wins over texts',
     'text|text_pair|name|label',
     { ...ofTexts, named: { path: 'name' } },
-    { path: 2, holdsSamples: false },
+    { path: 2, hasInlineSamples: false },
   ],
   [
     'a column with files wins over a title',
     'file|title|label\na.txt|Rain|b',
     ofTexts,
-    { path: 0, holdsSamples: false },
+    { path: 0, hasInlineSamples: false },
   ],
   [
     'of two starts the one in seconds counts',
@@ -97,7 +97,7 @@ const taken: readonly (readonly [
     { path: 0, textPair: undefined },
   ],
   ['a "text" wins over a pair', 'question|answer|text|label', ofTexts, { path: 2, textPair: undefined }],
-  ['a "text" wins over files', 'file|text|label\na.txt|b|c', ofTexts, { path: 1, holdsSamples: true }],
+  ['a "text" wins over files', 'file|text|label\na.txt|b|c', ofTexts, { path: 1, hasInlineSamples: true }],
   ['a named text wins over a "text"', 'text|mine|label', { ...ofTexts, named: { text: 'mine' } }, { path: 1 }],
   [
     'a named text wins over the first of a pair',

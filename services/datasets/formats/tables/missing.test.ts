@@ -11,12 +11,12 @@ import {
   requireCompleteRows,
 } from './missing.ts';
 
-const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
+const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
 const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
 
 test('an empty row is ignored, except as a text in an unlabeled table', () => {
   const row = { values: ['\u00A0', ' ', ''], line: 2 };
-  const kinds = [{}, { label: undefined }, { holdsSamples: true }, { label: undefined, holdsSamples: true }];
+  const kinds = [{}, { label: undefined }, { hasInlineSamples: true }, { label: undefined, hasInlineSamples: true }];
   assert.deepEqual(
     kinds.map((kind) => isBlankRow(row, { ...columns, ...kind })),
     [true, true, true, false],

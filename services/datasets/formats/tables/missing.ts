@@ -18,14 +18,14 @@ interface Limit {
 }
 
 type SkippedSamples = Pick<SampleList, 'length' | 'missing' | 'lacking'>;
-type SampleColumns = Pick<TableColumns, 'path' | 'label' | 'holdsSamples'>;
+type SampleColumns = Pick<TableColumns, 'path' | 'label' | 'hasInlineSamples'>;
 
 /**
  * Whether a row has neither a file nor a label. Spreadsheets save such rows below a table if another column is longer,
  * and users put headings and notes in them.
  */
-export function isBlankRow(row: Row, { path, label, holdsSamples }: TableColumns): boolean {
-  return isEmpty(row, path) && (label === undefined ? !holdsSamples : isEmpty(row, label));
+export function isBlankRow(row: Row, { path, label, hasInlineSamples }: TableColumns): boolean {
+  return isEmpty(row, path) && (label === undefined ? !hasInlineSamples : isEmpty(row, label));
 }
 
 /**
@@ -33,8 +33,8 @@ export function isBlankRow(row: Row, { path, label, holdsSamples }: TableColumns
  * a default that the other rows do not use. An empty text is reported later as a bad sample, like an empty file.
  */
 export function lackingColumn(row: Row, columns: SampleColumns & Partial<TableColumns>): number | undefined {
-  const { path, label, id, split, group, stretch, holdsSamples } = columns;
-  const needed = [holdsSamples ? undefined : path, label, id, split, group, stretch?.start];
+  const { path, label, id, split, group, stretch, hasInlineSamples } = columns;
+  const needed = [hasInlineSamples ? undefined : path, label, id, split, group, stretch?.start];
   return needed.find((index) => index !== undefined && isEmpty(row, index));
 }
 
@@ -45,8 +45,8 @@ export function isUnlabeled({ structures }: Row, { label }: Pick<TableColumns, '
 }
 
 /** Returns the rows with a sample and a label. Skipped rows must not influence column detection. */
-export function completeRows(rows: Iterable<Row>, { path, label, holdsSamples }: SampleColumns): Iterable<Row> {
-  const columns = { path, label, holdsSamples };
+export function completeRows(rows: Iterable<Row>, { path, label, hasInlineSamples }: SampleColumns): Iterable<Row> {
+  const columns = { path, label, hasInlineSamples };
   const whole = function* (): Generator<Row> {
     for (const row of rows) if (lackingColumn(row, columns) === undefined && !isUnlabeled(row, columns)) yield row;
   };

@@ -77,14 +77,14 @@ function likelyNotation(
   const hasDots = isDotted(doubt);
   if (ambiguous.some((one) => isDotted(one) !== hasDots)) return { notation: null, doubt };
   const [decimal, thousands]: readonly Notation[] = hasDots ? ['english', 'european'] : ['european', 'english'];
-  const ofColumn = areThousands(ambiguous, integers);
-  const byColumn = ofColumn === null ? null : ofColumn ? thousands : decimal;
+  const columnHasThousands = areThousands(ambiguous, integers);
+  const byColumn = columnHasThousands === null ? null : columnHasThousands ? thousands : decimal;
   // In locales with a decimal comma, spreadsheets use the semicolon as delimiter.
-  const usual = separator === ';' ? 'european' : separator === ',' || hasDots ? 'english' : null;
-  const notation = byColumn ?? (hasDots ? 'english' : usual);
+  const defaultNotation = separator === ';' ? 'european' : separator === ',' || hasDots ? 'english' : null;
+  const notation = byColumn ?? (hasDots ? 'english' : defaultNotation);
   if (!notation) return { notation: null, doubt };
   const isCorrected = hasDots && notation === 'european';
-  const isCertain = notation === usual && !isCorrected && (notation === byColumn || integers.length === 0);
+  const isCertain = notation === defaultNotation && !isCorrected && (notation === byColumn || integers.length === 0);
   return isCertain ? { notation } : { notation, doubt };
 }
 

@@ -63,7 +63,7 @@ export async function readSampleTable(file: string, field: string, reading: Tabl
     const target = path.resolve(path.dirname(file), location);
     return remote ? null : ((await of.secondsOf?.(onDisk.find(target) ?? target)) ?? null);
   });
-  if (remote && columns.holdsSamples) {
+  if (remote && columns.hasInlineSamples) {
     const found = `${file} contains inline ${of.noun}s`;
     throw new ThawError('NotSupported', `${field}: ${found}, which only local files support; expected file:PATH`);
   }
@@ -86,13 +86,13 @@ export async function readSampleTable(file: string, field: string, reading: Tabl
     }
     const written = sampleOf(row, columns, { file, header, isRemote: remote !== undefined });
     const listed = tags ? tags.tagged(written) : written;
-    const sample = columns.holdsSamples
+    const sample = columns.hasInlineSamples
       ? { ...listed, file, ...writing?.add(textOf(row, columns)) }
       : remote
         ? { ...listed, file: fileBelow(remote.root, listed.file, { file, row }) }
         : asOnDisk(listed, onDisk, { file, row });
     // A folder that cannot be listed may still have the file.
-    const isFile = !remote && !columns.holdsSamples;
+    const isFile = !remote && !columns.hasInlineSamples;
     if (mayMiss && isFile && onDisk.find(sample.file) === null && !existsSync(sample.file))
       read.missing.push(sample.id);
     else {
@@ -107,7 +107,7 @@ export async function readSampleTable(file: string, field: string, reading: Tabl
   const idColumn = header[columns.id ?? -1];
   const samples =
     idColumn === undefined ? read : withUniqueIds(read, { file, root, lines, locations, column: idColumn });
-  if (columns.holdsSamples && !isByEarlierRules) describeTextGroups(samples);
+  if (columns.hasInlineSamples && !isByEarlierRules) describeTextGroups(samples);
   if (!mayMiss) requireCompleteRows(samples, file);
   requireUnique(samples, { file, lines, warnings: columnWarnings });
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples, { file, lines });
@@ -178,7 +178,7 @@ function sampleOf(row: Row, columns: TableColumns, { file, header, isRemote }: C
     const structure = structures?.get(index);
     if (!structure) return values[index] ?? '';
     const found = `column "${header[index]}" contains ${structureText(structure)}`;
-    const holdsText = columns.holdsSamples && index === columns.path;
+    const holdsText = columns.hasInlineSamples && index === columns.path;
     const several = index === columns.label && Array.isArray(structure);
     const multiLabelHint = several ? '; for multi-label data, use imageTagging, videoTagging or textTagging' : '';
     const expected = holdsText
@@ -188,7 +188,7 @@ function sampleOf(row: Row, columns: TableColumns, { file, header, isRemote }: C
   };
   const optional = (index: number | undefined): string | undefined => (index === undefined ? undefined : value(index));
   // An inline text is identified by its line. An empty text is a bad sample, like an empty file.
-  const isText = columns.holdsSamples && !structures?.has(columns.path);
+  const isText = columns.hasInlineSamples && !structures?.has(columns.path);
   const location = isText ? rowId(row, file) : value(columns.path);
   // Throws if the second text of a pair is an array or object.
   optional(columns.textPair);

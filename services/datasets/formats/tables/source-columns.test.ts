@@ -138,7 +138,7 @@ function isGroup(name: string, changes: Partial<TableColumns>, ofFile = 1): bool
     values: [`${Math.floor(i / ofFile)}.mp4`, `S${i >> 2}`],
     line: i + 2,
   }));
-  const columns = { path: 0, label: undefined, holdsSamples: false, warnings: [], ...changes };
+  const columns = { path: 0, label: undefined, hasInlineSamples: false, warnings: [], ...changes };
   return (
     withSources(columns, { header: ['path', name], rows }, { of: clipModality, hasClasses: false }).likelyGroup === 1
   );
@@ -157,7 +157,7 @@ test('inline texts are grouped only by known column names', () => {
     'original_video',
   ];
   assert.deepEqual(
-    [...known, 'Durchgang'].filter((name) => isGroup(name, { holdsSamples: true })),
+    [...known, 'Durchgang'].filter((name) => isGroup(name, { hasInlineSamples: true })),
     known,
   );
 });

@@ -7,11 +7,11 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
 import {
   columnKey,
+  commonColumnNames,
   groupColumnNames,
   nonSecondTimeColumns,
   type TableColumns,
   timeKey,
-  usualNames,
 } from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
 
@@ -43,7 +43,7 @@ export interface SourceOptions {
  */
 export function withSources(columns: TableColumns, list: CsvRows, options: SourceOptions): TableColumns {
   const isPresplit = columns.split !== undefined;
-  const found = sourceColumns(list, columns, options).filter(({ isKnown }) => isKnown || !columns.holdsSamples);
+  const found = sourceColumns(list, columns, options).filter(({ isKnown }) => isKnown || !columns.hasInlineSamples);
   const best = found.find(({ rank }) => rank >= (isPresplit ? 2 : 1));
   const other = found.find((one) => one !== best && (!best || (one.rank >= 2 && !isWithin(one.keys, best.keys))));
   const name = other && list.header[other.place];
@@ -105,8 +105,8 @@ function unassignedColumns(
   { path: file, label, id, split, stretch }: TableColumns,
 ): number[] {
   const used = new Set([file, label, id, split, stretch?.start, stretch?.end]);
-  const names = new Set([...usualNames('label'), ...usualNames('split')].flat());
-  const times = new Set([...usualNames('start'), ...usualNames('end')].flat());
+  const names = new Set([...commonColumnNames('label'), ...commonColumnNames('split')].flat());
+  const times = new Set([...commonColumnNames('start'), ...commonColumnNames('end')].flat());
   const isOther = (name: string): boolean =>
     names.has(columnKey(name)) || times.has(timeKey(name)) || nonSecondTimeColumns.test(columnKey(name));
   return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));

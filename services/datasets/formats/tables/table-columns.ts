@@ -10,15 +10,15 @@ import { nearest } from '@thaw/common/text/nearest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import {
   columnKey,
+  commonColumnNames,
+  type KnownColumn,
   type TableColumns,
   type TimeRangeColumns,
   timeKey,
-  type UsualColumn,
-  usualNames,
 } from './column-names.ts';
 import { completeRows } from './missing.ts';
 import type { CsvRows, Row } from './table-rows.ts';
-import { otherTexts, type PairColumns, usualPair } from './text-pairs.ts';
+import { defaultPairColumns, otherTexts, type PairColumns } from './text-pairs.ts';
 import { asSplitColumn, notSeconds, unusedSplitWarnings, unusedTimeWarnings } from './unused-columns.ts';
 
 export interface ColumnOptions {
@@ -63,7 +63,7 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): 
   const sample = pair?.[0] ?? inlineTextColumn(list, options);
   const indices = {
     path: sample ?? required('path'),
-    holdsSamples: sample !== undefined,
+    hasInlineSamples: sample !== undefined,
     textPair: pair?.[1],
     label: options.hasLabels === false ? undefined : required('label'),
   };
@@ -83,7 +83,7 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): 
   const warnings = [
     ...(isPresplit ? [] : unusedSplitWarnings(whole)),
     ...(stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(whole)),
-    ...(indices.holdsSamples && indices.label !== undefined
+    ...(indices.hasInlineSamples && indices.label !== undefined
       ? textWarnings(whole, { ...indices, others: [own('id'), split, groupColumn, likelyGroup] }, options)
       : []),
   ];
@@ -107,18 +107,20 @@ function pairColumns(list: CsvRows, options: ColumnOptions): PairColumns | undef
   const { of, hasLabels, dataRules, hasPairs = hasLabels !== false && !isReadBy(3, dataRules) } = options;
   if (!hasPairs || of.canBeInline !== true) return undefined;
   const [first, second] = [namedColumn('text', header, options), namedColumn('textPair', header, options)];
-  const usual = usualPair(header);
+  const defaultColumns = defaultPairColumns(header);
   if (second !== undefined)
     return [
       first ??
-        (usual?.[1] === second ? usual[0] : (inlineTextColumn(list, options) ?? refuse('text', header, options))),
+        (defaultColumns?.[1] === second
+          ? defaultColumns[0]
+          : (inlineTextColumn(list, options) ?? refuse('text', header, options))),
       second,
     ];
-  if (options.hasPairs) return usual ?? refuse('text_pair', header, options);
-  const hasOther = columnOf('text', header) !== undefined && columnOf('text', header) !== usual?.[0];
+  if (options.hasPairs) return defaultColumns ?? refuse('text_pair', header, options);
+  const hasOther = columnOf('text', header) !== undefined && columnOf('text', header) !== defaultColumns?.[0];
   const areFiles =
     namedColumn('path', header, options) !== undefined || header.some((_, index) => holdsFiles(rows, index, of));
-  return first !== undefined || hasOther || areFiles ? undefined : usual;
+  return first !== undefined || hasOther || areFiles ? undefined : defaultColumns;
 }
 
 interface TextColumns extends Pick<TableColumns, 'path' | 'textPair' | 'label'> {
@@ -200,13 +202,13 @@ function columnOf(column: string, header: readonly string[]): number | undefined
 
 /** Returns a column with another common name. Throws if two columns match. */
 function aliasedColumn(
-  column: UsualColumn,
+  column: KnownColumn,
   { header, rows }: CsvRows,
   { file, field, of }: Pick<ColumnOptions, 'file' | 'field' | 'of'>,
   isFit: (index: number) => boolean = () => true,
 ): number | undefined {
   const keys = header.map(column === 'start' || column === 'end' ? timeKey : columnKey);
-  for (const names of usualNames(column)) {
+  for (const names of commonColumnNames(column)) {
     const all = [...keys.keys()].filter((index) => names.includes(keys[index] as string) && isFit(index));
     // If there are both "video" and "file", one of them may hold names without an extension.
     const files = column === 'path' && all.length > 1 ? all.filter((index) => holdsFiles(rows, index, of)) : [];
@@ -236,9 +238,9 @@ function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColum
   );
   const isCertain = explicit.some((index) => index !== undefined);
   const isInSeconds = (index: number): boolean => isCertain || notSeconds(list, index) === undefined;
-  const usual = (column: 'start' | 'end'): number | undefined =>
+  const defaultColumns = (column: 'start' | 'end'): number | undefined =>
     isReadBy(2, dataRules) ? undefined : aliasedColumn(column, list, options, isInSeconds);
-  const [start, end] = [explicit[0] ?? usual('start'), explicit[1] ?? usual('end')];
+  const [start, end] = [explicit[0] ?? defaultColumns('start'), explicit[1] ?? defaultColumns('end')];
   if (start !== undefined && end !== undefined) return { start, end, isCertain };
   if (isCertain) {
     const [found, lacking] = start === undefined ? [end, 'start'] : [start, 'end'];

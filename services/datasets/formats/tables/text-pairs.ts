@@ -22,7 +22,7 @@ const pairs: readonly (readonly [first: string, second: string])[] = [
 export type PairColumns = readonly [first: number, second: number];
 
 /** Returns the indices of the two columns; undefined if there is no such pair. */
-export function usualPair(header: readonly string[]): PairColumns | undefined {
+export function defaultPairColumns(header: readonly string[]): PairColumns | undefined {
   const keys = header.map(columnKey);
   const candidates = pairs.map(([first, second]): PairColumns => [keys.indexOf(first), keys.indexOf(second)]);
   return candidates.find((pair) => !pair.includes(-1));

@@ -1,7 +1,7 @@
 // Warns about columns that look meaningful but are not used, and explains how to enable them.
 
 import { splitNamed } from '../folders/split-aliases.ts';
-import { columnKey, nonSecondTimeColumns, timeKey, usualNames } from './column-names.ts';
+import { columnKey, commonColumnNames, nonSecondTimeColumns, timeKey } from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
 import { secondsFrom } from './time-ranges.ts';
 
@@ -17,7 +17,7 @@ export function asSplitColumn({ rows }: CsvRows, index: number | undefined): num
  * tables by fractions.
  */
 export function unusedSplitWarnings(list: CsvRows): string[] {
-  const [, names = []] = usualNames('split');
+  const [, names = []] = commonColumnNames('split');
   const index = list.header.findIndex(
     (name, at) => names.includes(columnKey(name)) && asSplitColumn(list, at) !== undefined,
   );
@@ -28,7 +28,7 @@ export function unusedSplitWarnings(list: CsvRows): string[] {
 
 /** Warns about time columns that cannot be used, and shows an invalid value. */
 export function unusedTimeWarnings(list: CsvRows): string[] {
-  const times = [...usualNames('start'), ...usualNames('end')].flat();
+  const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
   const found = list.header.flatMap((name, index) => {
     if (nonSecondTimeColumns.test(columnKey(name))) return [`"${name}"`];
     if (!times.includes(timeKey(name))) return [];

@@ -2,7 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { columnKey, timeKey, usualNames } from '../tables/column-names.ts';
+import { columnKey, commonColumnNames, timeKey } from '../tables/column-names.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 
 export interface FlagOptions {
@@ -51,18 +51,18 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
 }
 
 export function hasUsualLabel(header: readonly string[]): boolean {
-  const usual = usualNames('label').flat();
-  return header.some((name) => usual.includes(columnKey(name)));
+  const labelNames = commonColumnNames('label').flat();
+  return header.some((name) => labelNames.includes(columnKey(name)));
 }
 
 /** Detects a label column with a common name in the plural, such as "tags". */
 function withPlural(list: CsvRows, columns: ColumnNames): LabeledTable {
   if (columns.label !== undefined || hasUsualLabel(list.header)) return list;
-  const usual = usualNames('label').flat();
+  const labelNames = commonColumnNames('label').flat();
   const keys = list.header.map(columnKey);
   const plurals = list.header.filter((_, index) => {
     const key = keys[index] as string;
-    return usual.some((one) => key === `${one}s` || key === one.replace(/y$/, 'ies'));
+    return labelNames.some((one) => key === `${one}s` || key === one.replace(/y$/, 'ies'));
   });
   return plurals.length === 1 ? { ...list, columns: { ...columns, label: plurals[0] } } : list;
 }
@@ -99,8 +99,8 @@ function isTrue({ values, line }: Row, { place, header, file }: Cell): boolean {
 function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOptions): number[] {
   if (columns.label !== undefined || header.some((name) => /^labels?$/i.test(name.trim()))) return [];
   const used = new Set([...Object.values(columns), group, 'id']);
-  const others = (['path', 'text', 'split', 'group'] as const).flatMap((column) => usualNames(column).flat());
-  const times = [...usualNames('start'), ...usualNames('end')].flat();
+  const others = (['path', 'text', 'split', 'group'] as const).flatMap((column) => commonColumnNames(column).flat());
+  const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
   const isFree = (name: string): boolean =>
     name !== '' && !used.has(name) && !others.includes(columnKey(name)) && !times.includes(timeKey(name));
   const cells = header.map(() => ({ crosses: 0, filled: 0, odd: 0 }));
@@ -115,7 +115,7 @@ function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOpt
     }
   }
   const areFlags = cells.map(({ crosses, filled, odd }) => crosses > 0 && odd <= oddMax * filled);
-  const labels = usualNames('label').flat();
+  const labels = commonColumnNames('label').flat();
   const hasOwn = header.some((name, index) => labels.includes(columnKey(name)) && !areFlags[index]);
   const found = [...header.keys()].filter((index) => areFlags[index] && isFree(header[index] as string));
   return hasOwn || found.length < 2 ? [] : found;

@@ -96,7 +96,7 @@ test('a cell is a bracketed list, separated labels, or one label', () => {
   assert.deepEqual([tagsInList([true, 7, ' a']), tagsInList(['a', {}])], [['true', '7', 'a'], null]);
 });
 
-const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
+const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
 
 test('unlabeled rows are counted, and a single-label table gets a hint about spaces', () => {
   const warningsOf = (...lines: readonly string[]) =>
@@ -114,6 +114,6 @@ test('rows without a file are not joined, and an empty one gets no labels', () =
 
 test('equal texts without an id are samples of their own', () => {
   const list = listOf('text,label', 'So good,joy', 'So good,love');
-  const cells = cellsOf(taggedRows(list, { ...columns, holdsSamples: true }, { file }));
+  const cells = cellsOf(taggedRows(list, { ...columns, hasInlineSamples: true }, { file }));
   assert.deepEqual(cells, ['So good ["joy"]', 'So good ["love"]']);
 });

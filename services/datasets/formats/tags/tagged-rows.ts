@@ -112,9 +112,9 @@ function mergeRows(rows: Iterable<Row>, columns: TableColumns, file: string): Ta
 }
 
 /** Returns the key that identifies a row's sample; null if the row cannot be merged, such as a text without an id. */
-function sampleKey({ values }: Row, { path, id, stretch, holdsSamples }: TableColumns): string | null {
-  if (!values[path] || (holdsSamples && id === undefined)) return null;
-  const keyColumns = holdsSamples ? [path, id] : [path, stretch?.start, stretch?.end];
+function sampleKey({ values }: Row, { path, id, stretch, hasInlineSamples }: TableColumns): string | null {
+  if (!values[path] || (hasInlineSamples && id === undefined)) return null;
+  const keyColumns = hasInlineSamples ? [path, id] : [path, stretch?.start, stretch?.end];
   return JSON.stringify(keyColumns.map((index) => values[index ?? -1]));
 }
 

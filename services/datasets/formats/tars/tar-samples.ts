@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { columnKey, usualNames } from '../tables/column-names.ts';
+import { columnKey, commonColumnNames } from '../tables/column-names.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 
 export interface TarOptions {
@@ -115,9 +115,9 @@ class LabelSources {
 
   constructor({ columns }: TarOptions) {
     const named = columns?.label;
-    const usual = usualNames('label').flat();
-    this.#endings = named === undefined ? ['cls', ...usual, 'txt'] : [named.toLowerCase().replace(/^\./, '')];
-    this.#fields = named === undefined ? usual : [columnKey(named)];
+    const labelNames = commonColumnNames('label').flat();
+    this.#endings = named === undefined ? ['cls', ...labelNames, 'txt'] : [named.toLowerCase().replace(/^\./, '')];
+    this.#fields = named === undefined ? labelNames : [columnKey(named)];
   }
 
   titleOf(rank: number): string {

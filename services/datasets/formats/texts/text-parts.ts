@@ -191,6 +191,6 @@ function decoded(bytes: Buffer, { file, line: first, encoding }: Block): string 
   if (typeof text === 'string') return text;
   const { found, line, remedy } = text;
   const location = line === undefined ? file : `${file}:${first + line - 1}`;
-  const usual = 'save it as UTF-8, or set spec.data.encoding, for example to windows-1252';
-  throw new ThawError('DataInvalid', `${location}: found ${found}; ${remedy ?? usual}`);
+  const defaultRemedy = 'save it as UTF-8, or set spec.data.encoding, for example to windows-1252';
+  throw new ThawError('DataInvalid', `${location}: found ${found}; ${remedy ?? defaultRemedy}`);
 }

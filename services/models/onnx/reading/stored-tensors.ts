@@ -47,8 +47,8 @@ export function isFloat(dataType: number): boolean {
 
 /** Lists the external data files. Throws ModelInvalid for one outside the model's folder. */
 export function dataFileNames({ tensors, nodes }: OnnxModel, what: string): string[] {
-  const ofNodes = nodes.flatMap(({ attribute }) => attribute.flatMap(({ tensor }) => tensor ?? []));
-  const names = new Set([...tensors, ...ofNodes].flatMap(({ external }) => byKey(external).get('location') ?? []));
+  const nodeTensors = nodes.flatMap(({ attribute }) => attribute.flatMap(({ tensor }) => tensor ?? []));
+  const names = new Set([...tensors, ...nodeTensors].flatMap(({ external }) => byKey(external).get('location') ?? []));
   for (const name of names) {
     if (!isFileName(name))
       throw invalid(`${what}: found weights in "${name}"; expected the name of a file in the same folder`);

@@ -43,10 +43,10 @@ export function sharedFile(level: Level, rows: readonly PackedRow[]): SharedFile
   bytes.set(packHeader({ levelKey: level.key, rowBytes: level.rowBytes }));
   let end = packHeaderBytes;
   for (const block of blocks) {
-    const { index, places: ofBlock } = packBlock(end, block);
+    const { index, places: blockLocations } = packBlock(end, block);
     bytes.set(index, end);
-    for (const { sample, row } of block) bytes.set(row, ofBlock.get(sample)?.offset);
-    for (const [sample, location] of ofBlock) locations.set(sample, location);
+    for (const { sample, row } of block) bytes.set(row, blockLocations.get(sample)?.offset);
+    for (const [sample, location] of blockLocations) locations.set(sample, location);
     end += packBlockBytes(block.length, level.rowBytes);
   }
   return { name: fileName(level, locations), bytes, places: locations };

@@ -88,10 +88,10 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
     },
     add(level, rows) {
       if (rows.length === 0) return;
-      const ofLevel = waiting.get(level.key) ?? { level, bySample: new Map() };
-      waiting.set(level.key, ofLevel);
+      const levelQueue = waiting.get(level.key) ?? { level, bySample: new Map() };
+      waiting.set(level.key, levelQueue);
       if (waitingBytes === 0) waitingSince = now().getTime();
-      for (const { sample, row } of rows) ofLevel.bySample.set(sample, { sample, row: row.slice() });
+      for (const { sample, row } of rows) levelQueue.bySample.set(sample, { sample, row: row.slice() });
       waitingBytes += rows.length * level.rowBytes;
       const isLate = now().getTime() - waitingSince >= waitingMillisecondsMax;
       if (isLate || waitingBytes >= waitingBytesMax) writeAll();

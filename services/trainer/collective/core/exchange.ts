@@ -238,7 +238,7 @@ function scaleWhenAllAnnounced({ options }: State, record: StepRecord): Effect[]
   record.scale = scaleOf(maxima, options);
   options.claim?.(record.step);
   if (record.scale.nonFinite.length > 0 || options.geometry.chunks === 0) return [finish(record)];
-  if (maxima.every((ofMember) => ofMember.every((bits) => bits === 0))) {
+  if (maxima.every((memberMaxima) => memberMaxima.every((bits) => bits === 0))) {
     // Every integer is 0 and so is their sum: there is nothing to send.
     record.sums.fill(0);
     return [finish(record)];

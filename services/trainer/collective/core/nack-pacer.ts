@@ -3,7 +3,7 @@
 
 const quietMillisecondsMin = 250;
 const quietMillisecondsMax = 2000;
-const usualFactor = 4;
+const typicalFactor = 4;
 /**
  * Wait before the very first request. It is short, because a member that subscribed late has missed announcements for
  * certain.
@@ -21,16 +21,19 @@ export interface NackPacer {
 }
 
 export function nackPacer(): NackPacer {
-  let usual = 0;
+  let typical = 0;
   let progressAt: number | null = null;
   let askAt = 0;
   let attempt = 0;
   const quiet = (): number =>
-    Math.min(quietMillisecondsMax, Math.max(quietMillisecondsMin, usualFactor * usual) * 2 ** Math.min(attempt, 10));
+    Math.min(
+      quietMillisecondsMax,
+      Math.max(quietMillisecondsMin, typicalFactor * typical) * 2 ** Math.min(attempt, 10),
+    );
   return {
     tick(now, progressed) {
       if (progressed || progressAt === null) {
-        if (progressAt !== null) usual += smoothing * (now - progressAt - usual);
+        if (progressAt !== null) typical += smoothing * (now - progressAt - typical);
         attempt = 0;
         askAt = now + (progressAt === null ? firstQuietMilliseconds : quiet());
         progressAt = now;

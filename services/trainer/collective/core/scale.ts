@@ -46,7 +46,7 @@ export function scaleOf(maxima: readonly Uint32Array[], { tensors, shards, bits 
   const nonFinite: number[] = [];
   for (let tensor = 0; tensor < tensors; tensor++) {
     let largest = 0;
-    for (const ofMember of maxima) largest = Math.max(largest, ofMember[tensor] ?? 0);
+    for (const memberMaxima of maxima) largest = Math.max(largest, memberMaxima[tensor] ?? 0);
     if (largest >= nonFiniteBits) nonFinite.push(tensor);
     else exponents[tensor] = scaleExponent(largest, shards, bits);
   }

@@ -51,9 +51,14 @@ function inputGradient(dy: tf.Tensor, filter: tf.Tensor, attributes: InputAttrib
   const reversed = tf.reverse(filter, [0, 1]) as tf.Tensor4D;
   if (multiplier === 1) return tf.depthwiseConv2d(spreadGradient(dy, window), reversed, 1, 'valid');
   const { batchSize, outHeight, outWidth } = window;
-  const ofOutputs = tf.reshape(dy, [-1, channels, multiplier]);
+  const outputGradients = tf.reshape(dy, [-1, channels, multiplier]);
   const parts = Array.from({ length: multiplier }, (_, output) => {
-    const part = tf.reshape(tf.slice(ofOutputs, [0, 0, output], [-1, -1, 1]), [batchSize, outHeight, outWidth, -1]);
+    const part = tf.reshape(tf.slice(outputGradients, [0, 0, output], [-1, -1, 1]), [
+      batchSize,
+      outHeight,
+      outWidth,
+      -1,
+    ]);
     const own = tf.slice(reversed, [0, 0, 0, output], [height, width, channels, 1]);
     return tf.depthwiseConv2d(spreadGradient(part, window), own, 1, 'valid');
   });

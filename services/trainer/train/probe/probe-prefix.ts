@@ -138,10 +138,10 @@ function isStable(
     arranged.set(input.subarray(row * rowBytes, (row + 1) * rowBytes), positionInBlock(row, blockSize) * rowBytes);
   }
   const found = prefix(arranged);
-  return features.every((ofBoundary, i) => {
+  return features.every((boundaryFeatures, i) => {
     const others = found[i] as Float32Array;
-    const floats = ofBoundary.length / blockSize;
+    const floats = boundaryFeatures.length / blockSize;
     const rowOf = (all: Float32Array, row: number) => all.subarray(row * floats, (row + 1) * floats);
-    return rows.every((row) => sameBytes(rowOf(ofBoundary, row), rowOf(others, positionInBlock(row, blockSize))));
+    return rows.every((row) => sameBytes(rowOf(boundaryFeatures, row), rowOf(others, positionInBlock(row, blockSize))));
   });
 }

@@ -110,9 +110,9 @@ function stageChecker(
       programOptions(context, { trainable, microBatch, statistics: statistics.moved }),
     );
     try {
-      const ofBlock = featuresOf(program);
-      hash.update(viewBytes(ofBlock));
-      const features = withWindows(ofBlock, { blockSize: refs.length, windows: windowsOfSample(context.graph) });
+      const blockFeatures = featuresOf(program);
+      hash.update(viewBytes(blockFeatures));
+      const features = withWindows(blockFeatures, { blockSize: refs.length, windows: windowsOfSample(context.graph) });
       for (const count of new Set([microBatch, Math.max(1, microBatch - 1)])) {
         hash.update(viewBytes(stableGradient(program, batchOfProbe(context, refs, features, { microBatch, count }))));
       }

@@ -127,13 +127,17 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         graph,
         stages.map((stage) => withEveryBlock(stage, graph)),
       );
-      const ofOthers = boundariesOfOtherJobs(graph, program.partition, job.trainers.cache?.alsoFor ?? []);
+      const otherJobBoundaries = boundariesOfOtherJobs(graph, program.partition, job.trainers.cache?.alsoFor ?? []);
       const finer = beforeStoredFeatures(graph);
-      const known = [...cuts.map(({ partition }) => partition), ...ofOthers, ...(finer ? [finer] : [])];
+      const known = [...cuts.map(({ partition }) => partition), ...otherJobBoundaries, ...(finer ? [finer] : [])];
       const levels = levelsAt(graph, distinct(known));
       const [old] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
       store.retain([...levels, ...(old ? [old] : [])].map(({ level }) => level).concat(input));
-      const opened = routesTo(program, { model, levels, toCome: [...upcomingBoundaries(cuts, index), ...ofOthers] });
+      const opened = routesTo(program, {
+        model,
+        levels,
+        toCome: [...upcomingBoundaries(cuts, index), ...otherJobBoundaries],
+      });
       const level = levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null;
       const source = featureSource({
         ...options,

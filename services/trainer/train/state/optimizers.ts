@@ -74,8 +74,8 @@ export function updateTensor(optimizer: Optimizer, tensor: TensorUpdate): string
 type Step = (kernels: UpdateBlock['kernels'], bytes: number) => void;
 
 /** Returns the kernel call that updates one block. The block's slots are in the order of slotNames. */
-function stepOf(optimizer: Optimizer, { learningRate, decay: ofRate, update }: TensorUpdate): Step {
-  const decay = learningRate * ofRate;
+function stepOf(optimizer: Optimizer, { learningRate, decay: decayRate, update }: TensorUpdate): Step {
+  const decay = learningRate * decayRate;
   switch (optimizer.kind) {
     case 'sgd':
       return (kernels, bytes) => kernels.sgd(bytes, learningRate, decay);

@@ -146,10 +146,10 @@ export async function fillFeatures(work: FillWork): Promise<void> {
   const rows = Uint32Array.from(read);
   const refsOf = trainRefs(context);
   const newIn = rowsNewIn(context);
-  const [ofEpoch = [], ...ofOtherViews] = remainingViews(work).map((view) => refsOf(newIn(rows, view), view));
+  const [epochRefs = [], ...otherViewRefs] = remainingViews(work).map((view) => refsOf(newIn(rows, view), view));
   const toEvaluate = evaluatedRefs(work, 'validation');
   const toTest = inViews(evaluatedRefs(work, 'test').slice(0, blockSizeOf(context.graph)), context.job.data.testViews);
-  await runtime.features.fill([...ofEpoch, ...toEvaluate, ...ofOtherViews.flat()], toTest);
+  await runtime.features.fill([...epochRefs, ...toEvaluate, ...otherViewRefs.flat()], toTest);
 }
 
 /** The samples of a split that this member will evaluate, unless the membership changes first. */

@@ -105,17 +105,17 @@ async function evaluateBlock(
   const framings = framingsOf(views);
   const blocks = framings.map((framing) => refs.map((ref) => framedRef(ref, framing)));
   const following = upcoming.map((ref) => framedRef(ref, framings[0]));
-  const ofViews: Float32Array[] = [];
+  const viewOutputs: Float32Array[] = [];
   let present = refs.map(() => true);
   for (const [view, block] of blocks.entries()) {
     await source.prepare(block, blocks[view + 1] ?? following);
     const rows = source.rows(block, blockSize);
     if (!views) return { ...program.evaluate(rows.features, truths), present: rows.present };
-    ofViews.push(program.answers(rows.features));
+    viewOutputs.push(program.answers(rows.features));
     present = present.map((isPresent, row) => isPresent && rows.present[row] === true);
     await checkCanceled();
   }
-  const predictions = meanAnswer(ofViews);
+  const predictions = meanAnswer(viewOutputs);
   return { answers: predictions, losses: program.lossesOf(predictions, truths), present };
 }
 

@@ -18,13 +18,13 @@ interface Term {
 
 export function einsum(call: Call): Value {
   const { net } = call;
-  const [ofLeft = [], ofRight = [], wanted = []] = lettersOf(stringOf(call, 'equation', ''));
-  const left = { value: inputOf(call, 0), letters: ofLeft };
-  const right = { value: inputOf(call, 1), letters: ofRight };
-  const outer = ofLeft.filter((letter) => ofRight.includes(letter) && wanted.includes(letter));
-  const inner = ofLeft.filter((letter) => ofRight.includes(letter) && !wanted.includes(letter));
-  const rows = ofLeft.filter((letter) => !ofRight.includes(letter));
-  const columns = ofRight.filter((letter) => !ofLeft.includes(letter));
+  const [leftAxes = [], rightAxes = [], wanted = []] = lettersOf(stringOf(call, 'equation', ''));
+  const left = { value: inputOf(call, 0), letters: leftAxes };
+  const right = { value: inputOf(call, 1), letters: rightAxes };
+  const outer = leftAxes.filter((letter) => rightAxes.includes(letter) && wanted.includes(letter));
+  const inner = leftAxes.filter((letter) => rightAxes.includes(letter) && !wanted.includes(letter));
+  const rows = leftAxes.filter((letter) => !rightAxes.includes(letter));
+  const columns = rightAxes.filter((letter) => !leftAxes.includes(letter));
   const each = outer.map((letter) => [letter]);
   const flat = batchedMatmul(
     net,
