@@ -25,7 +25,7 @@ export async function guessGroup(
 ): Promise<GuessedGroup> {
   const [of, { labels }] = [modalityOf(task), objectiveOf(task)];
   const { samples } = await readSampleTable(file, 'spec.data.source', { of, labels, columns, mayMiss: true });
-  samples.useOneSpelling();
+  samples.mergeEquivalentNames();
   const isComplete = samples.missing.length + samples.lacking.length === 0;
   const missing = isComplete ? undefined : missingText(samples);
   const { groupColumn } = assignSplits(samples, { split: resolveSplit({}), of, labels });

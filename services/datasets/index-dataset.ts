@@ -172,7 +172,7 @@ function listLocal(spec: DataSpec, main: string, options: IndexOptions) {
 
 async function findRemoteSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
   const { samples, looked, ...found } = await listRemote(spec, options);
-  samples.useOneSpelling();
+  samples.mergeEquivalentNames();
   return { ...found, listed: samples, filesOf: async () => looked };
 }
 

@@ -53,7 +53,7 @@ export async function listSamples(
     split.kind === 'explicit'
       ? await listExplicit(split, readOptions, { ...options, main })
       : await listWhole(dataPath, { ...readOptions, group: split.group }, format);
-  samples.useOneSpelling();
+  samples.mergeEquivalentNames();
   return { format, samples, warnings, ...(areParts && { areParts }), ...(arePairs && { arePairs }) };
 }
 

@@ -21,7 +21,7 @@ test('samples are returned as they were added', () => {
 
 test('names that are typed in two ways are one in one spelling', () => {
   const list = new SampleList('/data', samples);
-  list.useOneSpelling();
+  list.mergeEquivalentNames();
   assert.deepEqual(list.labels, ['b', 'é']);
   assert.deepEqual(
     Array.from(list, ({ group }) => group),
@@ -35,7 +35,7 @@ test('likely groups and annotation classes get one spelling too', () => {
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
   );
   list.annotationClasses = ['é', 'e\u0301'];
-  list.useOneSpelling();
+  list.mergeEquivalentNames();
   assert.deepEqual(
     [Array.from(list, ({ likelyGroup }) => likelyGroup), list.annotationClasses],
     [

@@ -200,7 +200,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   }
 
   /** Merges class names and group names that have two spellings. */
-  useOneSpelling(): void {
+  mergeEquivalentNames(): void {
     this.#labels.names = unifySpellings(this.#labels.names);
     this.#groups.names = unifySpellings(this.#groups.names);
     this.#likelyGroups.names = unifySpellings(this.#likelyGroups.names);

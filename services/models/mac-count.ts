@@ -5,7 +5,7 @@ import type { Graph, Layer, Partition, Weights } from '@thaw/common/model/graph.
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 
 /** FLOPs per second of one thread, measured with distilgpt2 on a 2 GHz CPU. */
-export const typicalFlopsPerSecond = 25e9;
+export const typicalMacsPerThreadSecond = 25e9;
 
 /** MACs of a training step for one sample: forward pass, input gradients where needed, and weight gradients. */
 export function stepMacs(graph: Graph, { suffix }: Partition, trained: ReadonlySet<string>): number {

@@ -9,7 +9,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { kubernetesApi } from './adapters/kubernetes-api.ts';
 import { acquireLease } from './adapters/lease.ts';
-import { readKey } from './adapters/read-key.ts';
+import { readMasterKey } from './adapters/read-key.ts';
 import { readSettings } from './adapters/read-settings.ts';
 import { requestBudget } from './adapters/request-budget.ts';
 import { operatorMetrics } from './metrics.ts';
@@ -27,7 +27,7 @@ async function main(): Promise<void> {
   const settings = () => readSettings(api, source);
   // Read the settings and key at startup to fail fast on a bad installation.
   await settings();
-  await readKey(api, source.namespace);
+  await readMasterKey(api, source.namespace);
   let operators: readonly Operator[] = [];
   const registry = createRegistry();
   operatorMetrics(registry, {
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
   hold(lease);
   log.info({ identity, namespaces }, 'this operator is the leader');
   // The key may have been rotated while this operator waited for the lease.
-  const key = await readKey(api, source.namespace);
+  const key = await readMasterKey(api, source.namespace);
   // Each namespace is watched separately, so that missing permissions in one do not block the others.
   const common = { api, settings, key, ownNamespace: source.namespace, clock: systemClock, log, signal };
   operators = (namespaces ?? [null]).map((onlyNamespace) => runOperator({ ...common, onlyNamespace }));

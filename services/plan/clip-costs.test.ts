@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
-import { typicalFlopsPerSecond } from '@thaw/models/mac-count.ts';
+import { typicalMacsPerThreadSecond } from '@thaw/models/mac-count.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { clipCosts } from './clip-costs.ts';
 
@@ -47,6 +47,6 @@ test("a clip's time is its MACs at the typical speed or a measured one, which a 
   const seconds = (gpus: number, pace?: number) =>
     clipCosts({ job: { ...job, model, trainers: { ...job.trainers, gpus } }, graph, weights: new Map() }, pace)[0]
       ?.seconds;
-  const usual = (10 * 8 * 8) / typicalFlopsPerSecond;
+  const usual = (10 * 8 * 8) / typicalMacsPerThreadSecond;
   assert.deepEqual([seconds(0), seconds(1), seconds(1, 4)], [usual, undefined, usual / 4]);
 });

@@ -7,7 +7,7 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
-import { forwardMacs, stepMacs, typicalFlopsPerSecond } from '@thaw/models/mac-count.ts';
+import { forwardMacs, stepMacs, typicalMacsPerThreadSecond } from '@thaw/models/mac-count.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { totalTestViews } from './total-test-views.ts';
@@ -90,5 +90,5 @@ export function relativeSpeedOf(prepared: PreparedJob, { stages }: Pick<Measured
 
 /** Multiply-accumulates (MACs) per second of a typical trainer. */
 export function typicalMacsPerSecond({ trainers }: ResolvedJob): number {
-  return typicalFlopsPerSecond * trainers.threads;
+  return typicalMacsPerThreadSecond * trainers.threads;
 }

@@ -10,7 +10,7 @@ import { Command } from 'commander';
 import yazl from 'yazl';
 import { shownPath } from '../arguments/paths.ts';
 import { bundleContents } from '../debug/bundle-contents.ts';
-import { findRun, jobArgument } from '../job-control/running-job.ts';
+import { findRun } from '../job-control/running-job.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
@@ -24,7 +24,7 @@ interface BundleOptions {
 export function debugCommand(world: World): Command {
   const bundle = new Command('bundle')
     .description("write a run's status, logs, events and metrics to a zip archive, with secrets redacted")
-    .argument(...jobArgument)
+    .argument('<job>', 'job file or output folder')
     .option('-o, --output <file>', 'archive to write (default: NAME-debug.zip)')
     .action((job: string, options: BundleOptions) => writeBundle(world, job, options));
   return new Command('debug').description('collect diagnostics for a run').addCommand(bundle);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import type { Secret } from '../objects/credentials.ts';
 import { ApiServer } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
-import { readKey } from './read-key.ts';
+import { readMasterKey } from './read-key.ts';
 
 function aServer(first?: Pick<Secret, 'data'>): KubernetesApi {
   let held = first;
@@ -18,25 +18,28 @@ function aServer(first?: Pick<Secret, 'data'>): KubernetesApi {
 
 it('operators that start together, and those after them, have one key, and other namespaces another', async () => {
   const api = aServer();
-  const keys = [...(await Promise.all([readKey(api, 'a'), readKey(api, 'a')])), await readKey(api, 'a')];
+  const keys = [
+    ...(await Promise.all([readMasterKey(api, 'a'), readMasterKey(api, 'a')])),
+    await readMasterKey(api, 'a'),
+  ];
   assert.equal(new Set(keys.map(({ fingerprint }) => fingerprint)).size, 1);
-  assert.notEqual((await readKey(aServer(), 'b')).fingerprint, keys[0]?.fingerprint);
+  assert.notEqual((await readMasterKey(aServer(), 'b')).fingerprint, keys[0]?.fingerprint);
 });
 
 it('a short key and a missing right are refused with the remedy', async () => {
-  await assert.rejects(readKey(aServer({ data: { key: 'YWJj' } }), 'a'), {
+  await assert.rejects(readMasterKey(aServer({ data: { key: 'YWJj' } }), 'a'), {
     code: 'SettingInvalid',
     message: /3 bytes.* 32; delete/,
   });
   const closed = {
     get: () => Promise.reject(new ApiRefusal(403, 'Forbidden', 'forbidden')),
   } as unknown as KubernetesApi;
-  await assert.rejects(readKey(closed, 'a'), /thaw-operator-key in a: forbidden; .*Role thaw-operator/);
+  await assert.rejects(readMasterKey(closed, 'a'), /thaw-operator-key in a: forbidden; .*Role thaw-operator/);
 });
 
 it('the key is made as a Secret of 32 bytes, under the only name that the operator may read', async () => {
   const api = new ApiServer();
-  await readKey(api, 'a');
+  await readMasterKey(api, 'a');
   const [{ metadata, data }] = api.all<Secret>('Secret') as [Secret];
   assert.deepEqual(
     [metadata.namespace, metadata.name, Buffer.from(data?.key ?? '', 'base64').length],
@@ -54,7 +57,7 @@ it('a full quota and a failing server are not blamed on the Role, and a lost con
   ] as const) {
     const api = new ApiServer();
     api.refuses = () => thrown;
-    await assert.rejects(readKey(api, 'a'), expected);
+    await assert.rejects(readMasterKey(api, 'a'), expected);
     assert.deepEqual(api.writes, []);
   }
 });

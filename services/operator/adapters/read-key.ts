@@ -9,7 +9,7 @@ import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';
 
 /** Throws SetupMissing if the Secret cannot be read or created, and SettingInvalid if its key is too short. */
-export async function readKey(api: KubernetesApi, namespace: string): Promise<OperatorKey> {
+export async function readMasterKey(api: KubernetesApi, namespace: string): Promise<OperatorKey> {
   const location = `Secret ${operatorKeyName} in ${namespace}`;
   const { data } = await getOrCreate(api, namespace).catch((thrown: unknown) => {
     if (!(thrown instanceof ApiRefusal)) throw thrown;

@@ -22,7 +22,7 @@ import { isDone, isWaiting, type JobState, type Member, type Work } from '../sta
 import { readyReplicas, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
 import { canEndStep, planHalt } from './planned-halt.ts';
-import { settlePreparation } from './preparation.ts';
+import { reconcileCacheWarmup } from './preparation.ts';
 import { onMemberLostAtPause, rollBackToCheckpoint } from './suspending.ts';
 
 /** Extends a decision with the necessary membership changes. `before` is the state before the decision. */
@@ -30,7 +30,7 @@ export function reconcileMembers(before: JobState, decision: Decision, now: numb
   const { state } = decision;
   if (isDone(state)) return decision;
   const released = followedBy(decision, (given) => releaseSurplus(checkpointIfAllLeave(given), now));
-  return followedBy(regrouped(before, released, now), settlePreparation);
+  return followedBy(regrouped(before, released, now), reconcileCacheWarmup);
 }
 
 function regrouped(before: JobState, released: Decision, now: number): Decision {
