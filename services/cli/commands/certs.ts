@@ -22,7 +22,7 @@ const daysDefault = 365;
 
 export function certsCommand(world: World): Command {
   return new Command('certs')
-    .description('create a CA and a mutual TLS certificate for each role')
+    .description('create a CA and mutual TLS certificates for the coordinator, trainers, operator and broker')
     .argument('<folder>', 'destination folder; existing files are kept')
     .option('--job <uid>', 'make the certificates valid for this job only', jobUid)
     .option('--days <n>', 'validity period of the role certificates', positiveInteger, daysDefault)

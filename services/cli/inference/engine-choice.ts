@@ -10,7 +10,10 @@ const choices = ['auto', 'tensorflow', 'wasm', 'cpu'] as const;
 export type EngineChoice = (typeof choices)[number];
 
 export function engineOption(): Option {
-  return new Option('--engine <engine>', 'compute engine; auto: tensorflow if available, else wasm')
+  return new Option(
+    '--engine <engine>',
+    'compute engine; auto: tensorflow if available, else wasm; cpu: slow pure JavaScript, for tests',
+  )
     .choices(choices)
     .default('auto');
 }
