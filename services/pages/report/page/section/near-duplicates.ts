@@ -10,7 +10,7 @@ import { thumbnailMarkup } from './thumbnail.ts';
 
 export function nearDuplicatesSection({ report, job, nearDuplicatePairs }: PageData): Section {
   const { noun } = modalityOf(job.task);
-  const frame = { id: 'near-duplicates', title: 'Near-duplicates across splits' };
+  const frame = { id: 'near-duplicates', title: 'Near-duplicates' };
   const { nearDuplicates: check, samples } = report;
   const isCompared = Object.values(check?.compared ?? {}).some((count) => count > 0);
   if (check === undefined || !isCompared) return { ...frame, body: note('Not checked.') };
