@@ -38,6 +38,7 @@ export interface LogSelection {
 }
 
 export interface ScaleOutcome {
+  /** The requested number of trainers before scaling. */
   readonly from: number;
   readonly isSuspended: boolean;
   /** The maximum number of trainers that the run can currently use, if known. */

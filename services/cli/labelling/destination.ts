@@ -9,6 +9,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 
+/** The activity named in StorageFailed messages. */
 export const doing = 'writing the labels';
 
 /** Returns the destination, adding the extension of a single-file format. */

@@ -15,7 +15,7 @@ export interface LogFiles {
 
 const endings = ['.stderr.log', '.jsonl', '.log'] as const;
 
-/** Opens the logs in a folder. `process`: the one whose logs are read; null: all. */
+/** Opens the logs in a folder: those of the named process, or all if `process` is null. */
 export function openLogFiles(folder: string, process: string | null): LogFiles {
   const offsets = new Map<string, number>();
   return {
@@ -66,6 +66,7 @@ async function logFiles(folder: string): Promise<readonly LogFile[]> {
   });
 }
 
+/** The complete lines of a log file after an offset, and their size in bytes. */
 interface Tail {
   readonly text: string;
   readonly bytes: number;

@@ -27,10 +27,14 @@ export interface ReadyCoordinator {
 }
 
 interface CoordinatorMessage {
+  /** Download progress, for display. */
   readonly fetching?: string;
+  /** Tokenization progress, for display. */
   readonly cutting?: string;
   readonly warning?: string;
+  /** True once the coordinator has claimed the output folder. */
   readonly claimed?: boolean;
+  /** True with the addresses once the coordinator listens; false with `code` and `message` if startup failed. */
   readonly ready?: boolean;
   readonly grpcPort?: number;
   readonly pageAddress?: string;

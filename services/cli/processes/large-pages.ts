@@ -2,7 +2,7 @@
 
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 
-/** The environment with glibc's settings for trainers, unless the user has set them. */
+/** Adds the trainers' glibc malloc settings to an environment. Variables that the user has set take precedence. */
 export function withLargePages(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return { ...trainerMemory, ...env };
 }

@@ -53,12 +53,14 @@ export interface LocalRunOptions {
   readonly wire: WireOptions;
   readonly env: NodeJS.ProcessEnv;
   readonly cacheDirectory: string;
+  /** Called with a description of each startup step. */
   readonly starting: (activity: string) => void;
   readonly warn: (message: string) => void;
   /** No process is started after a stop request. */
   readonly stopping: Pick<Stopping, 'asked'>;
 }
 
+/** The listen address and TLS settings of a run. */
 export interface WireOptions {
   /** Address that the coordinator listens on, host:port; port 0 takes a free one. */
   readonly listen: string;

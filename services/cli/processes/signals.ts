@@ -4,6 +4,7 @@
 export interface Stopping {
   /** Resolves with the name of the first signal. */
   readonly requested: Promise<NodeJS.Signals>;
+  /** Whether a stop signal has arrived. */
   readonly asked: boolean;
   /** Stops watching, so that signals end this process as usual. */
   release(): void;

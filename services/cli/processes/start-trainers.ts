@@ -16,8 +16,9 @@ import { type assignGpus, gpuEnvironment } from './trainer-gpus.ts';
 export interface TrainerStart {
   readonly start: (options: ChildOptions) => Child;
   readonly env: NodeJS.ProcessEnv;
-  /** The initial number of trainers, followed by the number that fit on this machine. */
+  /** The initial number of trainers. */
   readonly trainers: number;
+  /** The number of trainers that fit on this machine. */
   readonly slots: number;
   readonly threads: number;
   readonly engine: EngineKind | 'auto';

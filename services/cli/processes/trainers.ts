@@ -12,6 +12,7 @@ import type { LostProcess } from './local-run.ts';
 import { freeNames, restartDecision, restartsText, type Verdict } from './restart-policy.ts';
 
 export interface TrainersOptions {
+  /** The initial number of trainers. */
   readonly wanted: number;
   /** The minimum number of trainers that the job needs. */
   readonly min: number;
@@ -42,6 +43,7 @@ interface Slot {
   /** Cancels the scheduled restart. */
   readonly cancel: () => void;
   readyAt: number | null;
+  /** The coordinator's reason for rejecting the trainer, or null if it was not rejected. */
   refusal: Reason | null;
 }
 

@@ -12,7 +12,7 @@ export interface ComparedRun {
   readonly settings: Settings;
   /** Best value of the comparison metric, or null if there is none. */
   readonly value: number | null;
-  /** The metric after the number of epochs that all runs reached, or null if there is no such point. */
+  /** A sweep trial's metric at its first comparison with the other trials. Null before that, and for ordinary runs. */
   readonly early: number | null;
   /** Test metrics, if every run is tested. */
   readonly test?: MetricValues | undefined;
@@ -61,6 +61,7 @@ interface ScoredRun {
   readonly result: number;
 }
 
+/** Returns a mapping from a run to its group: its value of `field`, or the quartile if the field is continuous. */
 function groupOf(field: string, scored: readonly ScoredRun[]): (one: ScoredRun) => string {
   const values = new Set(scored.map(({ settings }) => settingText(settings[field])));
   const sorted = scored.map(({ settings }) => Number(settings[field])).toSorted((a, b) => a - b);

@@ -6,7 +6,7 @@ import { tooBusy } from './http-responses.ts';
 import { isWorkerLost, type ModelQueueOptions, openModelQueue } from './model-queue.ts';
 
 export interface GenerationQueue {
-  /** Throws if the worker dies, and Cancelled if the queue is closed or the client has disconnected. */
+  /** Generates text. Throws if the worker dies, and Cancelled if the queue is closed or the client disconnects. */
   write(request: TextRequest, listener: Listener): Promise<GeneratedText>;
   /** Number of requests queued or in progress. */
   waiting(): number;

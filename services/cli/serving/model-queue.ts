@@ -19,7 +19,7 @@ export interface ModelQueueOptions {
   readonly onLost: (error: ThawError) => void;
 }
 
-/** A pending request. */
+/** A queued request with the functions that settle its promise. */
 export interface PendingRequest<Request, Answer> {
   readonly request: Request;
   resolve(answer: Answer): void;
@@ -126,7 +126,9 @@ function wakeOne(idle: Idle[]): void {
 
 interface WorkerOptions extends ModelQueueOptions {
   readonly worker: number;
+  /** Called whenever the worker has loaded and warmed up the model. */
   readonly onOpen: () => void;
+  /** Called if the worker's first attempt to load the model fails. */
   readonly onUnopened: (error: ThawError) => void;
 }
 

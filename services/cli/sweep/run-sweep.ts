@@ -132,6 +132,7 @@ class Sweep {
   readonly #begunAt = systemClock.monotonic();
   /** With --fresh, trials reuse only stages trained since the sweep started. */
   readonly #stagesSince: number;
+  /** Seconds that the sweep had run before it was resumed. */
   readonly #before: number;
   #record: SweepRecord;
 

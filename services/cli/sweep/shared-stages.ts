@@ -4,6 +4,7 @@
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 
+/** A trial's handle for releasing the trials that wait for its shared stages. */
 export interface Shared {
   /** Reports the stage that the trial has reached. Call it with Infinity when the trial ends. */
   reached(stage: number): void;

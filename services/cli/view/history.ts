@@ -14,6 +14,7 @@ import type { ViewState } from './view-state.ts';
 export interface HistoryEntry {
   /** Seconds since the command started, or null for a heading. */
   readonly seconds: number | null;
+  /** Whether the live view omits the entry. */
   readonly minor: boolean;
   readonly content: Content;
 }

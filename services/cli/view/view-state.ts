@@ -14,6 +14,7 @@ export interface ViewState extends ObservedRun {
   readonly stopping: string | null;
   /** Training losses of the newest steps seen, oldest first. */
   readonly losses: readonly number[];
+  /** The step of the last entry in `losses`. */
   readonly lossStep: number;
   /** Number of the newest event. */
   readonly sequence: number;

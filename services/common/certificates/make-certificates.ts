@@ -75,7 +75,7 @@ export async function makeCertificate(authority: KeyPair, identity: Identity, va
   return { cert: pem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** The keys of a seed, and a short name that is taken from the public one. */
+/** Derives a key pair from a seed, and a short name from the hash of the public key. */
 async function keysOf(seed: Buffer): Promise<{ readonly keys: webcrypto.CryptoKeyPair; readonly name: string }> {
   const scalar = (BigInt(`0x${seed.toString('hex')}`) % (curveOrder - 1n)) + 1n;
   const secret = Buffer.from(scalar.toString(16).padStart(2 * coordinateBytes, '0'), 'hex');

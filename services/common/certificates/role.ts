@@ -33,7 +33,7 @@ export function identityOf({ subjectaltname = '' }: Pick<PeerCertificate, 'subje
   return role && found.length === 1 && jobs.length <= 1 ? { role, job: jobs[0] ?? null } : null;
 }
 
-/** Checks in a TLS client that the other side has this role, in place of the host name's check. */
+/** Returns a TLS `checkServerIdentity` callback that verifies the server's role instead of its host name. */
 export function expectRole(role: Role): (host: string, certificate: PeerCertificate) => Error | undefined {
   return (host, certificate) => {
     const found = identityOf(certificate);

@@ -122,6 +122,7 @@ export interface RepeatStatus {
   /** Outcome of the most recently finished run, for display. */
   readonly lastEnd?: string;
   readonly nextRunTime?: string;
+  /** Name of the run whose model is served. */
   readonly served?: string;
   /** The last value of the thaw.dev/run-now annotation that triggered a run. */
   readonly asked?: string;
@@ -132,8 +133,10 @@ export interface PausedStatus {
   /** The pause point that the metrics belong to, from the annotation. */
   readonly at: string;
   readonly epochs?: number;
+  /** The value of the metric by which the trials are compared. */
   readonly value?: number;
   readonly loss?: number;
+  /** Whether the trial has finished all its stages. */
   readonly isTrained: boolean;
 }
 

@@ -10,6 +10,7 @@ import { workspaceCache } from './names.ts';
 
 export interface JobSource {
   readonly field: FieldPath;
+  /** The source's content. 'place' is only the base path of a dataset whose splits have their own folders. */
   readonly kind: 'model' | 'adapters' | 'data' | 'place';
   /** Normalized path of the source, without `file:`. */
   readonly location: string;

@@ -48,7 +48,7 @@ export const annotations = {
   pause: 'thaw.dev/pause',
   /** Set on a sweep trial: its hyperparameter values, for display. */
   settings: 'thaw.dev/settings',
-  /** Set on the Deployments of a job: the fingerprint of the operator's key from which its credentials come. */
+  /** Set on a job's Deployments: the fingerprint of the operator key (`operatorKeyName`) behind its credentials. */
   key: 'thaw.dev/key',
   /** Set on a coordinator's Deployment: the fingerprint of the key of the operator that last took the job over. */
   takenBy: 'thaw.dev/taken-by',

@@ -6,6 +6,7 @@ export function badSamplesAllowed(share: number, samples: number): number {
   return Math.floor(Number((share * samples).toPrecision(15)));
 }
 
+/** Formats the fraction as a percentage: 0.01 becomes "1 %". */
 export function allowedText(share: number): string {
   return `${Number((100 * share).toPrecision(3))} %`;
 }

@@ -64,7 +64,7 @@ export class DigestColumn implements Column<string> {
     return this.bytes.toString('hex', row * this.#width, (row + 1) * this.#width);
   }
 
-  /** The first digits of the digests in these rows. */
+  /** Returns a column with the digests in these rows, each truncated to `digits` hex digits. */
   pick(rows: Uint32Array, digits: number): DigestColumn {
     const picked = Buffer.allocUnsafe((rows.length * digits) / 2);
     for (const [i, row] of rows.entries()) {

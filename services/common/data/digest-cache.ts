@@ -18,7 +18,7 @@ export interface DigestCacheOptions {
   readonly name: string;
   /** Inputs that are part of every key, in addition to the program build and the entry's own inputs. */
   readonly scope?: object;
-  /** False for a command that writes nothing. */
+  /** Whether new entries are written to disk. Default: true. */
   readonly keeps?: boolean | undefined;
 }
 

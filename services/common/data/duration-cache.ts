@@ -9,7 +9,7 @@ import { LineCache } from './line-cache.ts';
 export const durationFolder = 'lengths';
 /** Change the name when the format or the way of measuring durations changes. */
 const fileName = 'seconds-1';
-/** Each line has a SHA-256 prefix and the duration. */
+/** Each line has a SHA-256 prefix and the duration, or `unsaid` if the file declares none. */
 const line = /^([0-9a-f]{32}) (?:(\d+(?:\.\d+)?) s|unsaid)$/;
 
 export class DurationCache {

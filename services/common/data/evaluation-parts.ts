@@ -25,7 +25,7 @@ export function assignParts(parts: number, members: number): number[] {
   return Array.from({ length: parts }, (_, part) => Math.floor((part * members) / parts));
 }
 
-/** Rows of the parts that one member owns, by part. */
+/** Maps each part that a member owns to its sample indices. `owners` is the result of assignParts(). */
 export function partsOwnedBy(member: number, owners: readonly number[], parts: number[][]): Map<number, number[]> {
   return new Map([...parts.entries()].filter(([part]) => owners[part] === member));
 }

@@ -7,7 +7,7 @@ const defaultConcurrency = 4;
 /** Bytes of the largest sample that counts as a small one. */
 const smallBytesMax = 8 * 2 ** 20;
 
-/** `bytes`: lengths of the samples, as far as they are known. */
+/** Returns `smallAtOnce` if every known sample size in `bytes` is small, and otherwise `atOnce`. */
 export function readConcurrency(
   { atOnce = defaultConcurrency, smallAtOnce = atOnce }: Pick<SampleCheck, 'atOnce' | 'smallAtOnce'>,
   bytes: Iterable<number>,

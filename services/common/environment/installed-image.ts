@@ -9,7 +9,7 @@ export interface InstalledImage {
   /** The image's purpose, for messages. */
   readonly purpose: string;
   readonly programs: readonly ProgramName[];
-  /** Engines of the trainers that were built with the image, in this image or in the other one. */
+  /** The engines in the trainer image of the same build. The coordinator's image records them too. */
   readonly trainerEngines: readonly EngineKind[];
 }
 

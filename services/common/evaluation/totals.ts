@@ -13,6 +13,7 @@ export type Totals = Pick<EvaluatedPart__Output, 'sums' | 'counts' | 'kept'>;
 /** A sample whose prediction is retained for display, such as one of the worst errors. */
 export type KeptSample = KeptSample__Output;
 
+/** Accumulates the totals of one evaluation part (see data/evaluation-parts.ts). */
 export interface Tally {
   add(name: string, amount: number): void;
   /** Increments a cell of a sparse histogram. `by` must be an integer. */

@@ -241,6 +241,7 @@ function adapterProblems({ preset, stages = [] }: Schedule, { adapters }: Spec['
 
 type Stage = NonNullable<Schedule['stages']>[number];
 
+/** Checks a stage that uses `ranked(n)`: it must not be the first, and its batch normalization must be frozen. */
 function rankedProblems({ trainable = [], batchNorm }: Stage, index: number, path: Problem['path']): Problem[] {
   const at = trainable.findIndex((pattern) => rankedCount([pattern]) !== null);
   if (at < 0) return [];

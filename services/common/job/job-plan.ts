@@ -42,18 +42,19 @@ export interface JobPlan {
   readonly usualTimes?: EstimatedTimes;
   /** Number of samples in each class, for the event log; absent in plans made before they were counted. */
   readonly classSizes?: ClassSizes;
-  /** Number of parts in each evaluation, independent of the number of trainers. */
+  /** Number of fixed partitions into which each split is divided for evaluation (data/evaluation-parts.ts). */
   readonly parts: { readonly validation: number; readonly test: number; readonly retention?: number };
   /** Maximum fraction of a split's samples that may be unreadable. */
   readonly maxBadSamples: number;
   /** Number of listed samples that are left out because their files are missing; absent when there are none. */
   readonly missingSamples?: number;
+  /** Which weights are exported: those of the last stage's best epoch, or the final ones. */
   readonly weights: 'best' | 'last';
   /** Seconds between checkpoints within an epoch. */
   readonly snapshotSeconds: number;
-  /** Most bytes in one part of a state transfer. */
+  /** Maximum bytes per chunk when the training state is transferred to a trainer that lacks it. */
   readonly handOverBytes: number;
-  /** Number of parts of a state transfer that follow each step; absent means one. */
+  /** Number of chunks of the training state that are transferred after each step; absent means one. */
   readonly handOverParts?: number;
   /**
    * The calibration fitted on the validation set after training: temperature scaling or per-label decision thresholds.
@@ -97,14 +98,15 @@ export interface EstimatedTimes {
   readonly probeSeconds?: number;
 }
 
+/** The point at which a sweep trial stops training, to be compared with the other trials. */
 export interface PausePoint {
   /** The first stage whose epochs count. Earlier stages are trained completely. */
   readonly stage: number;
   /** Number of epochs after which the run stops. It also stops before the test. */
   readonly epochs: number;
   /**
-   * The validation metric by which the run is compared with others while it is suspended there, as trials on a cluster
-   * are; absent for a run that ends there.
+   * The validation metric by which trials are compared. If it is set, as on a cluster, the run is suspended at the
+   * pause point. If it is absent, the run ends at the pause point.
    */
   readonly comparedBy?: string;
 }
@@ -156,7 +158,7 @@ export interface StagePlan {
   readonly name: string;
   /** Digest of this stage's own settings that affect its weights. */
   readonly facts: string;
-  /** Digest of the per-epoch settings; absent if they depend on the number of epochs. */
+  /** Like `facts`, but without the length and stopping rules; see epochSettingsDigest() for when it is absent. */
   readonly epochFacts?: string;
   readonly stepsPerEpoch: number;
   /** Upper bound on the stage's steps; its last epoch may be a short one. */

@@ -44,6 +44,7 @@ export function parseJobFile(text: string, fileName: string, set: readonly strin
   return { job, given, fileName, where };
 }
 
+/** Whether `path` is `outer` or a field nested in it. */
 export function isWithin(path: FieldPath, outer: FieldPath): boolean {
   return outer.every((part, i) => part === path[i]);
 }

@@ -45,8 +45,8 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
 }
 
 /**
- * Digest of a stage's per-epoch settings, which lets a longer stage reuse a shorter one's epochs. Null if the epochs
- * depend on the stage's length. `metric` selects the stage's best epoch.
+ * Digest of a stage's settings without its length and stopping rules, which lets a longer stage reuse a shorter one's
+ * epochs. Null if the epochs depend on the stage's length. `metric` selects the stage's best epoch.
  */
 export function epochSettingsDigest(stage: ResolvedStage, metric: string): Digest | null {
   const { name: _name, length, advanceOn: _end, onWorse: _undone, ...rules } = stage;

@@ -19,8 +19,11 @@ export type RotaryScaling =
   | {
       readonly kind: 'llama3';
       readonly factor: number;
+      /** transformers' `low_freq_factor`. */
       readonly low: number;
+      /** transformers' `high_freq_factor`. */
       readonly high: number;
+      /** transformers' `original_max_position_embeddings`: the context length before scaling. */
       readonly places: number;
     };
 
@@ -30,6 +33,7 @@ export interface AngleTables {
   readonly sines: tf.Tensor;
 }
 
+/** The RoPE layer. The config is a RopeConfig plus `heads` and `places`, the maximum sequence length. */
 export const rotary: LayerKind = {
   isCustom: true,
   outputShape(layer, inputs) {

@@ -6,10 +6,12 @@ import { defaultSampling } from '@thaw/trainer/generation/sample-token.ts';
 import { z } from 'zod';
 import { InvalidField } from './chat-errors.ts';
 
+/** Description of the expected request body, for error messages. */
 export const wanted = 'JSON: {"messages": [{"role": "user", "content": "…"}]}';
 
 export interface ChatRequest {
   readonly turns: readonly Turn[];
+  /** Maximum number of new tokens. */
   readonly tokens: number;
   readonly temperature: number;
   readonly topP: number;
