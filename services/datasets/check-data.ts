@@ -58,6 +58,7 @@ export interface CheckedData {
 }
 
 export interface TooManyBad {
+  /** The scope of the counts: one split, all listed samples, or all action segments ('moments'). */
   readonly of: SplitName | 'listed' | 'moments';
   readonly bad: number;
   readonly samples: number;
@@ -158,6 +159,7 @@ function sourceDetailsFrom(listed: SampleList): (one: FoundSample) => FoundSampl
 interface ReadContext {
   readonly reader: SampleCheck;
   readonly lengths: DurationCache;
+  /** Returns the warnings about a readable sample. */
   readonly doubtsOf: Chunker['issuesOf'];
 }
 

@@ -11,7 +11,7 @@ import type { FileRange } from '@thaw/common/modalities/modality.ts';
 import { temporaryName } from '@thaw/common/system/write-file.ts';
 import { FileDigestColumn } from './digests/digest-files.ts';
 
-/** Folder in the cache for these files. */
+/** Cache subfolder for the files of extracted samples. */
 export const writtenFolder = 'written';
 
 const writeBufferBytes = 2 ** 20;

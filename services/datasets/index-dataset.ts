@@ -53,8 +53,9 @@ export interface IndexedDataset {
 /** Maximum size of a dataset that is hashed before training, which takes a minute or two on a fast disk. */
 const readBytesMax = 20e9;
 
+/** Extensions that data rules 1 do not read. */
 const addedInRules2 = /\.(jfif|jpe)$/i;
-/** Extensions that earlier rules did not read. */
+/** Extensions that data rules 2 and earlier do not read. */
 const addedInRules3 = new Set(['.heic', '.heif', '.hif']);
 
 /** Indexes a job's dataset. Throws SourceNotFound, DataInvalid or NotSupported. */
@@ -196,6 +197,7 @@ function unreadWarnings({ bytes, isFromServer }: StampedFiles): string[] {
   ];
 }
 
+/** Drops the samples whose extensions data rules 1 do not read. */
 function withoutNewer(samples: SampleList, root: string): SampleList {
   const left = new SampleList(root);
   for (const sample of samples) if (!addedInRules2.test(sample.file)) left.push(sample);

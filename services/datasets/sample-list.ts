@@ -25,7 +25,7 @@ export interface ListedSample {
   readonly label: string;
   /** The sample's group. All samples of a group go into the same split. */
   readonly group?: string;
-  /** Value of a column named `group`, if the job specifies no group column. */
+  /** A group inferred from a detected column, a repeated id or shared text, used if the job names no group column. */
   readonly likelyGroup?: string;
   /** The sample's split, from split folders or a split column. */
   readonly set?: SplitName;
@@ -71,6 +71,7 @@ export interface SourceTable {
 export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Ids of listed samples whose files are missing. */
   readonly missing: string[] = [];
+  /** Rows that are skipped because a required value is missing. */
   readonly lacking: IncompleteRow[] = [];
   /**
    * Texts with wrong label offsets, conversations without an assistant reply, and action segments that do not fit their
@@ -83,9 +84,9 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   readonly lists: SourceTable[] = [];
   /** Name of the label writer for this dataset's format; absent if there is none. */
   labelForm: string | undefined;
-  /** Name of the column that the likely groups come from. */
+  /** Name of the automatically detected column that supplies `likelyGroup`. */
   groupColumn: string | undefined;
-  /** Describes likely groups that the reader inferred itself. The phrase follows "groups" in a message. */
+  /** How the reader inferred `likelyGroup`, as a phrase to follow "groups" in a message: `from the column "user"`. */
   alike: string | undefined;
   readonly #root: string;
   readonly #ids = new TextList();
@@ -199,7 +200,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     this.#labels.names = this.#labels.names.map(nameOf);
   }
 
-  /** Merges class names and group names that have two spellings. */
+  /** Merges class or group names that differ only in Unicode normalization, whitespace or invisible characters. */
   mergeEquivalentNames(): void {
     this.#labels.names = unifySpellings(this.#labels.names);
     this.#groups.names = unifySpellings(this.#groups.names);
@@ -218,6 +219,7 @@ export function timeRangesOf(samples: readonly ListedSample[]): { readonly stret
 class NameList {
   names: string[] = [];
   readonly #indices = new Map<string, number>();
+  /** The index into `names` of each entry. */
   readonly #chosen = new CountList();
 
   push(name: string): void {

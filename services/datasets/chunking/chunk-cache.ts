@@ -16,6 +16,7 @@ export const cutFolder = 'cut';
 
 const newline = 10;
 
+/** Returns the name of the file of token sequences for a cache key. */
 export function rowsFile(digest: string): string {
   return `${nameOf(digest)}.rows`;
 }

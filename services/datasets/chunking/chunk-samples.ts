@@ -28,6 +28,7 @@ export interface ChunkingOptions {
   readonly source: { readonly graph: Graph; readonly tokenizer?: TokenizerFiles };
   readonly cacheDirectory: string;
   readonly dataRules?: EarlierRules | undefined;
+  /** Receives tokenization progress messages. */
   readonly cutting?: ChunkingCallback | undefined;
 }
 
@@ -137,6 +138,7 @@ async function* sampleTrainingSet({ sets }: DataManifest, read: Read): AsyncGene
   }
 }
 
+/** Returns a catch handler that converts a BadSample to a fallback value and rethrows other errors. */
 function ifBad<T>(instead: (bad: BadSample) => T): (thrown: unknown) => T {
   return (thrown) => {
     if (thrown instanceof BadSample) return instead(thrown);
@@ -191,6 +193,7 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
   }
 }
 
+/** Maximum number of bad samples that a message names. */
 const namedMax = 3;
 
 function previewList(bad: readonly string[]): string {

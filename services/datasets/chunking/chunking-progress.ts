@@ -11,6 +11,7 @@ export interface ChunkingProgress {
   /** Number of samples in all splits. */
   readonly total: number;
   readonly noun: string;
+  /** Receives the progress messages. */
   readonly cutting: ChunkingCallback | undefined;
   readonly clock: Pick<Clock, 'monotonic'>;
 }

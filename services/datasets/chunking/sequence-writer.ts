@@ -81,6 +81,7 @@ class SplitRows {
   readonly #regions = new PieceList();
   /** Content digest of each sequence, as four 32-bit integers. */
   readonly #contents = new CountList();
+  /** Byte offset of the split's first sequence in the file. */
   #first = 0;
 
   constructor(file: string) {

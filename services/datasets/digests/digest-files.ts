@@ -154,6 +154,7 @@ function copyCachedDigests(
 }
 
 interface ReadState {
+  /** Indices of the files that have no cached digest. */
   readonly unread: Uint32Array;
   /** Indices of files that changed while they were being read. */
   readonly unsettled: Set<number>;

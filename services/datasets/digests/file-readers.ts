@@ -21,6 +21,7 @@ export interface FileSelection {
   readonly fileAt: (index: number) => string;
   /** Offset and length of the sample at an index; absent if samples are whole files. */
   readonly pieceAt?: ByteRangeAt | undefined;
+  /** Whether to compute digests in addition to stamps. */
   readonly digests: boolean;
 }
 

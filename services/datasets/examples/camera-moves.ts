@@ -63,8 +63,9 @@ const moving: ReadonlySet<string> = new Set(['cockatoo', 'plant', 'street', 'tit
 const clipsPerMove = 3;
 const frames = 16;
 const framesPerSecond = 15;
-/** Side of a clip in pixels, and the shorter side of the footage. */
+/** Width and height of a clip in pixels. */
 const side = 112;
+/** Length in pixels to which the shorter side of the footage is scaled. */
 const footageSide = 360;
 /** Number of clips encoded concurrently. */
 const concurrency = 4;

@@ -14,6 +14,7 @@ const what = 'example:dolls';
 const imageCounts = { train: 240, valid: 30, test: 60 } as const;
 /** Size of a split's pool of dolls, per image. */
 const dollsPerImage = 3;
+/** Range of the side length of a doll's image, as a fraction of the scene's height. */
 const side = [0.45, 0.9] as const;
 
 /**

@@ -32,6 +32,7 @@ export interface Scene {
   readonly sources: readonly { readonly picture: RgbaImage; readonly map: Affine }[];
 }
 
+/** Minimum and maximum number of attempts to add an object to a scene. */
 const triesPerScene = [2, 6] as const;
 const defaultSide = [0.2, 0.6] as const;
 /** Maximum rotation of an object in either direction, in degrees. */

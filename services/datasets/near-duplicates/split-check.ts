@@ -20,12 +20,14 @@ export interface Checked {
 const nearDuplicatesListedMax = 24;
 
 interface Fingerprinted extends ComparedSample {
+  /** The sample's fingerprint, in a format that depends on the modality. */
   readonly print: unknown;
 }
 
 export interface CheckOptions {
   readonly fingerprints: Fingerprints;
   readonly dataRoot: string;
+  /** Returns true to stop the search early. */
   readonly isEnough?: () => boolean;
 }
 

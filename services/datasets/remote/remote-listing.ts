@@ -21,6 +21,7 @@ export interface RemoteListing {
   readonly format: DataFormat;
   readonly samples: SampleList;
   readonly warnings: readonly string[];
+  /** The size and stamp of each sample. */
   readonly looked: StampedFiles;
   /** Base URL of the manifest's paths. */
   readonly root: string;

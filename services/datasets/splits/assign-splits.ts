@@ -179,10 +179,12 @@ function arePresplit(samples: SampleList): boolean {
   return true;
 }
 
+/** Label types whose classes are stratified only for cross-validation. */
 const objects = ['boxes', 'points', 'outlines', 'masks', 'entities'] as const;
 
 interface Labeled {
   readonly labels: Objective['labels'];
+  /** Class names of the annotations, by class index. */
   readonly names: readonly string[];
   readonly isForFolds?: boolean;
 }

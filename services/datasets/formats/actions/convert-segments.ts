@@ -24,13 +24,16 @@ const secondsMax = 2 ** 16 - 1;
  */
 const [toleranceSeconds, toleranceFraction] = [1, 0.001];
 
+/** Returns the latest end time that a segment may have in a video of this duration. */
 export function lastSecond(seconds: number): number {
   return seconds + toleranceSeconds + toleranceFraction * seconds;
 }
 
 export class SegmentConverter {
   readonly classes = new ClassIndices();
+  /** The location of each segment that does not fit its video, and the reason. */
   readonly misplaced: ListedVideos['misplaced'][number][] = [];
+  /** Locations of duplicate segments. */
   readonly #repeated: string[] = [];
 
   /**

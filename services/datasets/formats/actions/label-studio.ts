@@ -82,7 +82,9 @@ function valuesIn(task: Fields): Fields[] | null {
 }
 
 interface Timeline {
+  /** Frames per second. */
   readonly rate: number;
+  /** The task's location in the export, for messages. */
   readonly place: string;
 }
 

@@ -20,7 +20,7 @@ export interface ListedVideos {
   readonly warnings: readonly string[];
   /** The CSV delimiter, if the file has one. */
   readonly separator?: SourceTable['separator'];
-  /** Name of the column that the likely groups come from. */
+  /** Name of the automatically detected group column, which supplies `likelyGroup`. */
   readonly groupColumn?: string | undefined;
 }
 
@@ -31,11 +31,12 @@ export interface ListedVideo {
   readonly alias?: string | undefined;
   /** The line that lists the video; absent if unknown. */
   readonly line?: number;
-  /** Empty if the video contains no action. */
+  /** The video's action segments; empty if it contains no action. */
   readonly moments: readonly ListedSegment[];
   readonly set?: SplitName | undefined;
   /** Value of the job's group column. */
   readonly group?: string | undefined;
+  /** Value of an automatically detected group column, which is used if the job names none. */
   readonly likelyGroup?: string | undefined;
   /** Listed duration, used if the video's header has none. */
   readonly seconds?: number | undefined;

@@ -14,6 +14,7 @@ import { readXml, unescaped } from './read-xml.ts';
 import { predefinedSplitWarnings } from './splits/predefined-splits.ts';
 import { cvatWriter } from './write-cvat.ts';
 
+/** Maximum number of XML files to try if none is named annotations.xml. */
 const openedMax = 16;
 
 export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {

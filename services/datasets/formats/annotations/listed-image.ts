@@ -55,7 +55,9 @@ export interface ListedSkeleton {
   readonly names?: readonly string[] | undefined;
   /** The 0-based index of each keypoint's flip partner. */
   readonly mirrored?: readonly number[] | undefined;
+  /** Skeleton edges, as pairs of 0-based keypoint indices. */
   readonly links?: readonly (readonly [number, number])[] | undefined;
+  /** The OKS sigma of each keypoint. */
   readonly sigmas?: readonly number[] | undefined;
 }
 
@@ -67,6 +69,7 @@ export interface ListedImage {
   /** The file that lists the image, for messages. */
   readonly location: string;
   readonly set?: SplitName | undefined;
+  /** Key shared by images that belong in the same split, such as augmented copies of one image. */
   readonly group?: string | undefined;
   /** Reads the image's annotations. `size` is the size after EXIF rotation. Throws DataInvalid. */
   read(size: SampleSize): Promise<ListedAnnotations>;
@@ -95,7 +98,9 @@ export type Edges = readonly [left: number, top: number, right: number, bottom: 
 
 /** An object, in pixels of the upright image. It has a bounding box, a segmentation, or both. */
 export interface ListedObject {
+  /** The class name. */
   readonly name: string;
+  /** The bounding box. */
   readonly edges?: Edges;
   /** Polygons as flat arrays of x and y, each implicitly closed. */
   readonly polygons?: readonly (readonly number[])[];

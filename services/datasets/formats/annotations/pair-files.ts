@@ -19,6 +19,7 @@ const roles = new Set(
     ' ',
   ),
 );
+/** Compound folder names that describe the type of content. */
 const joinedRoles = /jpegimages|segmentationclass(?:png)?|groundtruth|ground_truth|img_dir|ann_dir/gi;
 /** Prefixes and suffixes added to the image's name, as in 0001_mask.png and mask_0001.png. */
 const affixes =
@@ -88,6 +89,7 @@ export function isInClassFolder(file: string): boolean {
   return false;
 }
 
+/** Returns a file's folder without content words, so that images/train and labels/train have the same key. */
 function folderKey(file: string): string {
   const folders = path.posix.dirname(file).split('/');
   const named = folders.map((folder) => {

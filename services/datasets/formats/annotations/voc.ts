@@ -66,6 +66,7 @@ function sizeIn(text: string): SampleSize | undefined {
 }
 
 interface ObjectContext {
+  /** Coordinate of the first pixel. */
   readonly first: 0 | 1;
   readonly location: string;
   readonly isAsBefore: boolean;

@@ -62,6 +62,7 @@ async function splitPathsOf({ file }: ClassList, { root, named }: AnnotationSour
   return isOwn && /\.ya?ml$/.test(file) ? splitPathsIn(file, root) : [];
 }
 
+/** Maximum number of paired label files that are read to detect the format. */
 const openedMax = 16;
 
 /** Returns the text files that contain objects. Other text files, such as a README, may be among the labels. */

@@ -16,6 +16,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 
 export interface AlignedEntity {
+  /** The entity class, such as PER. */
   readonly name: string;
   /** String index of the entity's start in the normalized text that the model reads; `end` is exclusive. */
   readonly start: number;
@@ -23,6 +24,7 @@ export interface AlignedEntity {
 }
 
 export interface AlignedText {
+  /** The entities in text order, without overlaps. */
   readonly names: readonly AlignedEntity[];
   /** Why the text is unusable, as a predicate to follow its id. */
   readonly misplaced?: string;
@@ -32,6 +34,7 @@ export interface AlignedText {
 export class EntityAligner {
   readonly #counting: OffsetConvention;
   readonly #blank = new EntityWarning();
+  /** Entities that start or end inside a word. */
   readonly #within = new EntityWarning();
   readonly #overlapping = new EntityWarning();
 

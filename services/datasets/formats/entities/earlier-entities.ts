@@ -7,6 +7,7 @@ import { linesOf } from '../tables/text-lines.ts';
 export interface EarlierText {
   readonly line: number;
   readonly text: string;
+  /** The entities; `name` is the entity class. */
   readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
 }
 

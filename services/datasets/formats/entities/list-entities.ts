@@ -46,6 +46,7 @@ export function beginsWithTags(text: string): boolean {
 }
 
 type ParsedFile = {
+  /** Name of the label writer for the file's format. */
   readonly form: string;
   readonly list: Omit<TextFile, 'text'>;
   readonly texts: readonly ListedText[];

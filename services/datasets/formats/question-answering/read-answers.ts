@@ -66,6 +66,7 @@ function squadIn(text: string): Fields[] | null {
   }
 }
 
+/** Number of leading characters that are searched to detect a SQuAD file. */
 const headCharacters = 1000;
 
 /** Parses a question from a JSON object or a table row. Throws DataInvalid. */
@@ -127,6 +128,7 @@ function answerOf(text: unknown, start?: unknown): Answer {
 const shownMax = 40;
 
 interface AnswerSearch {
+  /** Normalizes line endings in the same way as for the stored context. */
   readonly linesOf: (text: string) => string;
   /** Returns the candidate string indices for an offset, one per offset unit. */
   readonly startsOf: (start: number) => readonly number[];

@@ -16,8 +16,9 @@ export interface TableColumns {
   readonly split?: number | undefined;
   /** The group column that the job specifies. */
   readonly group?: number | undefined;
-  /** A column with a common group name, if the job specifies none. */
+  /** The group column that was detected from its name or its values, if the job specifies none. */
   readonly likelyGroup?: number | undefined;
+  /** Columns of each sample's start and end time; absent if samples are whole files. */
   readonly stretch?: TimeRangeColumns | undefined;
   /** Warnings for the user, as sentences. */
   readonly warnings: readonly string[];

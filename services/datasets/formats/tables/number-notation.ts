@@ -88,10 +88,12 @@ function likelyNotation(
   return isCertain ? { notation } : { notation, doubt };
 }
 
+/** Whether the label's separator is a dot, as in 1.080, instead of a comma. */
 function isDotted({ english, european }: AmbiguousLabel): boolean {
   return Math.abs(english) < Math.abs(european);
 }
 
+/** Minimum number of distinct nonzero integer labels to compare the ambiguous labels with. */
 const integersMin = 3;
 /** Minimum ratio of the integers' median to the would-be decimals' median for reading the latter as thousands. */
 const distanceMin = 10;

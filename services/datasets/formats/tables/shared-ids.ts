@@ -12,7 +12,7 @@ interface IdSource {
   readonly root: string;
   /** Line number of each sample. */
   readonly lines: CountList;
-  /** Location of each sample that is not the first on its line; otherwise empty. */
+  /** For each sample, "LINE.N" if it is the Nth JSON object on its line; empty if it is the first. */
   readonly locations: TextList;
   /** Name of the column that the ids come from. */
   readonly column: string;

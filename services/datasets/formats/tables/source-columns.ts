@@ -38,7 +38,7 @@ export interface SourceOptions {
 }
 
 /**
- * Uses the best source column for the likely groups, and warns if another one could leak across splits. Inline texts
+ * Uses the best source column as the group column, and warns if another one could leak across splits. Inline texts
  * often share attributes, so for them only a known column name counts.
  */
 export function withSources(columns: TableColumns, list: CsvRows, options: SourceOptions): TableColumns {
@@ -53,7 +53,9 @@ export function withSources(columns: TableColumns, list: CsvRows, options: Sourc
 }
 
 interface SourceColumn {
+  /** Index of the column. */
   readonly place: number;
+  /** Whether the column has a common group name, such as "patient" or "session". */
   readonly isKnown: boolean;
   /** Strength of the evidence. At 0 the column may be a mere attribute, which is no reason to group samples. */
   readonly rank: 0 | 1 | 2 | 3;

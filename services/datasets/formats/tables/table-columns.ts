@@ -124,6 +124,7 @@ function pairColumns(list: CsvRows, options: ColumnOptions): PairColumns | undef
 }
 
 interface TextColumns extends Pick<TableColumns, 'path' | 'textPair' | 'label'> {
+  /** Indices of the id, split and group columns. */
   readonly others: readonly (number | undefined)[];
 }
 

@@ -9,7 +9,7 @@ export interface Row {
   readonly values: readonly string[];
   /** Line of the row in its file, counted from 1. */
   readonly line: number;
-  /** The row's location in its file, if several rows share a line. */
+  /** "LINE.N" if the row is the Nth JSON object on its line; absent if it is the first. */
   readonly place?: string;
   /** JSON arrays and objects in cells, by column index. */
   readonly structures?: ReadonlyMap<number, object>;

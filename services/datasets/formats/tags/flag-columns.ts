@@ -50,6 +50,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   return { ...list, header: [...others, 'label'], rows: all, ...(!named && { notices: [notice] }) };
 }
 
+/** Whether a column has a common name for labels, such as "class" or "category". */
 export function hasUsualLabel(header: readonly string[]): boolean {
   const labelNames = commonColumnNames('label').flat();
   return header.some((name) => labelNames.includes(columnKey(name)));
@@ -79,6 +80,7 @@ function namedColumns(header: readonly string[], named: readonly string[], file:
 }
 
 interface Cell {
+  /** Index of the column. */
   readonly place: number;
   readonly header: readonly string[];
   readonly file: string;

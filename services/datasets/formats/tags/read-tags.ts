@@ -8,6 +8,7 @@ const separators = ['|', ';', ',', '\n'];
 
 interface LabelCells {
   readonly rows: Iterable<Row>;
+  /** Index of the label column. */
   readonly place: number;
   /** The file and column name, for messages. */
   readonly column: string;

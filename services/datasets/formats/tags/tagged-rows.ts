@@ -59,7 +59,9 @@ function withTags(
   return { ...row, values: values.with(index, JSON.stringify(tags)), ...(structures && { structures: others }) };
 }
 
+/** The first row of a sample that has several rows. `tags` collects the labels of all of them. */
 interface First {
+  /** The 1-based position among the data rows. */
   readonly number: number;
   readonly line: number;
   readonly set: string;

@@ -83,6 +83,7 @@ function paxOverrides(bytes: Buffer): Partial<TarHeader> {
   };
 }
 
+/** Minimum number of members that must fit into the long read-ahead for it to be used. */
 const severalMembers = 4;
 
 /** Reads ahead, so that one read covers several small members. */

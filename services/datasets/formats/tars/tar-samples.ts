@@ -36,6 +36,7 @@ export type TarSample = readonly [name: string, offset: number, bytes: number, l
 /** The files seen so far for one sample key (the name up to the first dot). */
 interface Group {
   readonly names: Set<string>;
+  /** The members with a sample extension, such as .jpg. */
   readonly found: TarMember[];
   /** The label from the highest-priority source, and that source's rank. */
   label?: readonly [rank: number, label: string];
@@ -109,6 +110,7 @@ function chosen(found: readonly TarMember[], { of }: TarOptions): readonly TarMe
 
 /** The possible label sources in priority order, and the best one found so far. */
 class LabelSources {
+  /** Extensions of label files. They rank before the JSON fields in `#fields`. */
   readonly #endings: readonly string[];
   readonly #fields: readonly string[];
   best: number | undefined;
@@ -142,6 +144,7 @@ class LabelSources {
     return this.best !== undefined && rank > this.best;
   }
 
+  /** Returns the rank with the trimmed label, and updates `best`; null for an empty label. */
   #taken(rank: number, text: string): readonly [number, string] | null {
     const label = text.trim();
     if (label === '') return null;

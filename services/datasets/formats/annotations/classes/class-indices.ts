@@ -1,4 +1,5 @@
-// Assigns indices to class names. Two spellings of a name get the same index.
+// Assigns indices to class names. Names that differ only in Unicode normalization, whitespace or invisible characters
+// get the same index.
 
 import { nameKey, unifySpellings } from '@thaw/common/text/same-name.ts';
 

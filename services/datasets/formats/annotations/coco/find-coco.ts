@@ -13,6 +13,7 @@ import { cocoWriter } from './write-coco.ts';
 /** Common names of object annotation files. COCO also has caption files and keypoint files. */
 const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
 const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/;
+/** Maximum number of JSON files to try if none has a common COCO name. */
 const openedMax = 16;
 
 export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (source) => {

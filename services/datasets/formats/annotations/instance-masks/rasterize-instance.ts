@@ -62,8 +62,8 @@ function polygonRuns(corners: readonly number[], { width, height }: SampleSize):
 type PolygonEdge = [x: number, y: number, toX: number, toY: number];
 
 /**
- * Returns the y of the upper of the two grid points at which an edge, traced along its major axis, steps from `x` to `x
- * + 1`.
+ * Returns the y of the upper of the two grid points at which an edge, traced along its major axis, steps from `x` to
+ * `x + 1`.
  */
 function heightAt([x0, y0, x1, y1]: PolygonEdge, x: number): number {
   if (Math.abs(x1 - x0) >= Math.abs(y1 - y0)) {

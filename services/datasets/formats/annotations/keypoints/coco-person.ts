@@ -8,6 +8,7 @@ const sided = { eye: 0.25, ear: 0.35, shoulder: 0.79, elbow: 0.72, wrist: 0.62, 
 
 const names = ['nose', ...Object.keys(sided).flatMap((part) => [`left_${part}`, `right_${part}`])];
 
+/** Chains of keypoints in which consecutive ones are linked in the skeleton. */
 const lines = [
   ...['left', 'right'].flatMap((side) => [
     ['nose', `${side}_eye`, `${side}_ear`, `${side}_shoulder`, `${side}_elbow`, `${side}_wrist`],

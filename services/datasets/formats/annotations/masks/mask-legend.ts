@@ -122,6 +122,7 @@ function namedLegend({ file, names: given }: ClassList, found: ReadonlySet<numbe
   return legendOf(meaning, { names: listed.filter((name) => name !== undefined), warnings, expected });
 }
 
+/** Builds the legend without a class list: binary masks, or classes named after their pixel values. */
 function plainLegend(found: ReadonlySet<number>): MaskLegend {
   const levels = [...found].filter((value) => value >= 0).sort((a, b) => a - b);
   const top = levels.at(-1) ?? 0;

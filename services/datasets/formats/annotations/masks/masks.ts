@@ -56,6 +56,7 @@ export const masks = annotationFormat('PNG masks', [maskWriter], async (source) 
   return { ...listed, atOnce: 4 };
 });
 
+/** Maximum number of masks that are decoded to infer their encoding. */
 const examinedMax = 24;
 
 function evenly<T>(all: readonly T[], count: number): T[] {

@@ -9,6 +9,7 @@ interface SplitEntry {
   readonly set: SplitName | undefined;
   /** Whether the line includes the image's folder. */
   readonly hasFolder: boolean;
+  /** Whether several images share the listed name and split files disagree about its split. */
   readonly isAmbiguous: boolean;
 }
 
