@@ -181,8 +181,10 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
 }
 
 interface StartState {
+  /** The job state that this process claimed from the store. */
   readonly taken: JobState;
   readonly firstEvent: FirstEvent;
+  /** The unreadable samples and event lines inherited from earlier coordinator processes. */
   readonly before: Inherited;
 }
 

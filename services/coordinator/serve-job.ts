@@ -130,7 +130,10 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
   return claimed;
 }
 
-/** Shutdown functions for a job that is still being prepared. Both abort the preparation. */
+/**
+ * Shutdown functions for a job that is still being prepared. After either is called, `asked` rejects and `check`
+ * throws, both with Cancelled.
+ */
 function cancelledEarly(): ShutdownHandle & { readonly asked: Promise<never>; check(): void } {
   const asking = new AbortController();
   const { signal } = asking;

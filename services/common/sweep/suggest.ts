@@ -66,6 +66,7 @@ export function suggest(
 
 /** Maximum attempts to resample a duplicate combination. */
 const repeatsMax = 100;
+/** Number of candidates that TPE samples and scores for each field (`n_ei_candidates` in Optuna). */
 const candidates = 24;
 
 /**

@@ -8,7 +8,10 @@ import { trialName } from './parse-sweep.ts';
 import { settingsText } from './settings-text.ts';
 import { testedSummary } from './tested-metrics.ts';
 
-/** The trials that are compared, failed or impossible, and the best one so far; at the end the one that was chosen. */
+/**
+ * Returns the number of scored or failed trials (`tried`, such as "3/20"), the winner or else the best trial so far,
+ * and a summary of the test metrics.
+ */
 export function sweepProgress(
   { parsed, rules, shape: { metric } }: SweepPlan,
   { trials, winner }: Pick<SweepState, 'trials' | 'winner'>,

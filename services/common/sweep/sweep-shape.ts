@@ -11,7 +11,7 @@ import { type SweepTimes, sweepTimes, type TrialTimes } from './sweep-times.ts';
 export interface JobStages {
   /** For each stage, a key of its own and all earlier stages' settings. Trials with equal keys share the stage. */
   readonly facts: readonly string[];
-  /** Most epochs of each stage. */
+  /** Maximum number of epochs of each stage. */
   readonly epochs: readonly number[];
   /** The validation metric that selects the job's best epoch. */
   readonly metric: string;
@@ -20,7 +20,7 @@ export interface JobStages {
   readonly times?: TrialTimes;
 }
 
-/** Determines the shape by varying one parameter at a time. */
+/** Finds a sweep's shared stages, trial order and resource needs by varying one parameter at a time. */
 export async function sweepShape(
   parsed: ParsedSweep,
   stagesOf: (job: TrialJob) => Promise<JobStages>,
@@ -83,6 +83,7 @@ function mostNeeded(jobs: readonly JobStages[]): Pick<SweepShape, 'needs'> {
   return { needs: { trainers, processors, memoryBytes } };
 }
 
+/** The effect of changing one parameter on a trial's stages. */
 interface Changed {
   readonly field: string;
   readonly parameter: Parameter;

@@ -26,9 +26,9 @@ export interface StageTimes {
 export interface SweepTimes extends Pick<TrialTimes, 'startSeconds' | 'testSeconds'> {
   /** All distinct feature extraction passes. */
   readonly passSeconds: number;
-  /** One training of the shared stages. */
+  /** Time to train the shared stages once. */
   readonly sharedSeconds: number;
-  /** One epoch of the other stages. */
+  /** Time per epoch in the stages that are not shared. */
   readonly epochSeconds: number;
 }
 
@@ -36,7 +36,7 @@ export interface SweepTimes extends Pick<TrialTimes, 'startSeconds' | 'testSecon
 export interface ChangedTrial {
   readonly parameter: Parameter;
   readonly times: TrialTimes;
-  /** Most epochs of the stages that are not shared. */
+  /** Maximum total number of epochs in the stages that are not shared. */
   readonly epochs: number;
 }
 

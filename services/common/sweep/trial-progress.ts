@@ -5,7 +5,7 @@ import type { ValidatedEpoch } from '../results/validated-epoch.ts';
 import { compareStandings, type Standing } from './compare-trials.ts';
 
 export interface TrialProgress {
-  /** The best of the epochs that count; null before the first one. */
+  /** The best epoch's score in the unshared stages (only the last stage once trained); null before any validation. */
   readonly standing: Standing | null;
   /** Whether every stage is trained. */
   readonly isTrained: boolean;

@@ -27,7 +27,7 @@ export function kernelMemory(bytes: number): SharedKernelMemory {
   return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
 }
 
-/** Compiled modules by their text. */
+/** Compiled modules, keyed by their Base64 code. */
 const compiled = new Map<string, object>();
 
 /** Instantiates a module. `Kernels`: its exports. Throws EngineUnavailable if the CPU has no SIMD that Node can use. */

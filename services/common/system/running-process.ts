@@ -38,6 +38,7 @@ function isZombie(pid: number): boolean {
   }
 }
 
+/** Index of `starttime` in the result of statusOf(). */
 const startField = 19;
 
 /**

@@ -8,6 +8,7 @@ import { storageFailed } from '../errors/storage-failed.ts';
 /** Suffix of temporary files, which identifies the leftovers of a killed process. */
 export const temporarySuffix = '.part';
 
+/** Writes a file atomically. `doing` names the operation in errors, such as "writing the model". */
 export async function writeFileAtomic(file: string, bytes: Uint8Array | string, doing: string): Promise<void> {
   await writeAtomicWith(file, doing, (temporary) => writeFile(temporary, bytes, { flag: 'wx' }));
 }

@@ -30,6 +30,7 @@ export const layouts: Readonly<Record<Layout, (tensor: Tensor) => Tensor>> = { t
 interface Dimensions {
   readonly rows: number;
   readonly inputs: number;
+  /** Number of kernel positions, such as height × width; 1 for a matrix. */
   readonly positions: number;
 }
 

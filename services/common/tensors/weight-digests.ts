@@ -50,6 +50,7 @@ export function weightsCacheKey(weights: Weights): readonly unknown[] | null {
 }
 
 interface CachedQuery {
+  /** The disk cache of results; null disables caching. */
   readonly findings: DigestCache | null;
   readonly weights: Weights;
   /** Identifies the computation and all of its inputs other than the weights. */

@@ -29,6 +29,7 @@ export async function pieceDigests(data: AsyncIterable<Uint8Array>): Promise<Buf
   return Buffer.concat(digests);
 }
 
+/** Whether `piece` matches the digest at `index` in the concatenated `digests`. */
 export function isPiece(digests: Uint8Array, index: number, piece: Uint8Array): boolean {
   const wanted = digests.subarray(index * digestBytes, (index + 1) * digestBytes);
   return createHash('sha256').update(piece).digest().equals(wanted);

@@ -52,7 +52,7 @@ export async function openEventStream(broker: NatsConnection, uid: string, file:
   };
 }
 
-/** Sequence of the newest event that the stream holds; 0 when there is none. */
+/** Creates the stream if necessary. Returns the sequence number of its newest event, or 0 if it is empty. */
 async function openStream(broker: NatsConnection, name: string, subject: string): Promise<number> {
   const manager = await jetstreamManager(broker, { timeout: requestMilliseconds });
   await manager.streams.add({

@@ -62,6 +62,7 @@ interface RequestedFile extends SampleFile {
   readonly row: number;
   /** The sample's path in the manifest. */
   readonly path: string;
+  /** The file stamp in the manifest, from size and modification time or from the ETag. */
   readonly look: string | undefined;
 }
 

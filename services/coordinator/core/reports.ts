@@ -337,12 +337,14 @@ function onThresholds(state: JobState, results: readonly Result[]): Decision {
   return test({ ...state, thresholds });
 }
 
+/** Records the pretrained model's test metrics as the baseline. */
 function onSourceTested(state: JobState, now: number, results: readonly Result[]): Decision {
   const test = measured(state, 'test', results);
   const baseline = { test, completions: completionsIn(state.plan, results) };
   return measureSource(record({ ...state, baseline }, now, { kind: 'sourceTested', test }), now);
 }
 
+/** Records the test metrics of the currently served model, which an earlier run of a repeated job trained. */
 function onServedTested(state: JobState, now: number, results: readonly Result[]): Decision {
   const { run = '', thresholds } = state.plan.repeat?.served ?? {};
   const test = measured({ ...state, ...(thresholds && { thresholds }) }, 'test', results);

@@ -28,6 +28,7 @@ export interface JobPageOptions {
   readonly job: ShownJob;
   readonly eventsFile: string;
   readonly out: string;
+  /** Whether the output folder is on a cluster, where the user can access it only through `thaw results`. */
   readonly isOutElsewhere: boolean;
   readonly clock: Pick<Clock, 'monotonic'>;
 }

@@ -23,6 +23,7 @@ export interface LiveData {
   readonly epochCharts: EpochCharts | null;
   /** Training losses of the steps that this coordinator has seen. */
   readonly losses: readonly Point[];
+  /** The trainer that the others wait for most; null if there is no straggler. */
   readonly awaited: Straggler | null;
   /** The output folder. If `isOutElsewhere` is set, the user can access it only through `thaw results`. */
   readonly out: string;

@@ -13,6 +13,7 @@ export interface DescribedEvent {
 }
 
 export interface RunLog {
+  /** Context accumulated from the events so far, which eventText() needs to describe an event. */
   readonly seen: ObservedRun;
   readonly epochs: LoggedEpochs;
   /** The newest events, oldest first. */

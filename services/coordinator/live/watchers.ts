@@ -29,6 +29,7 @@ const stalledMilliseconds = 30_000;
 const silenceMilliseconds = 5000;
 
 interface Reading {
+  /** Whether the watcher is new or has missed an update, and so needs the whole page. */
   isBehind: boolean;
   /** When the watcher had last read everything that was written. */
   readAt: number | null;

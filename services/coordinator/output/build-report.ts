@@ -33,6 +33,7 @@ export interface ReportFacts {
   readonly loss: Loss;
   /** Ids of the test set's samples, by their row. */
   readonly testIds: Column<string>;
+  /** The encoded annotations of the test set's samples, by row. */
   readonly testRegions?: Column<Uint8Array>;
   /** The keypoint definition, for pose models. */
   readonly skeleton?: Skeleton | undefined;

@@ -21,6 +21,7 @@ export interface Environment {
   readonly out: string;
   /** Addresses of the broker; null when a launcher will send them. */
   readonly natsUrls: NatsUrls | null;
+  /** Whether a launcher started this process and communicates with it over stdin and stdout. */
   readonly launched: boolean;
   readonly overrides: {
     readonly trainers?: number;

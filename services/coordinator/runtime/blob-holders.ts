@@ -14,6 +14,7 @@ export interface Holder {
 export interface BlobHolders {
   /** Returns the peer to download a blob from, or null for the coordinator. The caller then counts as a holder too. */
   locate(digest: string, asker: Holder, query: LocateQuery): Holder | null;
+  /** Records which blobs a trainer has or is downloading, and renews its entries. */
   hold(holder: Holder, report: HoldReport): void;
 }
 
@@ -27,6 +28,7 @@ export interface LocateQuery {
 }
 
 export interface HoldReport {
+  /** Digests of the blobs that the trainer has in full. */
   readonly held: readonly string[];
   readonly fetching: readonly string[];
   readonly now: number;

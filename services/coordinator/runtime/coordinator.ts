@@ -68,6 +68,7 @@ export class Coordinator {
   #checkpointAt: number;
   /** When the last checkpoint was stored, or this process started. */
   #checkpointStoredAt: number;
+  /** Whether the core has ended the job. `#ended` follows once publishing, export and cleanup are done. */
   #over = false;
   #ended = false;
   /** Why this process exits and leaves the job to another one. */
@@ -82,7 +83,7 @@ export class Coordinator {
   stateWriteSeconds = 0;
   snapshotsStored = 0;
 
-  /** `taken`: the state as it is stored under the job's key. `firstEvent`: the event with which the loop starts. */
+  /** `taken` is the job state that this process claimed from the state store. */
   constructor(
     taken: JobState,
     ports: CoordinatorPorts,

@@ -12,6 +12,7 @@ export interface Departure {
 }
 
 export interface Departures {
+  /** Counts an event log entry if it records a trainer exit. */
   heard(entry: LogEntry): void;
   all(): readonly Departure[];
 }

@@ -20,6 +20,7 @@ const tickingPhases: readonly string[] = ['features', 'compute', 'evaluate'];
 /** The progress fields of a heartbeat. */
 export interface Work {
   readonly phase: string;
+  /** A progress counter that increases with each micro-batch or block of samples. */
   readonly ticks: number;
   /** Name of the trainer that this one waits for, or empty. */
   readonly waitingFor: string;

@@ -15,7 +15,7 @@ import type {
   StageResult,
 } from '../core/state/state.ts';
 
-/** The job's key, written by compare-and-set. */
+/** Stores the job's state in one JetStream KV entry, by compare-and-set. */
 export interface StateStore {
   /** Throws TermSuperseded if another coordinator has written, and BrokerLost on timeout. */
   save(state: JobState): Promise<void>;

@@ -11,6 +11,7 @@ export interface WantedSamples {
   /** Digest of the manifest that the rows belong to. */
   readonly dataDigest: string;
   readonly set: string;
+  /** The samples' indices in the split. */
   readonly rows: readonly number[];
 }
 
@@ -28,6 +29,7 @@ export interface SampleUrl {
 export type FetchedSample = Uint8Array<ArrayBuffer> | { readonly code: string; readonly message: string };
 
 interface Progress {
+  /** The results that have been received completely, in request order. */
   readonly whole: (FetchedSample | SampleUrl)[];
   /** The partially received sample that follows those in `whole`. */
   part: Uint8Array<ArrayBuffer> | null;

@@ -6,7 +6,9 @@ import { ThawError } from '../../errors/thaw-error.ts';
 import { payloadBytesMax } from './frame.ts';
 
 export interface Announcement {
+  /** Number of the newest plan (a checkpoint or halt request) that the member has received. */
   readonly acknowledgedPlan: number;
+  /** Number of samples in the member's micro-batches. */
   readonly count: bigint;
   /** Sum in units of 2^-24, like `loss`; notANumber if a shard's value was NaN or too large. */
   readonly weight: bigint;

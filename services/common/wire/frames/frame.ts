@@ -15,6 +15,10 @@ const checksumAt = 44;
 /** Bit of the phase byte that marks a frame whose chunks are passed through shared memory. */
 const lentBit = 0x80;
 
+/**
+ * Frame types of the all-reduce. `announce`: gradient magnitudes and metric sums. `part`: a member's contribution to a
+ * slice (reduce-scatter). `sum`: a reduced slice (all-gather). `nack`: a retransmission request.
+ */
 export const phases = { announce: 1, part: 2, sum: 3, nack: 4 } as const;
 export type Phase = (typeof phases)[keyof typeof phases];
 
@@ -27,12 +31,14 @@ export const [stateTransferStage, rankingStage] = [0xffff, 0xfffe];
 export interface FrameHeader {
   /** Identifies the run: 64 bits, see identity64. */
   readonly runToken: bigint;
+  /** The random ID of the sender's process. */
   readonly incarnation: bigint;
   readonly generation: number;
   readonly step: number;
   readonly phase: Phase;
   /** Index of the sender in its generation's members. */
   readonly source: number;
+  /** Index of the gradient slice: a range of the vector that one member reduces. */
   readonly slice: number;
   /** First element of the vector in this frame. */
   readonly offset: number;

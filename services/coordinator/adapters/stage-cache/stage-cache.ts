@@ -63,6 +63,10 @@ export function createStageCache(options: StageCacheOptions): StageCache {
   };
 }
 
+/**
+ * Finds the job's cached leading stages and copies the training states that it needs to its blob store. `shorter` is a
+ * cached run of the next stage that may be extended by more epochs.
+ */
 async function find(folder: StageFolder, options: StageCacheOptions, keys: StageKeys) {
   const { blobs, log, wall } = options;
   const files: StageFile[] = [];

@@ -58,7 +58,9 @@ function nextShards(state: JobState): number[] {
   return members.map(({ incarnation }) => hosts.filter((host) => host === incarnation).length);
 }
 
-/** Remembers the schedule that the steps of the current directive depend on; called as soon as it is issued. */
+/**
+ * Records the job's progress (its `Schedule`) when a directive is issued, for checkpoints taken under that directive.
+ */
 export function withSchedule(state: JobState): JobState {
   const { pending, directive } = state;
   if (!directive) return state;
@@ -133,6 +135,7 @@ export function dropPendingCheckpoints(state: JobState): JobState {
   return withDropped({ ...state, openPlan: null, pending }, replies);
 }
 
+/** Marks the training states that these reports stored as abandoned, for discardDropped() to delete. */
 function withDropped(state: JobState, replies: readonly SnapshotTaken__Output[]): JobState {
   const stored = replies.filter(({ bytes }) => bytes > 0).map(({ digest, step }) => ({ digest, step }));
   if (stored.length === 0) return state;

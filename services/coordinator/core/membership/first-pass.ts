@@ -18,6 +18,7 @@ type FirstPassState = Pick<JobState, 'isPassOver'> & {
   };
 };
 
+/** Whether the job has a shared feature cache and has not finished its first pass. */
 export function isPassDue({ plan, isPassOver }: FirstPassState): boolean {
   return plan.artifacts.sharedFolder !== undefined && isPassOver !== true;
 }

@@ -12,7 +12,7 @@ export interface ScaleAdvice {
   readonly limit: Bottleneck;
 }
 
-/** The bottleneck. */
+/** The work that limits throughput: the first two in feature extraction, the last two in training steps. */
 export type Bottleneck = 'decoding' | 'frozen layers' | 'computing' | 'exchange';
 
 export interface ScalingLimits {

@@ -104,6 +104,7 @@ interface MemberPosition extends Halted__Output {
   readonly name: string;
 }
 
+/** The `appliedStep` of a member without a usable training state. */
 const holdsNothing = -1;
 const noPosition = { appliedStep: holdsNothing, sums: null, stateBytes: 0 };
 
@@ -129,6 +130,7 @@ interface Continuation {
   readonly holding: readonly MemberPosition[];
 }
 
+/** The next work if steps were applied: training continues after the last step of the `leading` members. */
 function advanced({ train, reason }: Interrupted, leading: readonly MemberPosition[]): Continuation {
   const [first] = leading as readonly [MemberPosition];
   return {
@@ -213,6 +215,7 @@ function resumeTraining(
   return directTraining(recordGeneration({ ...state, generation }, now, reason), train);
 }
 
+/** Checkpoints the halted state, if necessary, before the pending shutdown, suspension or wait. */
 function storeFirst(state: JobState, now: number, next: Continuation): Decision {
   const stored = isStoredUpTo(state, next.train.firstStep - 1);
   if (stored === 'being stored') return { state, effects: [] };

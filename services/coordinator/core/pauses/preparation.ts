@@ -8,6 +8,7 @@ import type { Decision } from '../state/events.ts';
 import type { Generation, JobState, Member, TrainWork } from '../state/state.ts';
 import { interruptedBy } from './halting.ts';
 
+/** Issues, replaces or clears `state.preparation`, the request that joining trainers fill their feature caches. */
 export function reconcileCacheWarmup(state: JobState): Decision {
   const joining = joiningMembers(state);
   if (state.directive === null || state.stopping !== null || joining.length === 0) return withPreparation(state, null);

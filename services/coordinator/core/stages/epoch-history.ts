@@ -13,7 +13,7 @@ export const epochRecordsPerStageMax = 30;
 const epochRecordsMax = 450;
 const epochRecordsPerStageMin = 2;
 
-/** `best`: the number of the stage's best epoch. */
+/** Drops a stage's oldest epoch records beyond the limit, except that of the epoch numbered `best`. */
 export function retainedEpochs(
   epochs: readonly EpochRecord[],
   best: number | undefined,

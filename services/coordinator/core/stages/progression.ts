@@ -184,6 +184,7 @@ export function continueAfterRanking(state: JobState, now: number, ranking: Rank
   return { state: next.state, effects: [...next.effects, cacheStage(ranked)] };
 }
 
+/** How members set up their training state before an epoch. An empty `restoreDigest` keeps the current state. */
 interface Entry {
   readonly restoreDigest: string;
   readonly resetOptimizer: boolean;
@@ -349,6 +350,7 @@ function closeStage(state: JobState, now: number): JobState {
   });
 }
 
+/** Issues the next of the final evaluations: the test of the served model, calibration, or the test. */
 export function afterLastStage(state: JobState, now: number): Decision {
   if (!lastAcceptedStage(state.stages)) return fail(state, now, { code: 'NothingLeft', message: nothingLeft(state) });
   const { served } = state.plan.artifacts;

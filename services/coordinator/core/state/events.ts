@@ -96,6 +96,7 @@ export type Effect =
   | { readonly kind: 'keepSnapshot'; readonly snapshot: Checkpoint }
   /** Look up this job's stages in the cache. Results in `stagesFound`. */
   | { readonly kind: 'findStages' }
+  /** Write a finished stage to the stage cache. */
   | { readonly kind: 'keepStage'; readonly result: StageResult }
   | { readonly kind: 'export' }
   /** Delete a stored state that nothing refers to. */

@@ -37,6 +37,7 @@ function restoredBy(work: Work | undefined): readonly string[] {
   return train && !['', sourceState].includes(train.restoreDigest) ? [train.restoreDigest] : [];
 }
 
+/** Returns a `discard` effect for each blob that `before` references and `after` does not. */
 export function discards(before: JobState, after: JobState): readonly Effect[] {
   const isSame =
     before.restorePoints === after.restorePoints &&

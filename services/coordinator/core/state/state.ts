@@ -37,6 +37,7 @@ export interface JobState {
   readonly uid: string;
   /** 16 hex digits that identify the run. Every frame of the all-reduce starts with them. */
   readonly runToken: string;
+  /** The leadership term, which increases whenever another coordinator process claims the job. */
   readonly term: number;
   /**
    * Random id of the coordinator process (16 hex digits). Identifies the writer when two processes claim the same term.
@@ -103,6 +104,7 @@ export interface JobState {
   /** Feature cache statistics from the trainers. Absent before the first report. */
   readonly featureGain?: FeatureCacheReport;
   readonly eventSequence: number;
+  /** Events that the event stream has not acknowledged yet. */
   readonly outbox: readonly OutboxEvent[];
   readonly pending: Pending;
 }
@@ -141,6 +143,7 @@ export interface JobEngine {
 }
 
 export interface Member {
+  /** The random ID of the trainer's process. A restarted trainer has a new one. */
   readonly incarnation: string;
   readonly name: string;
   readonly pid: number;
@@ -190,6 +193,7 @@ export type Work =
       readonly epoch: number;
       /** `retention` is the previous task's data, evaluated with the pretrained classifier on the current backbone. */
       readonly split: EvaluatedSplit;
+      /** For each partition of the split, the index of the member that evaluates it. */
       readonly partOwners: readonly number[];
       readonly restoreDigest: string;
       /** Temperatures to evaluate at; empty except while the temperature is fitted, and in the test after that. */
@@ -221,12 +225,14 @@ export interface TrainWork {
   readonly firstStep: number;
   readonly lastStep: number;
   readonly stageFirstStep: number;
+  /** The state to load first: a digest, `sourceState` for the pretrained weights, or empty for none. */
   readonly restoreDigest: string;
   /** Incarnations that restore the state while the others hold it; if empty, all restore it, if there is one. */
   readonly restoring: readonly string[];
   readonly resetOptimizer: boolean;
   /** First step of the epoch. Precedes `firstStep` when training resumes mid-epoch. */
   readonly epochFirstStep: number;
+  /** Metric sums over the epoch's steps before `firstStep`; null if there are none. */
   readonly soFar: EpochSums__Output | null;
   /** Index of the member that stores the checkpoint at the epoch's end. */
   readonly snapshotMember: number;
@@ -376,6 +382,7 @@ export interface RestorePoint {
 
 export type SeenBadSamples = BadSamples__Output['samples'];
 
+/** Early stopping state: the best metric value, and the number of epochs since it last improved (`stale`). */
 export interface PlateauState {
   readonly best: number;
   readonly stale: number;
@@ -418,6 +425,7 @@ export type Result = Pick<
 > &
   Partial<Pick<Report__Output, 'features' | 'completions'>>;
 
+/** A finished stage, as the stage cache stores it. */
 export interface StageResult {
   readonly key: Digest;
   /** The job that trained the stage. */

@@ -10,6 +10,7 @@ import type { KeyValue, MlflowStatus, MlflowStore } from './mlflow-store.ts';
 
 /** Numeric status codes of the file store. */
 const statusNumbers: Readonly<Record<MlflowStatus, number>> = { RUNNING: 1, FINISHED: 3, FAILED: 4, KILLED: 5 };
+/** MLflow's `SourceType.LOCAL`. */
 const localSource = 4;
 
 /** `now`: Unix milliseconds. */
