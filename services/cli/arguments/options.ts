@@ -25,6 +25,7 @@ export function asSource(text: string): string {
 }
 
 export interface FieldOptions {
+  /** The `FIELD=VALUE` arguments of --set. */
   readonly set: readonly string[];
   readonly epochs?: number;
   readonly gpus?: number;

@@ -25,8 +25,8 @@ import { sampleCacheFolder } from '@thaw/trainer/data/sample-cache.ts';
 
 export interface CacheEntry extends EvictableEntry {
   /**
-   * Kind of the entry: `stage`, `features`, `blob`, `samples`, `digests`, `lengths`, `proofs`, `lookalikes`, `compiled`, or the
-   * name of the folder that holds it.
+   * Kind of the entry: `stage`, `features`, `blob`, `samples`, `digests`, `lengths`, `proofs`, `lookalikes`,
+   * `compiled`, or the name of the folder that holds it.
    */
   readonly kind: string;
   readonly name: string;
@@ -51,6 +51,7 @@ const fileFolders = [digestFolder, tarFolder, durationFolder, splitCheckFolder, 
  */
 const partSuffix = '.part';
 const writtenMillisecondsMax = 3_600_000;
+/** How long a text file is protected after its last use, because a running job may still be reading it. */
 const readMillisecondsMax = 24 * 3_600_000;
 /** Suffix of the empty lock files that decide which trainer on a host downloads a blob. */
 const lockSuffix = '.lock';
@@ -175,6 +176,7 @@ const listedOtherwise: ReadonlySet<string> = new Set([
   ...fileFolders,
 ]);
 
+/** Lists the contents of all remaining cache folders, such as installed components, as non-removable entries. */
 async function otherEntries(cacheDirectory: string): Promise<CacheEntry[]> {
   const entries: CacheEntry[] = [];
   const counted = new Set<string>();

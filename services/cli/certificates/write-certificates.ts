@@ -18,7 +18,9 @@ export interface CertificatesOptions {
 }
 
 export interface WrittenCertificates {
+  /** Certificates that were created or renewed. */
   readonly made: readonly (Role | 'ca')[];
+  /** Existing certificates that were left unchanged. */
   readonly kept: readonly (Role | 'ca')[];
 }
 

@@ -58,7 +58,7 @@ export async function activeObject<T extends ClusterObject>(
   return null;
 }
 
-/** `held` is the existing object on the cluster, or null for a new one. */
+/** Runs `kubectl apply` and returns the stored object. `held` is the object on the cluster, or null for a new one. */
 export async function applyObject<T extends ClusterObject>(
   { kubectl }: ObjectRef,
   object: unknown,

@@ -20,8 +20,10 @@ import { jobFacts, outputLocation } from './job-facts.ts';
 import { withWorkspace } from './workspace/with-workspace.ts';
 
 interface Ended {
+  /** The FineTuneJob as the cluster returned it at the start. */
   readonly applied: FineTuneJob;
   readonly parsed: ParsedJob;
+  /** The last known state of the FineTuneJob and its coordinator. */
   readonly heard: FollowedJob;
   readonly view: RunView;
 }
@@ -114,6 +116,7 @@ async function succeeded(
   }
 }
 
+/** Returns the outcome for a user who stopped watching while the job keeps running. */
 export function detachedEnding({ command }: World, { name, kubectl: { flags } }: ObjectRef): RunEnding {
   const next = [
     { what: 'watch', command: `${command} status ${name} --kube --watch${flags}` },

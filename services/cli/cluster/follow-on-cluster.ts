@@ -89,8 +89,8 @@ async function warnOfTrouble(watched: WatchedObject<FineTuneJob>, view: RunView,
 }
 
 /**
- * Streams the updates of one coordinator until it disconnects; returns immediately if none is running. Returns an error
- * if access is denied.
+ * Streams the updates of one coordinator. Returns 'whole' if the stream ended normally, 'broken' if it was interrupted
+ * or no coordinator is running, and an error if access is denied.
  */
 async function streamUpdates(
   kubectl: Kubectl,

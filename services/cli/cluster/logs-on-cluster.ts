@@ -24,7 +24,7 @@ import { withWorkspace } from './workspace/with-workspace.ts';
 const podsMilliseconds = 3000;
 const linesMilliseconds = 300;
 
-/** `found`: null for a job that was deleted. */
+/** Prints or follows the logs. `found` is the job or sweep on the cluster, or null if the job was deleted. */
 export async function printPodLogs(
   world: World,
   { named, found }: { readonly named: ObjectRef; readonly found: ClusterObject | null },

@@ -19,7 +19,7 @@ import { followOnCluster } from './follow-on-cluster.ts';
 import type { ClusterTarget } from './kubectl.ts';
 import { runNow } from './repeated-runs.ts';
 
-/** `view`: opens the view. */
+/** Applies the job and follows it to its end. `view` opens the progress view once the cluster has accepted the job. */
 export async function trainOnCluster(
   world: World,
   job: string,

@@ -84,6 +84,7 @@ export function cancelCommand(world: World): Command {
 }
 
 interface Confirmation {
+  /** The fields that --json prints instead of `text`. */
   readonly facts: object;
   readonly text: string;
 }

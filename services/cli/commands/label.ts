@@ -31,6 +31,7 @@ import type { World } from '../world.ts';
 
 interface LabelOptions {
   readonly to: string;
+  /** The annotation format. Default: the format of the training data. */
   readonly as?: string;
   readonly limit?: number;
   readonly score?: number;

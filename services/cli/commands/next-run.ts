@@ -11,7 +11,10 @@ import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
 import type { World } from '../world.ts';
 
-/** `link` is the job's configured output folder. Throws OutputConflict while another run of the job is active. */
+/**
+ * Returns an unused folder name with a timestamp. `link` is the job's configured output folder. Throws OutputConflict
+ * while another run of the job is active.
+ */
 export async function nextRunFolder(world: World, link: string, now: number): Promise<string> {
   const runs = (await runsOf(link)).map((run) => path.join(path.dirname(link), run));
   for (const out of [link, ...runs]) {

@@ -51,4 +51,5 @@ export interface RunOptions extends ClusterOptions, FieldOptions {
   readonly insecurePlaintext: boolean;
 }
 
+/** The exit status of each outcome. `left` means that the user stopped watching a job that keeps running. */
 export const exitStatus = { succeeded: 0, succeededWithoutReport: 0, failed: 1, cancelled: 130, left: 130 } as const;

@@ -29,11 +29,13 @@ export interface ExtractedFeatures {
   readonly samples: readonly FeatureSample[];
   /** The samples that could not be decoded, each as its id and the reason. */
   readonly bad: readonly string[];
+  /** Number of samples that were not in the feature cache. */
   readonly computed: number;
+  /** Forward-pass time per sample in the fastest process. */
   readonly sampleSeconds: number;
 }
 
-/** Minimum number of blocks per process, to amortize loading and compiling the model. */
+/** Minimum number of blocks (fixed-size batches) per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
 
 /** Computes the features or reads them from the cache. Throws trainer errors and NonFinite. */

@@ -49,8 +49,11 @@ export async function outOfFoldPredictions(
 
 /** The linear system for one held-out fold. Its predictions are held·x + means, where system·x = right. */
 interface FoldProblem {
+  /** The Gram matrix of the training folds, without the L2 penalty. */
   readonly system: Matrix;
+  /** The right-hand sides, one row per target. */
   readonly right: Matrix;
+  /** One row per held-out sample: its features (primal), or its dot products with the training samples (dual). */
   readonly held: Matrix;
   /** Indices of the fold's samples. */
   readonly indices: readonly number[];

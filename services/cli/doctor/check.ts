@@ -1,6 +1,7 @@
 // The result of one `thaw doctor` check, and advice shared by several checks.
 
 export interface Check {
+  /** Name of the checked component, such as `GPU`. */
   readonly part: string;
   /** `missing`: a required component is unavailable. `note`: Thaw can run, but the finding is worth knowing. */
   readonly state: 'ok' | 'note' | 'missing';

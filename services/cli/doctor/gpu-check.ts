@@ -17,6 +17,7 @@ export interface GpuFindings {
   readonly withoutGpu: string | null;
   /** The GPUs that the driver lists. */
   readonly gpus: readonly Gpu[];
+  /** Describes the GPU's wrong result for a test matmul; absent if the result was correct. */
   readonly wrongGpuResult?: string;
 }
 

@@ -54,6 +54,7 @@ export async function checkWorkingFolder(directory: string): Promise<Check> {
 interface DiskSpaceCheck {
   readonly part: string;
   readonly found: string;
+  /** The warning threshold, in free bytes. */
   readonly low: number;
   readonly directory: string;
 }

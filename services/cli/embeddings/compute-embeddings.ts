@@ -29,7 +29,7 @@ export type ChunkHandler = (samples: readonly NamedFile[], embedded: readonly Em
 
 /** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
 const partTexts = 512;
-/** Minimum number of blocks per process, to amortize loading and compiling the model. */
+/** Minimum number of blocks (fixed-size batches) per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
 /** Chunks in flight per process: one is read while another is computed. */
 const partsAtOnce = 2;

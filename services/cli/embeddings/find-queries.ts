@@ -61,6 +61,7 @@ export function modalityOfSet({ samples }: EmbeddingMetadata): Modality {
   return { picture: imageModality, clip: clipModality, text: textModality }[samples];
 }
 
+/** Makes the file path of an entry absolute. An entry that contains its text is returned unchanged. */
 export function located(entry: Entry, folder: string): LocatedEntry {
   return typeof entry.text === 'string' ? entry : { ...entry, file: path.resolve(folder, entry.file ?? entry.id) };
 }

@@ -42,6 +42,7 @@ export async function withScratch(world: World, work: (work: EmbeddingContext) =
 }
 
 interface Listing {
+  /** The kind of sample files to look for. */
   readonly of: SampleFiles;
   readonly columns?: ColumnNames | undefined;
 }
@@ -127,6 +128,7 @@ export function entryFields(work: EmbeddingContext, samples: readonly NamedFile[
   return [...fields] as EntryField[];
 }
 
+/** Whether the sample is a text that exists only in the temporary folder, so that its entry must contain the text. */
 export function hasOwnText(
   { scratch }: EmbeddingContext,
   { file }: NamedFile,

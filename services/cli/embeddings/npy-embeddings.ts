@@ -143,6 +143,7 @@ export async function openNpy(file: string, shown: string): Promise<EmbeddingSet
 }
 
 interface ExpectedIds {
+  /** The name of the ids file in messages. */
   readonly shown: string;
   /** The name of the file that has the digest. */
   readonly record: string;

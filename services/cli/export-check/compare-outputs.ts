@@ -44,12 +44,15 @@ export function comparePrompt(own: HeldOutQuestion, other: RuntimeOutput, decode
 }
 
 export interface ComparedOutput {
+  /** Number of positions at which the runtime chose another token within the rounding tolerance. */
   readonly ties: number;
+  /** The largest log-probability difference at any position. */
   readonly largestDifference: number;
+  /** The first mismatch that rounding does not explain, or null. */
   readonly difference: Found | null;
 }
 
-/** `own` contains Thaw's top tokens at each position of the runtime's output. */
+/** Compares the generated tokens. `own` contains Thaw's top tokens at each position of the runtime's output. */
 export function compareOutput(
   own: readonly TopLogprobs[],
   other: RuntimeOutput,

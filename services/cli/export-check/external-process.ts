@@ -21,8 +21,8 @@ const workMillisecondsMax = 60 * 60_000;
 const exitMilliseconds = 1000;
 
 /**
- * `work` must throw or return once the child has exited. Returns null if the program is missing. Throws ExportDiffers
- * with the program's last output, or OutOfMemory.
+ * Starts the program, calls `work` and then kills the program. `work` must throw or return once the child has exited.
+ * Returns null if the program is missing. Throws ExportDiffers with the program's last output, or OutOfMemory.
  */
 export async function withExternalProcess<T>(
   [name, ...args]: readonly [string, ...string[]],

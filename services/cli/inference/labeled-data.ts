@@ -106,6 +106,7 @@ function annotationClassMapper(
   };
 }
 
+/** Returns `numberOf`, which converts a label to its class index or regression target, and any parsing warnings. */
 function numbersOf(
   column: LabelColumn,
   { kind, labels }: { readonly kind: string; readonly labels: readonly string[] },

@@ -31,6 +31,7 @@ interface QuestionListing {
   readonly cwd: string;
   /** Folder in which samples are written. */
   readonly cacheDirectory: string;
+  /** The kind of sample files to look for. */
   readonly of: SampleFiles;
 }
 

@@ -18,6 +18,7 @@ export interface ChatDecoder {
   readonly chat: ChatSettings;
 }
 
+/** Consecutive tokens that are all included in the loss (`isLearned`) or all masked. */
 interface Run {
   readonly ids: number[];
   readonly isLearned: boolean;

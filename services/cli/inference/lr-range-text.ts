@@ -17,6 +17,7 @@ export interface RangeTestResult {
   readonly learningRate: number;
   readonly range: RateRange;
   readonly points: readonly RangePoint[];
+  /** Why the test stopped. `range` means that it completed all steps. */
   readonly ended: 'range' | 'diverged' | 'notFinite';
   readonly suggestion: number | null;
 }

@@ -16,6 +16,7 @@ import { pretokenizedSettings, tokenizeSequences } from './tokenize-sequences.ts
 import { identityPlacement } from './word-context.ts';
 
 export interface InputSample extends NamedFile {
+  /** The sample's model inputs: one per window of a question's context, otherwise exactly one. */
   readonly rows: readonly SampleInput[];
   /** The windows of a question's context, one per input sequence. */
   readonly windows?: readonly ContextWindow[];
@@ -71,6 +72,7 @@ export interface SampleOutputs {
   readonly sample: InputSample;
   /** Concatenated outputs for the sample's inputs; null if any input is unreadable. */
   readonly outputs: Float32Array | null;
+  /** Why the sample is unreadable; '' if it has outputs. */
   readonly reason: string;
   /** Set if the sample is a text that was truncated. */
   readonly cut?: CutText | undefined;

@@ -28,6 +28,7 @@ export type SamplePrediction =
       /** Includes a `cut` field if the text was truncated. */
       readonly answer: FormattedPrediction;
       readonly outputs: Float32Array;
+      /** The context that postprocessing used, such as the image size or the words of a text. */
       readonly seen?: PredictionContext;
       readonly cut?: CutText | undefined;
     }

@@ -5,7 +5,7 @@ import { durationText } from '@thaw/common/text/number-text.ts';
 import { plainText } from '../view/display-width.ts';
 
 export interface ProgressLine {
-  /** Shows the progress. `what`: "evaluated 320 of 3000" without the numbers. */
+  /** Shows a line such as "evaluated 320 of 3000". `what` is the text before the numbers. */
   show(what: string, done: number, total: number): void;
   clear(): void;
 }

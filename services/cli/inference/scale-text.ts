@@ -16,7 +16,9 @@ import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.t
 import { elideEnd, widest } from './text-columns.ts';
 
 export interface ScaleSummary {
+  /** Time for one trainer to read and decode a sample. */
   readonly readSeconds: number;
+  /** Fraction of a trainer's CPU cores that computation takes away from prefetching; 1 without prefetching. */
   readonly computingShare: number;
   readonly peakBytes: number;
   readonly stages: readonly StageScale[];
@@ -24,7 +26,9 @@ export interface ScaleSummary {
 
 export interface StageScale {
   readonly name: string;
+  /** Time per sample in the frozen prefix. */
   readonly frozenSeconds: number;
+  /** Time for one micro-batch's forward and backward pass through the trainable layers. */
   readonly shardSeconds: number;
   readonly estimates: readonly StageEstimate[];
   /** The number of trainers with the shortest epoch. */

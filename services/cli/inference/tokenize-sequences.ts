@@ -26,6 +26,7 @@ export interface SequenceOptions {
   readonly result: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>;
   /** An existing folder to write the sequences to. */
   readonly folder: string;
+  /** Progress callback, counted in texts. */
   readonly tell: (done: number, total: number) => void;
 }
 

@@ -21,8 +21,8 @@ const pollMilliseconds = 1000;
 const suspendedMilliseconds = 5000;
 
 /**
- * `cancelled` is the patched object. Throws NotSupported if the operator only suspends the sweep, or NotRunning if the
- * object is deleted.
+ * Returns the final state of `cancelled`, the patched job or sweep. Throws NotSupported if the operator only suspends
+ * the sweep, or NotRunning if the object is deleted.
  */
 export function untilEnded(named: ObjectRef, cancelled: ClusterObject): Promise<ClusterObject> {
   return isSweep(cancelled)

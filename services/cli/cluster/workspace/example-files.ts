@@ -47,7 +47,7 @@ function nameOf(source: string): string[] {
   return /^example:(.*)$/.exec(source)?.slice(1) ?? [];
 }
 
-/** `place`: the example's folder, or a file in it. */
+/** Lists an example's files with their digests. `location` is the example's folder, or a file in it. */
 async function filesOf(name: string, location: string, cacheDirectory: string): Promise<ExampleFiles> {
   const main = (await stat(location)).isDirectory() ? location : path.dirname(location);
   const names = await filesBelow(main, { withHidden: true });

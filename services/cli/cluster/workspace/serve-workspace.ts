@@ -41,6 +41,7 @@ export type WorkspaceRequest =
 export interface Received extends TransferTotals {
   /** Number of leftover samples that were not part of this upload. Only counted for folders. */
   readonly others: number;
+  /** Path of one leftover sample, for the warning. */
   readonly otherExample?: string | undefined;
 }
 

@@ -28,6 +28,7 @@ export interface WorkspacePodOptions {
   readonly imagePullSecrets?: readonly string[];
   /** The image's CPU architecture as Kubernetes names it, or null if unknown. */
   readonly architecture: string | null;
+  /** Whether Thaw or the cluster (OpenShift) assigns the pod's user ID. */
   readonly users: PodUsers;
   /** Called whenever the reason why the pod is not ready changes. */
   readonly waiting?: (why: string) => void;

@@ -36,6 +36,7 @@ const fieldManager = 'thaw';
 const placeholders = ['thaw', 'thaw:latest', 'thaw-trainer:latest'];
 
 interface InstallOptions extends ManifestOptions {
+  /** The namespaces that the operator manages, comma-separated, or '*' for all. */
   readonly for?: string;
 }
 

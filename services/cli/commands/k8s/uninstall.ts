@@ -78,6 +78,7 @@ function leaseOf(operator: OperatorDeployment): ClusterObject {
   return { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
 }
 
+/** The Secret from which the operator derives its jobs' credentials. */
 function keyOf(operator: OperatorDeployment): ClusterObject {
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name: operatorKeyName, namespace: namespaceOf(operator) } };
 }

@@ -18,8 +18,8 @@ export interface Verdict {
 export const tolerances = { float32: 5e-4, tf32: 2e-2 } as const;
 
 /**
- * Errors are relative to at least this norm; kernels move by 5e-3 to 2e-2. Some updates are only rounding noise, such
- * as that of attention's key bias, whose exact gradient is zero.
+ * Lower bound of the denominator of a relative error. The updates of weight matrices have norms of 5e-3 to 2e-2, but
+ * some updates are only rounding noise, such as that of attention's key bias, whose exact gradient is zero.
  */
 const normMin = 3e-3;
 

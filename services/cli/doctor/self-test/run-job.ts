@@ -18,6 +18,7 @@ export interface RunSettings {
   /** The GPUs for CUDA_VISIBLE_DEVICES; empty to train on the CPU. */
   readonly gpuIds: readonly string[];
   readonly trainers?: number;
+  /** The matmul precision. Default: TF32 on a GPU. */
   readonly products?: 'float32';
 }
 
