@@ -12,7 +12,9 @@ export interface TrainerMetrics {
   framesRefused(reason: string, count: number): void;
   /** Measures one blob that was read from the cache or fetched. */
   fetched(seconds: number): void;
+  /** Counts downloaded blob bytes. */
   received(bytes: number, from: 'coordinator' | 'trainer'): void;
+  /** Counts blob bytes sent to other trainers. */
   served(bytes: number): void;
   /** Counts a sample that came from another machine. */
   sampleFetched(bytes: number): void;

@@ -12,10 +12,13 @@ import type { Neighbors } from './neighbors.ts';
 import { type SendRingBuffer, sendRingBuffer } from './send-ring-buffer.ts';
 
 export interface FrameIdentity {
+  /** The ID of the run. */
   readonly runToken: bigint;
+  /** The ID of the sending process. */
   readonly incarnation: bigint;
   readonly generation: number;
   readonly stage: number;
+  /** The sender's member index. */
   readonly source: number;
   readonly subjects: GenerationSubjects;
   /** Bit width of the integers in parts and sums on the wire. */
@@ -38,7 +41,9 @@ export interface FrameSender {
 /** Chunks that one receiver, or everyone, is to read in the sender's memory. */
 interface Lent extends Pick<Sending, 'to'> {
   readonly frame: OutgoingFrame;
+  /** The encoded location of the first chunk in shared memory, sent instead of the data. */
   readonly loan: Uint8Array;
+  /** Number of elements in all the merged chunks. */
   count: number;
 }
 

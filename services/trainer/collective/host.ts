@@ -19,6 +19,7 @@ import { type OpenExchange, openExchange } from './open-exchange.ts';
 export interface CollectiveHostOptions {
   readonly natsUrl: string;
   readonly certificates?: Certificates | null;
+  /** The job's UID, which is part of the NATS subjects. */
   readonly uid: string;
   /** 16 hex digits that identify the run, first in every frame. */
   readonly runToken: string;
@@ -43,7 +44,7 @@ export interface CollectiveHostOptions {
 const leaveMilliseconds = 1000;
 
 export interface CollectiveHost {
-  /** Leaves the subjects and the broker; idempotent. */
+  /** Unsubscribes and disconnects from the broker; idempotent. */
   close(): Promise<void>;
 }
 

@@ -8,15 +8,19 @@ import type { Outcome } from './core/exchange.ts';
 import type { SumBits } from './core/scale.ts';
 import type { SharedMemory } from './shared-buffers.ts';
 
+/** The arguments of one call to open(), which starts a collective for one generation and stage. */
 export interface Opening {
   readonly opening: number;
   readonly generation: Generation;
   readonly stage: number;
+  /** This member's index in the generation (its rank). */
   readonly self: number;
   readonly layout: TensorLayout;
+  /** A hash of the tensors' names and shapes, which must match on all members. */
   readonly tensorSet: string;
   readonly shards: number;
   readonly bits: SumBits;
+  /** The member that broadcasts; null for an all-reduce. */
   readonly sender: number | null;
   readonly memory: SharedMemory;
 }
@@ -28,7 +32,7 @@ export type ToHost =
       readonly opening: number;
       readonly step: number;
       readonly announcement: Announcement;
-      /** Numbers of the vectors that hold the gradients; a broadcast's sender has one vector, of words. */
+      /** Indices of the shared vectors that hold the gradients, or of the one that holds a broadcast's data. */
       readonly gradients: readonly number[];
       /** The shard of each gradient. */
       readonly shards: readonly number[];

@@ -20,6 +20,7 @@ export interface OpenExchangeOptions {
   readonly runToken: bigint;
   readonly incarnation: bigint;
   readonly opening: Opening;
+  /** Posts a message to the compute thread. */
   tell(message: FromHost): void;
   fail(thrown: unknown): void;
   onWaiting(who: string): void;
@@ -41,7 +42,9 @@ export interface ExchangeTimer {
 
 export interface OpenExchange {
   begin(message: Extract<ToHost, { kind: 'begin' }>): void;
+  /** Resumes sending after the socket has drained. */
   drained(): void;
+  /** Stops the timer, unsubscribes, and unmaps the peers' memory. */
   leave(): void;
   /** The machine ID that this member announces. */
   readonly machine: bigint;

@@ -45,6 +45,7 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
    */
   interruptible<T>(work: Promise<T>): Promise<T>;
   send(message: TrainerMessage): void;
+  /** Records finished work in the Prometheus metrics. */
   observe(observation: Observation): void;
   /** Access to the bucket where trainers share features. */
   readonly features: BucketFiles;
@@ -98,6 +99,7 @@ export function commsThread(): StartComms {
 
 interface Shared {
   readonly board: ProgressBoard;
+  /** One element: the newest directive's revision, written by the comms thread. */
   readonly fence: Int32Array;
   readonly metrics: MetricsEndpoint;
 }

@@ -18,6 +18,7 @@ export interface CommsOptions extends ClientAccess {
   /** Whether the process that started this trainer also keeps the coordinator running. */
   readonly launched: boolean;
   readonly name: string;
+  /** The ID of this trainer process; a restarted trainer gets a new one. */
   readonly incarnation: string;
   /** Whether this trainer joins in addition to the number of trainers that the job requests. */
   readonly isGuest: boolean;
@@ -55,13 +56,13 @@ export interface CommsRequests {
   fetch(digest: string): Promise<Uint8Array>;
   /** Returns the path of a blob in this machine's cache, downloading it if missing, preferably from other trainers. */
   fetchFile(digest: string): Promise<string>;
-  /** Fetches samples of the coordinator's data, in the order of the rows. */
+  /** Fetches samples of the coordinator's dataset, in the order of the sample indices in `wanted.rows`. */
   fetchSamples(wanted: WantedSamples): Promise<readonly FetchedSample[]>;
   /** Stores bytes at the coordinator. */
   store(bytes: Uint8Array<ArrayBuffer>): Promise<Blob>;
   /** Whether the coordinator still has a stored blob, which it then keeps. */
   keep(digest: string): Promise<boolean>;
-  /** The digest that stored bytes would have. */
+  /** Hashes bytes as store() would, without uploading them. */
   digest(bytes: Uint8Array<ArrayBuffer>): Promise<Blob>;
   /** Files in the bucket where trainers share features. */
   readonly listFeatures: BucketFiles['list'];
@@ -81,6 +82,7 @@ export type ToComms =
       readonly kind: 'request';
       readonly id: number;
       readonly name: keyof CommsRequests;
+      /** The arguments of the call. */
       readonly given: readonly unknown[];
     }
   | { readonly kind: 'observe'; readonly observation: Observation }
@@ -110,7 +112,7 @@ export type Observation =
       readonly kind: 'features';
       /** Cache hits on features in memory, features on disk and decoded samples. */
       readonly hits: Readonly<Record<'memory' | 'disk' | 'pixels', number>>;
-      /** Samples that ran through frozen layers, by starting level. */
+      /** Samples that ran through frozen layers, by the cache level that supplied their input. */
       readonly computed: readonly (readonly [from: string, samples: number])[];
       readonly misses: number;
       /** How many samples were decoded, and how many entries on disk were damaged. */

@@ -10,6 +10,7 @@ const metricFields = [
   'stage',
   'epoch',
   'step',
+  // Number of calls to tick(), which shows that the trainer is not stalled.
   'ticks',
   'loss',
   'accuracy',
@@ -19,11 +20,15 @@ const metricFields = [
   'stepSeconds',
   // Moving average of the step time, excluding the all-reduce.
   'ownSeconds',
+  // Moving average of the all-reduce time.
   'exchangeSeconds',
   'gradientBytes',
+  // Progress of the current phase, out of `total`.
   'done',
   'total',
+  // Wait for data loading in the current phase.
   'waitedSeconds',
+  // Cumulative number of samples processed during feature extraction.
   'prepared',
   // Cumulative wait for data loading during feature extraction.
   'featureWaitSeconds',

@@ -17,6 +17,7 @@ export interface RequestDependencies {
   readonly exchange: () => Promise<BlobExchange> | null;
   readonly readSamples: (wanted: WantedSamples, patience: RetryWindow) => Promise<readonly FetchedSample[]>;
   readonly bucket: BucketFiles;
+  /** Returns how long to retry while the coordinator is unreachable. */
   readonly patience: () => RetryWindow;
   readonly metrics: Pick<TrainerMetrics, 'fetched' | 'received' | 'sampleFetched'>;
 }

@@ -15,7 +15,9 @@ const closeMilliseconds = 1000;
 export interface StreamEvents {
   /** How many seconds to wait for an unreachable coordinator before giving up. */
   patienceSeconds(): number;
+  /** Called when an open stream breaks, before reconnecting. */
   lost(reason: string): void;
+  /** Called when reconnecting stops, after `seconds` without a connection. */
   givenUp(seconds: number, reason: string): void;
   /** Called when access is denied, which retrying cannot fix. */
   denied(reason: string): void;

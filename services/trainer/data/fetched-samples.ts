@@ -17,7 +17,7 @@ import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { ReadThroughput } from './read-throughput.ts';
 import type { SampleReader, SampleRoot } from './sample-reader.ts';
 
-/** Fetches samples in the order of `rows`. `isRetry` marks a retry after corrupt data. */
+/** Fetches the samples with the indices `rows` in a split, in order. `isRetry` marks a retry after corrupt data. */
 export type FetchRows = (set: SetName, rows: readonly number[], isRetry: boolean) => Promise<readonly FetchedSample[]>;
 
 export interface FetchedSamplesOptions extends SampleRoot {
@@ -35,6 +35,7 @@ export interface FetchLimits {
   readonly callsMax: number;
   /** Bytes that one call asks for, unless a single sample has more. */
   readonly callBytes: number;
+  /** Maximum number of samples per call. */
   readonly callRows: number;
 }
 
@@ -172,6 +173,7 @@ class FetchedSamples implements SampleReader {
     return before === 0 || before + own <= Math.max(this.#limits.aheadBytes, this.#pace.recentBytes);
   }
 
+  /** Requests and caches these samples, and returns the first one's cache entry. */
   #ask(locations: readonly SamplePosition[]): CachedSample {
     const rows = locations.map(({ index }) => index);
     const response = this.#options.fetch((locations[0] as SamplePosition).set, rows, false);

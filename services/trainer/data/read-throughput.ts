@@ -25,6 +25,7 @@ export class ReadThroughput {
     return this.#before + this.#now;
   }
 
+  /** Starts a new measuring period if the current one is over. */
   #turn(): void {
     const time = this.#monotonic();
     const periods = (time - this.#began) / periodMilliseconds;

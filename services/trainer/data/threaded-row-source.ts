@@ -13,6 +13,7 @@ import type { InputBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { RowSource, RowSourceOptions, UnreadableSample } from './row-source.ts';
 
+/** The resolved job settings that the loader thread needs for decoding. */
 interface Settled extends Omit<ResolvedSamples, 'warnings'> {
   readonly task: ResolvedJob['task'];
   readonly cacheDirectory: string;
@@ -26,6 +27,7 @@ export interface LoaderOptions extends Settled, Pick<RowSourceOptions, 'root' | 
 export interface LoadRequest {
   readonly id: number;
   readonly refs: readonly SampleRef[];
+  /** The samples that will be requested next, for prefetching. */
   readonly following: readonly SampleRef[];
 }
 

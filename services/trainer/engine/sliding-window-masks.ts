@@ -15,7 +15,7 @@ interface MaskSize {
 
 /**
  * Feeds a mask of shape [1, length, capacity + length], negative where a key is hidden, for each sliding-window layer
- * by path. Layers with the same window size share a mask.
+ * by path. Layers with the same window size share a mask. `before` is the number of tokens in the KV cache.
  */
 export function feedWindowMasks<Step extends { readonly before: number }>(
   attentions: readonly Layer[],

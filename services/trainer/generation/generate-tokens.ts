@@ -12,7 +12,7 @@ export interface GenerationOptions extends SamplingParams {
 }
 
 /**
- * Generates tokens with the current weights. `prompt` is the prompt: at least one token, and shorter than the context
+ * Generates tokens with the current weights. `prompt` must have at least one token and be shorter than the context
  * length. The caller stops generation by ending the iteration. Throws ModelInvalid if the model is not a language
  * model.
  */

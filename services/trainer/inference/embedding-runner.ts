@@ -33,7 +33,9 @@ export interface EmbeddingRunner {
 
 interface Runner {
   readonly models: SizedModels;
+  /** The layer that produces the embedding, with its pooling and normalization. */
   readonly place: EmbeddingSpec;
+  /** The embedding dimension. */
   readonly width: number;
   readonly areTexts: boolean;
   /** The embedding cache; null if samples are computed individually. */

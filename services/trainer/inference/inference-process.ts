@@ -47,8 +47,8 @@ export interface Inference {
   /** Rejects with the reason if the process exits unexpectedly. */
   readonly ended: Promise<never>;
   /**
-   * `isLowLatency` lowers the latency for few samples, but changes the last digits. `notify` receives the progress of long
-   * samples.
+   * Returns predictions in order. `isLowLatency` is faster for a few samples, but changes floating-point rounding.
+   * `notify` receives the progress of long samples.
    */
   predict(
     samples: readonly SampleInput[],
@@ -157,6 +157,7 @@ export function measureJob({ weights, ...job }: TimedJob, env: NodeJS.ProcessEnv
 }
 
 interface ProcessClient {
+  /** Sends a request and resolves with its reply, which must be of the `expected` kind. */
   ask<Kind extends Reply['kind']>(
     request: Request,
     expected: Kind,
@@ -255,6 +256,7 @@ interface ProcessExit {
   readonly code: number | null;
   readonly signal: string | null;
   readonly stderr: string;
+  /** Describes the evidence for an out-of-memory kill, or returns null if there is none. */
   readonly memoryWasShort: () => string | null;
 }
 

@@ -61,6 +61,7 @@ export type Prediction =
 /** A model that computes embeddings. */
 export interface EmbeddingModel
   extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine'> {
+  /** The layer that produces the embedding, with its pooling and normalization. */
   readonly place: EmbeddingSpec;
   /**
    * The cache folder for embeddings. With null, each sample is computed individually, which is faster for a few samples
@@ -86,9 +87,9 @@ export interface LabeledSamples {
   readonly ids: readonly string[];
   /** The samples' files, as absolute paths. */
   readonly files: readonly string[];
-  /** Each sample's label: an index into the model's classes, or the number itself. */
+  /** Each sample's label: an index into the model's classes, or a regression target. */
   readonly labels: readonly number[];
-  /** Start and end of each sample in its file, in the form that manifests have. */
+  /** Each sample's time range in its file: interleaved start and end times in milliseconds (or openEnd). */
   readonly stretches?: readonly number[];
   /** Each sample's byte range in its file; absent if samples are whole files. */
   readonly pieces?: readonly Piece[];
@@ -125,12 +126,16 @@ export type Request =
   | { readonly kind: 'open'; readonly model: Omit<InferenceModel, 'weights'> }
   /** `isSoon` prefers low latency over bitwise identical outputs. */
   | { readonly kind: 'predict'; readonly samples: readonly SampleInput[]; readonly isSoon?: boolean }
+  /** Warms up the low-latency mode. The reply's `samplesAtOnce` is the preferred batch size. */
   | { readonly kind: 'prepare' }
+  /** Opens a model for embeddings. */
   | { readonly kind: 'openVectors'; readonly model: Omit<EmbeddingModel, 'weights'> }
   | { readonly kind: 'embed'; readonly samples: readonly SampleInput[] }
   | { readonly kind: 'evaluate'; readonly samples: LabeledSamples }
   | { readonly kind: 'generate'; readonly request: TextRequest }
+  /** Requests the top log probabilities at each position of the answer in `written`. */
   | { readonly kind: 'likeliest'; readonly written: GeneratedAnswer }
+  /** Runs a learning-rate range test. */
   | { readonly kind: 'testRange'; readonly subject: Omit<RangeSubject, 'weights'> }
   | { readonly kind: 'computeFeatures'; readonly subject: Omit<FeatureSubject, 'weights'> }
   | { readonly kind: 'measure'; readonly job: Omit<TimedJob, 'weights'> };
@@ -170,9 +175,9 @@ export type Notice =
   | { readonly kind: 'written'; readonly text: string }
   /** The prompt exceeded the context length, so only its last `kept` tokens were used. */
   | { readonly kind: 'textCut'; readonly tokens: number; readonly kept: number }
-  /** A conversation exceeded the context length, so its earliest turns after the system prompt were dropped. */
+  /** A conversation exceeded the context length (`places`), so its earliest non-system turns were dropped. */
   | { readonly kind: 'turnsForgotten'; readonly turns: number; readonly places: number }
-  /** Some texts exceeded the sequence length, so only their first `read` tokens are evaluated. */
+  /** Evaluation truncated `texts` samples, out of a total of `of`, to their first `read` tokens. */
   | { readonly kind: 'textsCut'; readonly texts: number; readonly of: number; readonly read: number };
 
 export type FromInference = { readonly number: number } & (
@@ -181,6 +186,7 @@ export type FromInference = { readonly number: number } & (
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
 );
 
+/** The result of a learning-rate range test. */
 export interface RangeResult {
   readonly points: readonly RangePoint[];
   /**

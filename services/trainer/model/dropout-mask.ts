@@ -16,7 +16,10 @@ export interface MaskOptions {
 }
 
 interface Kernels extends KernelMemory {
-  /** Writes `end` bytes of the mask, starting at stream index 4 * `counter`; see dropout-kernels.wat. */
+  /**
+   * Writes `end` bytes of the mask, starting at stream index 4 * `counter`; see dropout-kernels.wat. An element is 0 if
+   * its random 24-bit integer is below `dropped`, and `kept` otherwise.
+   */
   draw(end: number, counter: number, keyLow: number, keyHigh: number, dropped: number, kept: number): void;
 }
 

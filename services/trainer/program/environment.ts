@@ -24,6 +24,7 @@ export interface Environment {
   readonly logFile: string | undefined;
   readonly logLevel: LogLevel | undefined;
   readonly cacheDirectory: string;
+  /** Memory budget of the feature cache in bytes. */
   readonly featureBytes: number;
   /** Disk budget of the cache in bytes; if undefined, it depends on the free space. */
   readonly diskBytes: number | undefined;
@@ -39,6 +40,7 @@ export interface Environment {
   /** Address, host:port, at which metrics are served. */
   readonly metricsListen: string;
   readonly isPlaintextAllowed: boolean;
+  /** Whether this trainer joins in addition to the number of trainers that the job requests. */
   readonly isGuest: boolean;
   /** The job's data folder on this machine; null uses the coordinator's path. */
   readonly dataFolder: string | null;

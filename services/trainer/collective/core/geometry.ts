@@ -11,7 +11,7 @@ export interface Slice {
   readonly start: number;
   readonly end: number;
   readonly chunks: number;
-  /** Number of this slice's first chunk among all chunks. */
+  /** Index of this slice's first chunk among all chunks. */
   readonly firstChunk: number;
 }
 
@@ -51,7 +51,7 @@ const elementBytesDefault = 4;
 const windowChunksWanted = 2;
 const frameBytesMin = 4096;
 
-/** Partitions a vector of `length` elements. With a `sender` (broadcast), the result is that member's vector. */
+/** Partitions a vector of `length` elements. With a `sender` (broadcast), that member owns the only slice. */
 export function geometryOf(
   length: number,
   members: number,

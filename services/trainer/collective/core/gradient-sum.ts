@@ -20,6 +20,7 @@ export function maximaOf(layout: TensorLayout, gradients: readonly Float32Array[
 
 export interface GradientSum {
   readonly layout: TensorLayout;
+  /** The fixed-point scale of each tensor: gradients are multiplied by 2^exponent before rounding. */
   readonly exponents: Int32Array;
   /** One gradient for each shard; without any, the sum is zero. */
   readonly gradients: readonly Float32Array[];
@@ -33,7 +34,7 @@ export function roundingKey(step: number, shard: number): number {
   return Math.imul(step, 0x9e3779b1) ^ Math.imul(shard + 1, 0x85ebca77);
 }
 
-/** Fills target[start, end) with the sum of the shards' integers. */
+/** Fills target[start, end) with the sum of the shards' quantized gradients. */
 export function quantizeRange(sum: GradientSum, start: number, end: number): void {
   const { layout, exponents, gradients, keys, target } = sum;
   if (gradients.length === 0) {

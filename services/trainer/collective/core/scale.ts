@@ -18,8 +18,8 @@ export function magnitudeExponent(bits: number): number {
 export type SumBits = 32 | 16;
 
 /**
- * The exponent e that scales a tensor to integers of `width` bits: |g| x 2^e <= 2^(width-2-h), h = ceil(log2 shards). Zero
- * magnitude has exponent 0.
+ * The exponent e that scales a tensor to integers of `width` bits: |g| x 2^e <= 2^(width-2-h), h = ceil(log2 shards).
+ * `bits` is the float32 bit pattern of the tensor's largest |g|. Zero magnitude has exponent 0.
  */
 export function scaleExponent(bits: number, shards: number, width: SumBits = 32): number {
   if (bits === 0) return 0;

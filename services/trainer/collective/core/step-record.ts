@@ -8,8 +8,9 @@ import { type Integers, writeIntegers, writeSum } from './vector-kernels.ts';
 
 /** The two vectors of one step. The caller double-buffers them by step parity, and passes a pair not in use. */
 export interface StepBuffers {
-  /** The integers of this member's shards, added up. */
+  /** The sum of the quantized gradients of this member's shards. */
   readonly parts: Int32Array;
+  /** The all-reduce result: the sum of all members' parts. */
   readonly sums: Int32Array;
 }
 
@@ -20,6 +21,7 @@ export interface ReceivedAnnouncement {
 
 export interface StepRecord extends StepBuffers {
   readonly step: number;
+  /** This member's index in the generation (its rank). */
   readonly self: number;
   readonly geometry: Geometry;
   /** Index of the slice that this member sums; -1 where it sums none. */
@@ -35,6 +37,7 @@ export interface StepRecord extends StepBuffers {
   readonly isQuantized: Uint8Array;
   /** For each chunk, whether this member has the complete sum. */
   readonly isHeld: Uint8Array;
+  /** Number of chunks whose complete sum this member has. */
   held: number;
   /** For each slice, the number of chunks that its owner has acknowledged. This advances the send window. */
   readonly acknowledged: Int32Array;
@@ -73,6 +76,7 @@ export function newRecord(step: number, self: number, geometry: Geometry, buffer
   };
 }
 
+/** Converts a chunk's index within its slice to its index among all chunks. */
 export function chunkNumber({ slices }: Geometry, slice: number, chunk: number): number {
   return (slices[slice]?.firstChunk ?? 0) + chunk;
 }

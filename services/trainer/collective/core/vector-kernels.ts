@@ -15,6 +15,7 @@ interface Kernels {
   largestMagnitude(from: number, bytes: number): number;
   quantise(from: number, to: number, bytes: number, factor: number): void;
   quantiseAdd(from: number, to: number, bytes: number, factor: number): void;
+  /** Quantizes with stochastic rounding. `element` is the first element's index in the whole vector. */
   dither(
     ...args: [
       from: number,
@@ -27,7 +28,9 @@ interface Kernels {
     ]
   ): void;
   add(a: number, b: number, to: number, bytes: number): void;
+  /** Adds the int16 vector `b` to the int32 vector `a`. */
   addNarrow(a: number, b: number, to: number, bytes: number, accumulate: AccumulateMask): void;
+  /** Converts int32 to int16. */
   narrow(from: number, to: number, bytes: number): void;
   dequantise(from: number, to: number, bytes: number, factor: number): void;
 }

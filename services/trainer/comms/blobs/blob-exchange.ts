@@ -30,6 +30,7 @@ export interface BlobObserver {
   /** Called with the number of bytes received. `from` is null if the coordinator sent them. */
   received(bytes: number, from: string | null): void;
   served(bytes: number): void;
+  /** Called when a download gives up on a peer that disconnected or sent corrupt data. */
   dropped(peer: BlobPeer__Output, reason: DropReason, message: string): void;
   /**
    * Called when the coordinator cannot pull states from this trainer. They are pushed instead, which is slower on
@@ -54,6 +55,7 @@ const heldMax = 32;
 /** Closing does not wait for calls in progress; their clients switch to another source. */
 const closingMilliseconds = 0;
 
+/** A download in progress, which peers can already read. */
 interface Growing {
   readonly blob: GrowingBlob;
   readonly totalBytes: number;

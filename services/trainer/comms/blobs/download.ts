@@ -27,6 +27,7 @@ export interface DownloadOptions {
   readonly patienceSeconds: number | undefined;
   /** Called for each received piece; `peer` is null if the coordinator sent it. */
   readonly received: (bytes: number, peer: BlobPeer__Output | null) => void;
+  /** Called when the download gives up on a peer that disconnected (`lost`) or sent corrupt data (`damaged`). */
   readonly dropped: (peer: BlobPeer__Output, reason: DropReason, message: string) => void;
   /** Called with the blob's length once the coordinator has picked a source. */
   readonly located: (totalBytes: number) => void;

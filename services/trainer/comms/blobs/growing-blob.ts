@@ -23,6 +23,7 @@ export interface GrowingBlob {
 }
 
 export interface GrowingBlobPaths {
+  /** The temporary path during the download; it is renamed to `file` at the end. */
   readonly part: string;
   readonly file: string;
 }

@@ -17,6 +17,7 @@ import type { GrowingBlob } from './growing-blob.ts';
 export interface ServedBlobs {
   /** The file of a verified blob that this host holds; null where it does not. */
   fileOf(digest: string): string | null;
+  /** The blob with this digest that is still being downloaded, or null. */
   growing(digest: string): { readonly blob: GrowingBlob; readonly totalBytes: number } | null;
   /** The blob offered to the coordinator under this name, or null. */
   offered(name: string): Chunks | null;

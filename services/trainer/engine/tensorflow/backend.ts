@@ -130,7 +130,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     return addTo(graph, operation, ({ dataId }) => this.nodeOf(dataId)).map((node) => this.tensorOf(node));
   }
 
-  /** Traces `build` into the graph. With a null graph, `build` runs eagerly. */
+  /** Traces `build` into the graph. With a null `trace`, `build` runs eagerly. */
   whileBuilding<T>(trace: Trace | null, build: () => T): T {
     const before = this.#building;
     this.#building = trace && { ...trace, constants: new Map() };
@@ -195,6 +195,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     return { dataId, shape: [...shape], dtype: 'float32' };
   }
 
+  /** Returns the TF_Tensor to pass to a session for this tensor, with its storage dtype and layout. */
   fedOf(dataId: object): Fed {
     const data = this.#data.get(dataId);
     return data.kind === 'borrowed' ? data.fed : this.memoryOf(dataId);

@@ -43,6 +43,7 @@ export function chunkedRows(backend: TensorflowBackend, graph: GraphBuilder): Ro
 interface MatmulShape {
   readonly rows: number;
   readonly columns: number;
+  /** The inner dimension, which the matmul sums over. */
   readonly depth: number;
 }
 

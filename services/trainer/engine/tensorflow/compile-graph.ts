@@ -60,6 +60,7 @@ export function compileGraphs(
 interface Building {
   readonly backend: TensorflowBackend;
   readonly graph: GraphBuilder;
+  /** Whether the graph runs only a few times, so that large constants are fed as inputs. */
   readonly isBrief: boolean;
   /** Whether wide matmuls are computed in chunks of rows. */
   readonly chunksRows: boolean;

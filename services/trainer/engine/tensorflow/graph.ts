@@ -62,8 +62,8 @@ export interface GraphSession {
 }
 
 /**
- * `matmulPrecision` is the matmul precision. Every matmul still takes and returns float32, so a layer's results do not depend
- * on the position of the cache boundary.
+ * Starts an empty graph. With any `matmulPrecision`, matmuls take and return float32, so a layer's results do not
+ * depend on the position of the cache boundary.
  */
 export function buildGraph(library: Library, matmulPrecision: MatmulPrecision = 'float32'): GraphBuilder {
   const graph = library.TF_NewGraph();

@@ -18,6 +18,7 @@ export interface PrefixFeaturesOptions {
   readonly input: Uint8Array;
   /** Whether each sample has a fixed position in a block, so that its features may depend on that position. */
   readonly hasFixedPositions: boolean;
+  /** Reports progress after each forward pass. */
   readonly tick: () => void;
 }
 
@@ -76,6 +77,7 @@ function sharedPasses(model: EngineModel, partitions: readonly Partition[]): Par
 
 /** A rearrangement of a block: new positions for its first rows, with all other rows zero. */
 interface Arrangement {
+  /** The cause that the error message names if this arrangement changes a sample's features. */
   readonly dependsOn: string;
   /** How much of the block is filled, from 0 to 1. */
   readonly part: number;

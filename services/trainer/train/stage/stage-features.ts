@@ -78,6 +78,7 @@ export interface StagePrograms {
   readonly oldTask: StageProgram | null;
 }
 
+/** A cache boundary with its level: the part of the feature cache that stores the features at that boundary. */
 interface LevelOf {
   readonly partition: Partition;
   readonly level: Level;
@@ -221,7 +222,9 @@ interface RouteParts {
   readonly model: EngineModel;
   /** The level of the program's boundary; null where its prefix computes nothing. */
   readonly own: Level | null;
+  /** The cached boundary that the route starts from; null starts from the samples. */
   readonly from: LevelOf | null;
+  /** Other boundaries to output and cache in the same forward pass, where possible. */
   readonly passed: readonly LevelOf[];
   /** Collects the compiled programs, to be disposed with the stage's features. */
   readonly opened: PrefixProgram[];

@@ -75,6 +75,7 @@ export interface StageRuntime {
 export interface Stages extends TransferredState {
   /** Sets the order that `ranked(n)` selects from: all block names in unfreezing order. An empty list is ignored. */
   rank(order: readonly string[]): void;
+  /** Opens a stage, or reuses the open one. A directive newer than `revision` cancels its feature extraction. */
   enter(index: number, options: { readonly resetOptimizer: boolean; readonly revision: number }): StageRuntime;
   /** Sets the statistics that the open stage adapts, in layout order, and reopens the stage with them. */
   adapt(moments: Float64Array): StageRuntime;

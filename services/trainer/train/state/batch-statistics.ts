@@ -15,9 +15,9 @@ export interface StatisticsRule {
   readonly layout: StatisticsLayout;
   /** The running statistics that the sums are centered on, by weight name. */
   readonly reference: Weights;
-  /** Samples that one sum can hold at most. */
+  /** Maximum number of samples in one all-reduced sum. */
   readonly samplesMax: number;
-  /** Contributions that one sum can hold at most. */
+  /** Maximum number of shardStatistics() results that are added together. */
   readonly contributionsMax: number;
 }
 

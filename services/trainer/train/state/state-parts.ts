@@ -119,6 +119,7 @@ export class StateParts {
     this.words = new Int32Array(partLayout(sizes).length);
   }
 
+  /** Whether the whole state has been transferred. */
   isWhole(): boolean {
     return this.#next === null;
   }

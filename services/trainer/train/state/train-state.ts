@@ -55,7 +55,7 @@ export function elementsBefore(position: StatePosition, tensor: string, length: 
 
 /**
  * Adds the tensors that a stage trains. Those in the state keep their value and, unless `reset`, their slots and count
- * where the optimizer has the same slots; others start at the source.
+ * where the optimizer has the same slots; others start from their initial weights in `source`.
  */
 export function enterStage(
   state: TrainState,

@@ -22,10 +22,11 @@ interface Kernels extends KernelMemory {
 export interface UpdateBlock {
   readonly kernels: Kernels;
   readonly value: Float32Array;
+  /** The pretrained values that the L2-SP penalty pulls toward, or zeros. */
   readonly anchor: Float32Array;
   readonly slots: readonly [Float32Array, Float32Array];
   readonly gradient: Float64Array;
-  /** Integer sums of the gradient, with room for the shift of readSums. */
+  /** Integer sums of the gradient, with room for the alignment offset of readSums(). */
   readonly sums: Int32Array;
 }
 

@@ -38,6 +38,7 @@ export interface ReducedGradient {
   readonly weight: number;
 }
 
+/** The metrics of an applied optimizer update. */
 export interface Applied {
   readonly learningRate: number;
   /** Global norm of the gradient before clipping, penalties included. */
@@ -100,9 +101,11 @@ export function applyUpdate(
 /** A trainable tensor and the inputs to its gradient. */
 interface Trained {
   readonly name: string;
+  /** The tensor's values and optimizer slots in the training state. */
   readonly held: TensorState;
   /** Integer sums of this tensor's gradient. */
   readonly sums: Int32Array;
+  /** The dequantization factor. The mean gradient is sums x scale / weight. */
   readonly scale: number;
   readonly weight: number;
   readonly l2: number;

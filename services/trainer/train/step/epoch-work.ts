@@ -22,6 +22,7 @@ export interface EpochWork {
   readonly gradients: StepGradients;
   readonly link: Pick<CommsLink, 'board' | 'check' | 'interruptible' | 'observe'>;
   readonly checkpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'>;
+  /** The live transfer of the training state to members that lack it. */
   readonly handOver: StateTransfer;
   /** Called after each step with the step that the state has reached, and the sums of its epoch. */
   readonly applied: (step: number, sums: StepDone['sums']) => void;
@@ -29,5 +30,6 @@ export interface EpochWork {
 
 /** A step's result, with the metric sums separated from the batch statistics. */
 export interface SummedStep extends StepResult {
+  /** The step's metric sums by name, such as the number of correct predictions. */
   readonly figures: Readonly<Record<string, number>>;
 }

@@ -110,6 +110,7 @@ function withMetrics(result: StepResult): SummedStep {
   return { ...result, ...unpackMetrics(result.statistics) };
 }
 
+/** The shards that this member computes in a step, and their micro-batches. */
 interface Share {
   readonly shards: readonly number[];
   readonly batches: EpochBatches;

@@ -15,6 +15,7 @@ export interface MixKey {
 }
 
 export interface Mix {
+  /** Whether the inputs or the cached boundary features are mixed. */
   readonly at: Mixing['at'];
   /** The mixing ratio λ: the weight of the sample itself. CutMix recomputes it after rounding the box to the grid. */
   readonly share: number;

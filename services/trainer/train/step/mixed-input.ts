@@ -18,7 +18,9 @@ export interface MixedInputOptions {
 }
 
 export interface MixedRows extends FeatureRows {
+  /** For each row, the row that it was mixed with. */
   readonly partners: Int32Array;
+  /** The mixing ratio λ: the weight of the sample itself. */
   readonly share: number;
 }
 

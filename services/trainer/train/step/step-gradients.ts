@@ -7,6 +7,7 @@ import { isSameVector } from '../../collective/shared-buffers.ts';
 export interface StepGradients {
   /** Sets the next step and this member's shards in it. Gradients already computed for them are retained. */
   begin(stage: number, step: number, shards: readonly number[]): void;
+  /** The shard's contribution to the step, or null if it has not been computed yet. */
   found(shard: number): ShardContribution | null;
   /** The vector that the next gradient is written to. */
   next(): Float32Array;
