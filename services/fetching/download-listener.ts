@@ -4,5 +4,6 @@
 export type DownloadListener = (what: string) => void;
 
 export interface WithDownloadListener {
+  /** Called when a download starts or waits for a rate limit. */
   readonly fetching?: DownloadListener | undefined;
 }

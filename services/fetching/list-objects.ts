@@ -14,7 +14,7 @@ export interface ListedObject {
 
 export interface ObjectPage {
   readonly objects: readonly ListedObject[];
-  /** Folders below the root, each ending with a slash; empty unless they were asked for. */
+  /** Folders below the root, each ending with a slash; empty unless `isFlat` is set. */
   readonly folders: readonly string[];
 }
 

@@ -34,6 +34,7 @@ export interface ReadBytes {
 const triesMax = 5;
 /** Pause before the second try; it doubles before each further one. */
 const pauseMilliseconds = 250;
+/** Stall timeout: the longest wait for the next chunk. */
 const silenceMilliseconds = 60_000;
 
 /** Reads a file, or a part of it. `what` begins the error messages, such as the job's field. Throws SourceNotFound. */

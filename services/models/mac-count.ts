@@ -4,7 +4,7 @@ import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer, Partition, Weights } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 
-/** FLOPs per second of one thread, measured with distilgpt2 on a 2 GHz CPU. */
+/** MACs per second of one thread, measured with distilgpt2 on a 2 GHz CPU. */
 export const typicalMacsPerThreadSecond = 25e9;
 
 /** MACs of a training step for one sample: forward pass, input gradients where needed, and weight gradients. */
@@ -23,8 +23,8 @@ export function stepMacs(graph: Graph, { suffix }: Partition, trained: ReadonlyS
 }
 
 /**
- * Forward MACs of a layer for one sample. Pass `frozen` if the weights never change: a kernel that is constant over
- * time is then counted once.
+ * Forward MACs of a layer for one sample. Pass `frozen` if the weights never change: a 3D kernel that repeats along
+ * its frame axis is then counted for one frame.
  */
 export function forwardMacs(
   { layers }: Graph,

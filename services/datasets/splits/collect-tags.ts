@@ -16,7 +16,7 @@ interface CollectedTags {
   readonly warnings: readonly string[];
 }
 
-/** The last argument is the table's path, for messages. Throws DataInvalid if no sample has a label. */
+/** `sets` has each sample's split; `location` names the table in messages. Throws DataInvalid without labels. */
 export function collectTags(listed: SampleList, sets: readonly SplitName[], location: string): CollectedTags {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
   for (const [row, tags] of namesOf(listed).entries()) for (const tag of tags) found[sets[row] as SplitName].add(tag);

@@ -65,11 +65,13 @@ export function coverTrainingClasses(
 }
 
 class GroupAssignment {
-  /** Groups of each class, in their order. */
+  /** The groups that contain each class, sorted like `Groups.order`. */
   readonly groupsByClass = new Map<string, number[]>();
   readonly #sets: SplitName[];
   readonly #groups: Groups;
+  /** Target number of samples in each split. */
   readonly #wanted: Sizes;
+  /** The splits with a nonzero target size. */
   readonly #used: readonly SplitName[];
   readonly #samples = { train: 0, validation: 0, test: 0 };
   /** For each class, the number of groups in each split that contain it. */

@@ -9,10 +9,11 @@ import type { ListedSample, SampleList } from '../sample-list.ts';
 export const noGrouping = 'path';
 
 export interface LikelyGroups {
-  /** Words that follow "groups" in a message. */
+  /** The origin of the groups, as a phrase that follows "groups" in a message: `from the column "patient"`. */
   readonly what: string;
   /** The column that defines the groups, if any. */
   readonly column?: string;
+  /** Returns the name of a sample's group; undefined if it has none. */
   of(sample: ListedSample): string | undefined;
 }
 
@@ -80,7 +81,7 @@ function hasMultiFileGroup(
   return false;
 }
 
-/** The same samples in other groups. */
+/** Returns a lazy view of the samples in which the inferred group replaces each `group`. */
 export function regrouped(samples: Column<ListedSample>, groups: LikelyGroups): Column<ListedSample> {
   const at = (index: number): ListedSample | undefined => {
     const sample = samples.at(index);

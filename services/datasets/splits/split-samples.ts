@@ -23,7 +23,7 @@ export interface Fractions {
 /** Minimum size of a split as a fraction of its target. A smaller split is the result of per-class rounding. */
 const sizeFractionMin = 0.5;
 
-/** Splits the samples. `dataRules` are the rules that a resumed run started with. */
+/** Splits the samples. `dataRules` is the older version of the splitting rules that a resumed run started with. */
 export function splitSamples(
   samples: Column<SplitSample>,
   fractions: Fractions,
@@ -120,6 +120,7 @@ function fractionOf(set: SplitName, fractions: Fractions): number {
   return fractions[set] / (fractions.train + fractions.validation + fractions.test);
 }
 
+/** Maps a position in [0, 1) to a split. Train, validation and test cover consecutive intervals. */
 function splitAt(middle: number, { train, validation, test }: Fractions): SplitName {
   const total = train + validation + test;
   if (middle < train / total) return 'train';

@@ -13,7 +13,7 @@ export function clientBlob(cache: string, repository: string, { sha256, blob }: 
 }
 
 /**
- * The commit that a revision had when the client last saw it, with the files that the client has fetched. Null if there
+ * The commit that a revision had when huggingface_hub last resolved it, with the downloaded files. Null if there
  * are no weights among them that Thaw reads.
  */
 export async function clientCommit(

@@ -33,7 +33,7 @@ export interface HubFileOptions extends WithDownloadListener {
   readonly repository: string;
   readonly commit: string;
   readonly cacheDirectory: string;
-  /** False for a command that leaves no digests in the cache folder. */
+  /** False if computed file digests must not be saved in the cache folder. */
   readonly keepsDigests?: boolean | undefined;
   /** huggingface_hub's cache folder, which may already contain the file. */
   readonly clientCache?: string | undefined;

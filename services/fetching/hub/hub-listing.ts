@@ -71,7 +71,7 @@ export async function commitOf(hub: Hub, name: HubName, options: HubRequestOptio
 }
 
 /**
- * Files in the top folder of a commit, and in the folder of the file that the name has, if any. Throws what commitOf()
+ * Lists the files in a commit's top folder, and in the folder of `name.file` if that is set. Throws what commitOf()
  * throws.
  */
 export async function filesOf(
@@ -102,7 +102,7 @@ async function filesIn(
     if (found instanceof Response) {
       if (found.status === 404 && at === revision && folder !== '') return [];
       if (found.status !== 404 || at === revision) throw refused(name, (await hub.refusal(found)).reason);
-      // Some mirrors list branches alone. If the branch has moved on meanwhile, its files have other digests than the
+      // Some mirrors cannot list a commit. If the branch has advanced meanwhile, its files' digests differ from the
       // commit's, and are refused.
       at = revision;
       continue;

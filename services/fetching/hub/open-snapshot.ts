@@ -35,6 +35,7 @@ export interface SnapshotOptions extends WithDownloadListener, Pick<HubFileOptio
   /** Folder of bundled models, with the cache's layout. Default: that of this container image. */
   readonly shipped?: string;
   readonly limits?: Partial<DownloadLimits>;
+  /** Timeout and retry settings for the Hub's metadata requests. */
   readonly asking?: HubRequestOptions;
 }
 
@@ -46,7 +47,7 @@ export interface Snapshot {
   /** A warning if the Hub was unreachable; otherwise null. */
   readonly warning: string | null;
   /**
-   * The files of the commit's top folder, and of the folder that the source names. If only the hub's own client has the
+   * The files of the commit's top folder, and of the folder that the source names. If only huggingface_hub has the
    * model, the files that it has fetched.
    */
   readonly files: readonly ListedFile[];

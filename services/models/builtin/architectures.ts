@@ -18,7 +18,7 @@ export interface Architecture {
   readonly preprocessing: PixelNormalization;
   /** Image height and width that the published weights were trained at. */
   readonly size: number;
-  /** Whether weights need the graph that `published` builds. */
+  /** Whether weights derive from Keras' ImageNet weights, which need a graph built with `published: true`. */
   readonly arePublished?: (weights: Weights) => boolean;
   /** The torchvision variant of the architecture, used for torchvision weights. */
   readonly torch?: TorchVariant;

@@ -3,7 +3,7 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 
-/** A metadata value. GGUF distinguishes integers from floats, and readers reject the wrong type. */
+/** A metadata value. GGUF distinguishes integers (`whole`, `wholes`) from floats, and readers reject the wrong type. */
 export type GgufValue =
   | string
   | boolean
@@ -26,6 +26,7 @@ export interface GgufTensor {
 const version = 3;
 const alignmentBytes = 32;
 const valueTypes = { uint32: 4, int32: 5, float32: 6, bool: 7, string: 8, array: 9 } as const;
+/** The tensor type GGML_TYPE_F32. */
 const float32Tensor = 0;
 
 /** Yields the bytes of the file in chunks. */

@@ -18,6 +18,7 @@ export interface GgufLayout {
   convert?(layer: string, tensor: Tensor): Tensor;
 }
 
+/** A weight that supplies some or all rows of a GGUF tensor. `layer` is a key of `GgufLayout.names`. */
 interface Part extends WeightSpec {
   readonly layer: string;
 }

@@ -28,7 +28,7 @@ export const hubModelFiles: readonly string[] = [
   'vocab.txt',
 ];
 
-/** Opens a Hub model. Throws JobInvalid, SetupMissing, SourceNotFound, NotSupported, ModelInvalid or StorageFailed. */
+/** Throws JobInvalid, SettingInvalid, SourceNotFound, NotSupported, ModelInvalid or StorageFailed. */
 export async function openHubModel(
   source: string,
   { inputShape = [], frames, arePairs, isChat, ...options }: OpenOptions & { readonly cacheDirectory: string },

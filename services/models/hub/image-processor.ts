@@ -87,6 +87,7 @@ export function interpolationWarnings(name: string, interpolation: string): stri
   return [`${name} was pretrained with ${interpolation} interpolation; Thaw resizes images with bicubic`];
 }
 
+/** How an image is resized and cropped to the model's input size. */
 type Fit = Pick<DeclaredSettings, 'resize' | 'cropFraction'> & { readonly size: number };
 
 function isConvNextProcessor({

@@ -13,7 +13,9 @@ export interface GroupWriter {
   group(name: string): GroupWriter;
   /** Writes a float32 array. The parts of its name between slashes are groups. */
   array(name: string, tensor: Tensor): void;
+  /** Writes an int64 scalar dataset. */
   count(name: string, value: number): void;
+  /** Writes a string attribute. */
   text(name: string, value: string): void;
   /** Writes a list of strings as Keras does, split across attributes `name0`, `name1`, … if needed. */
   list(name: string, values: readonly string[]): void;

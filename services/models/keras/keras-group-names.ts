@@ -4,6 +4,7 @@
 import type { GroupNames } from './keras-3-weights.ts';
 import { snakeCase } from './stored-layer.ts';
 
+/** A layer or nested model in a Keras model config. */
 interface Listed {
   readonly class_name: string;
   readonly name?: unknown;

@@ -84,6 +84,7 @@ function reportingCorruption<T>(what: string, read: () => T): T {
 /** Resource limits for reading one file. */
 interface Budget {
   readonly what: string;
+  /** Number of groups opened so far. */
   opened: number;
   bytesLeft: number;
 }

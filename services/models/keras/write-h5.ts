@@ -56,7 +56,7 @@ function writeLayer(group: GroupWriter, layer: Layer, weights: Weights): void {
   if (isCounted) inner.count('count:0', 0);
 }
 
-/** The layer's arrays with their own names, in Keras' order. */
+/** The layer's arrays with their short names, such as `kernel`, in Keras' order. */
 export function arraysOf(layer: Layer, weights: Weights): [name: string, tensor: Tensor][] {
   return layer.weights.map(({ name }) => {
     const tensor = weights.get(name);

@@ -32,7 +32,9 @@ export interface GraphBuilder {
   add(name: string, node: NewNode): string;
   /** Returns the name of a constant, storing it on first use. `form` converts its layout. */
   constant(value: Value, form?: (tensor: Tensor) => Tensor): string;
+  /** Stores a constant vector of integers and returns its name. */
   integers(numbers: readonly number[]): string;
+  /** Stores a float32 scalar constant and returns its name. */
   number(value: number): string;
   /** Registers the name of a value in a layout. */
   register(value: Value, layout: Layout, name: string): void;

@@ -43,6 +43,7 @@ export function toPeftModules(
   return [...byModule].map(([name, parts]) => joined(name, parts));
 }
 
+/** One layer's adapter, for slice `index` of the `count` equal slices of a module's outputs. */
 interface Part {
   readonly index: number;
   readonly count: number;

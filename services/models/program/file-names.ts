@@ -15,7 +15,7 @@ export function uniqueNames(reserved: readonly string[]): (wanted: string) => st
 
 /**
  * Returns a function that gives the name of a constant. `store` puts it into the file and returns its name; it is
- * called once for each shape and form in which the constant is wanted.
+ * called once for each combination of type, shape and `form`, which names a layout conversion.
  */
 export function constantNames(): (value: Value, form: string, store: () => string) => string {
   const known = new Map<Producer | string, Map<string, string>>();

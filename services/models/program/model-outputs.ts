@@ -58,8 +58,8 @@ export function endsInSigmoid(graph: Graph): boolean {
 
 /**
  * Decodes the detection grid into `scores` [samples, cells, classes] and `boxes` [samples, cells, 4], as left, top,
- * right and bottom in fractions of the image size. No NMS is applied, so several cells detect the same object. `extraChannels`
- * is the number of extra channels after each cell's box.
+ * right and bottom in fractions of the image size. No NMS is applied, so several cells detect the same object.
+ * `extraChannels` is the number of extra channels after each cell's box.
  */
 function decodeBoxes(ops: RecordingOps, output: Value, extraChannels = 0): Program['outputs'] {
   const [samples = 0, height = 0, width = 0, numbers = 0] = output.shape;

@@ -16,6 +16,7 @@ export type Model = Pick<ExportableModel, 'graph' | 'weights' | 'task' | 'prepro
 /** Hooks for exporting a model with the names and nodes of its source file. */
 export interface SourceForm extends Pick<ModelToRecord, 'weightName'> {
   readonly inputName: string;
+  /** Returns the hook that overrides how each layer is traced. */
   around(recording: Recording, ops: RecordingOps): ModelToRecord['around'];
 }
 

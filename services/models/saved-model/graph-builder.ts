@@ -33,9 +33,10 @@ export interface GraphBuilder {
   add(name: string, node: NewNode): string;
   /** Adds a complete node message as it is. */
   addWhole(node: object): void;
+  /** Stores an int64 vector constant and returns its name. `integer` and `number` store int64 and float32 scalars. */
   integers(numbers: readonly number[]): string;
   integer(value: number): string;
-  /** A matrix of two columns. */
+  /** Stores an int64 constant of shape [rows, 2], such as paddings, and returns its name. */
   pairs(rows: readonly (readonly [number, number])[]): string;
   number(value: number): string;
   register(value: Value, name: string): void;

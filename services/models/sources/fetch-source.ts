@@ -10,8 +10,8 @@ export interface SourceOptions extends FetchOptions {
 }
 
 /**
- * Downloads the source into the cache. Throws JobInvalid, SourceNotFound, ModelInvalid, StorageFailed, or SetupMissing
- * for bad S3 environment variables.
+ * Downloads the source into the cache. Throws JobInvalid, SourceNotFound, ModelInvalid, StorageFailed, or
+ * SettingInvalid for bad S3 environment variables.
  */
 export async function fetchSource(source: string, { s3, ...options }: SourceOptions): Promise<FetchedFile> {
   const address = parseSourceUrl(source, s3);

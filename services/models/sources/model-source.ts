@@ -85,6 +85,7 @@ export interface HubOptions {
 }
 
 export interface PretrainedHead {
+  /** The label type of the head's task: `entities` for NER, or `answers` for question answering. */
   readonly kind: Objective['labels'];
   /** Names of the head's outputs; empty for a task whose heads all have the same outputs. */
   readonly labels: readonly string[];

@@ -7,6 +7,7 @@ import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface HeadTask {
+  /** The label type of the job's task, such as `entities` or `answers`. */
   readonly labels: Objective['labels'];
   /** Names of the job's classes, in the order of its outputs. */
   readonly classes: readonly string[];

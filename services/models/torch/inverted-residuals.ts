@@ -28,10 +28,13 @@ interface BlockOptions {
   readonly adds?: true;
 }
 
+/** A model's stem and blocks, without the head. */
 export interface Body {
+  /** Number of filters in the first convolution. */
   readonly stem: number;
   readonly stages: readonly (readonly Blocks[])[];
   readonly activation: ActivationName;
+  /** Whether the weights were ported from TensorFlow, which changes the padding and epsilon. */
   readonly isOfTensorflow: boolean;
   /** Applies the width multiplier. */
   filtersFor(filters: number): number;
@@ -61,9 +64,11 @@ interface BlockPosition {
 interface Parts extends BlockOptions {
   /** Adds a convolution with its normalization, and with the block's activation unless it is linear. */
   step(x: string, part: string, modules: readonly [string, string], how: Step): string;
+  /** Adds squeeze-and-excitation if the block has it. */
   excite(x: string): string;
   /** The kernel and the stride of the block. */
   readonly window: { readonly size: number; readonly stride: number };
+  /** Number of channels after the expansion. */
   readonly wide: number;
   readonly filters: number;
 }

@@ -48,6 +48,7 @@ function convnextOf(design: Design): TorchArchitecture {
 interface Block {
   readonly design: Design;
   readonly name: string;
+  /** The block's timm module path, such as `stages.0.blocks.1`. */
   readonly within: string;
 }
 

@@ -10,6 +10,7 @@ import { torchBuilder } from '../torch-builder.ts';
 import { efficientnetB0 } from './keras-names.ts';
 
 interface Design {
+  /** Number of filters in the first convolution. */
   readonly stem: number;
   /** A row for each stage. */
   readonly stages: readonly Blocks[];
@@ -22,6 +23,7 @@ interface Design {
 
 const [excites, adds] = [{ excites: true }, { adds: true }] as const;
 
+/** `first` is EfficientNet V1, and `base` to `large` are V2. `smallOfTimm` is timm's efficientnetv2_rw_s. */
 // biome-ignore format: tables
 const designs = {
   first: { stem: 32, top: 1280, stages: [

@@ -96,6 +96,7 @@ function efficientnetNames(depths: readonly number[]): Modules {
 }
 
 interface Naming {
+  /** Layer names of the stem and the head, keyed by timm module. */
   readonly ends: Readonly<Record<string, string>>;
   readonly parts: BlockParts;
   readonly depths: readonly number[];

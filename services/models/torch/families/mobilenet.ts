@@ -8,6 +8,7 @@ import type { TorchArchitecture, TorchFamily } from '../torch-architecture.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
 import { mobilenetsV2 } from './keras-names.ts';
 
+/** `top` is the number of filters in the convolution after pooling (timm's `conv_head`). */
 type Design = Pick<Body, 'stem' | 'stages'> & { readonly top: number };
 
 const relu = { activation: 'relu' } as const;

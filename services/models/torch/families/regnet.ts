@@ -57,10 +57,12 @@ function regnetOf([group, depths, widths]: Design, excites: boolean): TorchArchi
 
 interface Block {
   readonly name: string;
+  /** The block's timm module path, such as `s1.b2`. */
   readonly within: string;
   readonly filters: number;
   readonly groups: number;
   readonly stride: number;
+  /** Whether the block has squeeze-and-excitation. */
   readonly excites: boolean;
 }
 

@@ -22,6 +22,7 @@ interface Design {
   readonly groups?: readonly [count: number, width: number];
   /** Set for ResNet-D: a stem of three 3x3 convolutions, and average pooling in the downsampling shortcuts. */
   readonly isDeep?: true;
+  /** Set if the blocks have squeeze-and-excitation (SE-ResNet). */
   readonly excites?: true;
 }
 

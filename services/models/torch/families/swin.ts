@@ -78,8 +78,10 @@ function patchMerging(net: TorchBuilder, input: string, stage: number): string {
 interface Block {
   readonly design: Design;
   readonly name: string;
+  /** The block's timm module path, such as `layers.0.blocks.1`. */
   readonly within: string;
   readonly heads: number;
+  /** Whether the block uses shifted windows (SW-MSA). */
   readonly isRolled: boolean;
 }
 

@@ -132,6 +132,7 @@ function plainPower(net: ModelBuilder, x: Value, times: number): Value | null {
   return range(times - 1).reduce((result: Value) => product(net, result, x), x);
 }
 
+/** An activation's negative branch: `slope * of(min(x, 0))`. */
 interface BelowZero {
   readonly slope: Value | number;
   of(below: Value): Value;

@@ -72,7 +72,7 @@ function withConstant(
     return viewOf(net.add({ kind: 'Scale', inputs, weights: { gamma: constant }, names }), shape, order);
   }
   const table = tableOf(constant, order, sizes);
-  // A multiplied table holds RoPE sines or a mask. No trainable parameter has that form.
+  // A multi-axis factor holds RoPE sines or a mask. No trainable parameter has that form.
   const isFixed = operation !== 'add' && !sizes.includes(elementsOf(sizes));
   const config = { ...table.config, operation, reversed, ...(isFixed && { learns: false }) };
   return viewOf(net.add({ ...table, kind: 'Arithmetic', config, inputs }), shape, order);

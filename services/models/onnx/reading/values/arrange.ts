@@ -39,7 +39,7 @@ export function toSymbolic(net: ModelBuilder, x: Value): SymbolicTensor {
 /** Finite replacement for the infinities in a mask. It masks equally well and gives no NaN when multiplied by 0. */
 const hugeNumber = 1e30;
 
-/** Returns the config and weight of a layer that stores a constant as its table. */
+/** Returns the config and weight of a layer that stores a constant tensor in its `table` weight. */
 export function tableOf(
   x: Constant,
   order: readonly number[],
@@ -57,7 +57,7 @@ export function tableOf(
 
 /**
  * Guesses whether a constant is a trainable parameter, which ONNX does not record. Stored vectors are parameters, and
- * so are stored tables with more than two distinct values. Other tables are masks.
+ * so are stored multi-axis tensors with more than two distinct values. The others are masks.
  */
 export function learns({ shape, data, weight }: Constant): boolean {
   if (weight === undefined || data.length === 1) return false;

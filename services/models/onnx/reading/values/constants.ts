@@ -140,7 +140,7 @@ export function multipliedConstants(left: Constant, right: Constant): Constant {
   return { shape: [count, rows, columns], data };
 }
 
-/** The error function by its power series, which is 1 in float32 from 4 on. */
+/** Computes the error function with its power series. For |x| >= 4, it rounds to ±1 in float32. */
 export function erf(x: number): number {
   if (Math.abs(x) >= 4) return Math.sign(x);
   let [sum, term] = [0, x];
