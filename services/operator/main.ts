@@ -25,7 +25,7 @@ async function main(): Promise<void> {
   const budget = requestBudget(() => systemClock.monotonic());
   const api = kubernetesApi(config, budget);
   const settings = () => readSettings(api, source);
-  // Read the settings and key at startup to fail fast on a bad installation.
+  // Read the settings and the master key at startup to fail fast on a bad installation.
   await settings();
   await readMasterKey(api, source.namespace);
   let operators: readonly Operator[] = [];
@@ -40,7 +40,7 @@ async function main(): Promise<void> {
   const lease = await acquireLease({ api, namespace: source.namespace, name: 'thaw-operator', identity, log, signal });
   hold(lease);
   log.info({ identity, namespaces }, 'this operator is the leader');
-  // The key may have been rotated while this operator waited for the lease.
+  // The master key may have been rotated while this operator waited for the lease.
   const key = await readMasterKey(api, source.namespace);
   // Each namespace is watched separately, so that missing permissions in one do not block the others.
   const common = { api, settings, key, ownNamespace: source.namespace, clock: systemClock, log, signal };

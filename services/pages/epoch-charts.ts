@@ -110,6 +110,7 @@ function described({ name, points }: Series, text: (y: number) => string): strin
   return `${name}: from ${text(first.y)} in epoch ${first.x} to ${text(last.y)} in epoch ${last.x}.`;
 }
 
+/** Returns a function that builds a series with one point per epoch, given an accessor for the metric. */
 export function seriesOf(
   name: string,
   style: Series['style'],

@@ -25,7 +25,7 @@ export interface NearestPage {
   readonly model: string;
   /** The word for a sample, such as `image`. */
   readonly noun: string;
-  /** How many samples the set has. */
+  /** Number of samples in the embeddings file. */
   readonly count: number;
   readonly queries: readonly ShownQuery[];
   /** Total number of queries, including those that do not fit on the page. */

@@ -21,6 +21,7 @@ export interface EpochMetrics {
   readonly seconds: number;
   /** Seconds per step phase; null in logs from older versions. */
   readonly parts: StepParts | null;
+  /** Bytes of gradients all-reduced in the epoch; null if the log does not record them. */
   readonly reducedBytes: number | null;
   readonly validation: Metrics | null;
   /** Accuracy on the previous task after the epoch; null in jobs that do not measure it. */

@@ -14,10 +14,11 @@ import { fitsAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 export interface MeasuredStage {
   readonly stage: Pick<ResolvedStage, 'name' | 'batchNorm' | 'microBatch'>;
   readonly statistics: StageStatistics;
-  /** Number of trainable tensors, which are announced together with the statistics. */
+  /** Number of trainable tensors. They share one size-limited all-reduce message with the statistics. */
   readonly tensors: number;
   readonly shards: number;
   readonly trainSamples: number;
+  /** Number of augmented views per training sample. */
   readonly views: number;
 }
 

@@ -11,7 +11,7 @@ import { largestLive, withLossPositions } from './trainer-needs.ts';
 
 const floatBytes = 4;
 
-/** Tensors of its output's size that an activation function saves for the backward pass; 3 for those not listed. */
+/** Number of output-sized tensors that each activation function saves for the backward pass; 3 if it is not listed. */
 const activationTensors: Readonly<Record<string, number>> = { linear: 0, relu: 1, relu6: 1, softmax: 2 };
 
 /** The larger of a forward pass through the frozen layers, an evaluation batch and a training micro-batch. */

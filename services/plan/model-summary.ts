@@ -106,6 +106,7 @@ function maxLengthText(graph: Graph): string {
   return Number.isFinite(most) ? `, or up to ${Math.min(most, sequenceLengthMax)} with model.input.tokens` : '';
 }
 
+/** Finds the modality that accepts the model's input. `likely` describes its guess at the preprocessing. */
 function modalityFor(model: ModelFacts): { readonly modality: Modality; readonly likely: string } {
   for (const modality of modalities) {
     const likely = modality.likely(model);

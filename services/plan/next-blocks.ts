@@ -11,8 +11,8 @@ type Planned = Pick<PreparedJob, 'job' | 'graph'> & {
 };
 
 /**
- * An entry for `trainers.cache.alsoFor`. Null where samples are quick to read, where the job has the field, or where it
- * reads all samples in any case.
+ * Suggests trainable patterns for `trainers.cache.alsoFor`. Returns null if samples are quick to read, the job already
+ * sets that field, or a stage has no frozen prefix to cache.
  */
 export function nextBlocks({ job, graph, stages }: Planned): readonly string[] | null {
   const { task, trainers } = job;

@@ -24,6 +24,7 @@ interface Planned {
   readonly model: TrainableModel;
   readonly stages: readonly PreparedStage[];
   readonly manifest: DataManifest;
+  /** IDs of listed samples whose files are missing. */
   readonly missing: readonly string[];
   readonly previousTask: PreviousTask | null;
   readonly prompts: JobPlan['prompts'] | undefined;
@@ -78,6 +79,7 @@ export const handOverBytes = 4 * 1024 * 1024;
  */
 export const handOverParts = 8;
 
+/** Counts the parts, the units of work for trainers, into which each split's evaluation is divided. */
 function partCounts(
   { validation, test }: JobPlan['samples'],
   { blockSize, previousTask }: { readonly blockSize: number; readonly previousTask: PreviousTask | null },

@@ -49,7 +49,7 @@ export interface PrepareOptions {
   readonly baseDir: string;
   /** Cache folder for examples and downloads. */
   readonly cacheDirectory: string;
-  /** False for a command that writes nothing. */
+  /** Whether to cache file and weight digests. False for a command that writes nothing. */
   readonly keepsDigests?: boolean;
   /** Credentials and endpoint for s3: sources. */
   readonly s3?: S3Environment | undefined;
@@ -162,6 +162,7 @@ function factsOf(
 interface Parts {
   readonly job: ResolvedJob;
   readonly model: TrainableModel;
+  /** The dataset after tokenization or windowing. */
   readonly cut: ChunkedData;
   readonly previousTask: PreviousTask | null;
 }

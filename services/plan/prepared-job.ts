@@ -51,9 +51,12 @@ export interface PreparedJob {
   /** Reads samples in a bucket or on a web server; absent if they are on this machine. */
   readonly remote?: RemoteFiles;
   readonly stages: readonly PreparedStage[];
-  /** The trained tensors of the served model, as a state of this run's model; absent where there is none to test. */
+  /**
+   * For a recurring job, the trained tensors of the currently served model, encoded as a training state of this run's
+   * model. Absent if there is no served model to compare with.
+   */
   readonly servedState?: Uint8Array;
-  /** The plan for the core; artifacts get their digests when they are stored. */
+  /** The plan for the coordinator's core, without the artifacts, which get their digests when they are stored. */
   readonly plan: Omit<JobPlan, 'artifacts'>;
 }
 
@@ -65,8 +68,11 @@ export interface PreparedStage {
    * made for all blocks.
    */
   readonly trainable: readonly WeightSpec[];
+  /** Paths of the layers that the stage trains. */
   readonly layers: readonly string[];
+  /** The batch normalization statistics that the stage updates. */
   readonly statistics: StageStatistics;
+  /** The split of the graph into the frozen prefix and the suffix. */
   readonly partition: Partition;
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];

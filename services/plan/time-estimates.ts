@@ -14,7 +14,7 @@ import { totalTestViews } from './total-test-views.ts';
 import { cachedSamples, viewsUsed } from './trainer-needs.ts';
 
 type JobModel = Pick<PreparedJob, 'job' | 'graph'>;
-/** `weights`: those that never change. */
+/** A model with the values of its frozen weights, if they are available. */
 type FrozenModel = JobModel & Partial<Pick<PreparedJob, 'weights'>>;
 type Named = readonly { readonly name: string }[];
 
@@ -22,7 +22,7 @@ interface Planned extends JobModel, Pick<PreparedJob, 'weights'>, Pick<JobPlan, 
   readonly stages: readonly PreparedStage[];
 }
 
-/** Number of blocks that the determinism check computes, to verify that features do not depend on batch position. */
+/** Number of batches that the determinism check computes, to verify that features do not depend on batch position. */
 const probedBlocks = 3;
 
 /** The plan's time estimates; absent for GPUs and for engines other than TensorFlow, whose speed is unknown. */
@@ -69,7 +69,7 @@ export function estimateForwardSeconds({ job, graph, weights }: FrozenModel, pat
   return computed.reduce((sum, layer) => sum + forwardMacs(graph, layer, weights), 0) / typicalMacsPerSecond(job);
 }
 
-/** Seconds of one shard in one step, from its features to the gradients. */
+/** Seconds for the forward and backward pass of one shard's micro-batch, starting from cached features. */
 export function estimateShardSeconds(
   { job, graph }: JobModel,
   { stage, partition, trainable }: Pick<PreparedStage, 'stage' | 'partition'> & { readonly trainable: Named },

@@ -36,7 +36,7 @@ const constantCopies = 15;
 const fedCopies = 3;
 /** Number of gradient-sized vectors that the engine holds in a step, as measured. */
 const engineVectors = 4;
-/** Number of gradient-sized vectors that the exchange keeps: parts and sums for two steps, and what others read. */
+/** Number of gradient-sized vectors that the all-reduce keeps, including the parts and sums of two steps. */
 const exchangeVectors = 5;
 /** Default feature cache limits of a trainer on a cluster, in memory and on disk. */
 const featureBytesMax = 2 * 2 ** 30;
@@ -45,6 +45,7 @@ const diskBytesMax = 10 * 2 ** 30;
 const temporaryBytes = 500e6;
 
 export interface TrainerNeeds {
+  /** Number of CPU cores. */
   readonly processors: number;
   readonly memoryBytes: number;
   /** Maximum size of the in-memory feature cache; included in memoryBytes. */

@@ -77,6 +77,7 @@ interface MethodOptions {
   readonly planned: PreparedStage;
   readonly name: string;
   readonly select: readonly string[];
+  /** The machine's speed relative to a typical one; null if it is unknown. */
   readonly pace: number | null;
 }
 

@@ -25,7 +25,10 @@ interface FamilyOf<Facts> {
   fold?(tensors: Tensors, facts: TransformerFacts, graph: Graph): void;
   /** Reverses fold(), so that transformers can load the export. */
   unfold?(tensors: Tensors, facts: TransformerFacts): void;
-  /** Returns the module that contains the matrix `name`, or null if its weights differ from the graph's. */
+  /**
+   * Returns the transformers module that contains the matrix `name`, which may be part of a fused matrix. Returns null
+   * if fold() has changed the module's weights.
+   */
   moduleOf?(name: string): OriginModule | null;
   /**
    * Maps a module or tensor name in the file to its name after transformers has loaded it, which is the name that PEFT
@@ -37,7 +40,7 @@ interface FamilyOf<Facts> {
 export interface FamilyNames {
   /** Prefix of the backbone's tensors in classes with a head (`base_model_prefix`). */
   readonly backbone: string;
-  /** Prefix of a block's names, before its index. */
+  /** Prefix of a block's tensor names, up to the block index, such as `encoder.layer.`. */
   readonly block: string;
   /** Module names, keyed by the last part of the layer path, inside or outside a block. */
   readonly modules: Readonly<Record<string, string>>;
@@ -128,7 +131,7 @@ export interface ClipFacts extends CommonFacts {
   readonly usualSize: { readonly frames: number; readonly side: number };
   /** Whether the model has absolute position embeddings for the default clip size, instead of RoPE for any size. */
   readonly hasAbsolutePositions: boolean;
-  /** Whether a final LayerNorm is applied to the patch embeddings. */
+  /** Whether a final LayerNorm follows the last block. */
   readonly isNormed: boolean;
 }
 

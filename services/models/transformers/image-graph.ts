@@ -24,7 +24,9 @@ export function requirePatches(patch: number, { height, width }: ImageSize): rea
 }
 
 interface Patches {
+  /** Height and width of a patch, in pixels. */
   readonly patch: number;
+  /** Hidden size. */
   readonly width: number;
   readonly grid: readonly [rows: number, columns: number];
   /** Number of prefix positions (class and register tokens) before the patches. */

@@ -42,6 +42,7 @@ interface Axis {
   /** Product of the dimensions before this axis; `after` is the product of those after it. */
   readonly before: number;
   readonly after: number;
+  /** Length of this axis before resizing; `to` is its length afterwards. */
   readonly from: number;
   readonly to: number;
 }
@@ -81,6 +82,7 @@ function resizeAxis(data: Float32Array, axis: Axis, tapsOf: Taps): Float32Array 
   return resized;
 }
 
+/** The cubic convolution kernel, with Keys' coefficient `a`. */
 function weightAt(distance: number, a: number): number {
   if (distance <= 1) return ((a + 2) * distance - (a + 3)) * distance ** 2 + 1;
   return distance < 2 ? a * (((distance - 5) * distance + 8) * distance - 4) : 0;

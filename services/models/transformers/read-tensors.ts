@@ -55,6 +55,7 @@ export async function readTensors<File extends { readonly file: string }>(
   return { tensors, files };
 }
 
+/** Opens one safetensors file and rejects non-finite values. `findings` caches the result of that check. */
 function tensorsOf(
   { file }: { readonly file: string },
   what: string,

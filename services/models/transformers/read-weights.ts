@@ -6,6 +6,7 @@ import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Family, Tensors, TransformerFacts } from './family.ts';
 import { canonicalName, originName } from './tensor-names.ts';
 
+/** A weights file in the transformers format. */
 export interface OriginFile {
   readonly facts: TransformerFacts;
   /** The file's tensors, by its own names or by canonicalName(). */

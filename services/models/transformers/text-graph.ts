@@ -5,7 +5,6 @@ import { addingTo } from './add-blocks.ts';
 import type { TextBuildOptions, TextFacts } from './family.ts';
 
 export interface TextGraphOptions extends Omit<TextBuildOptions, 'text'> {
-  /** Sequence length. */
   readonly sequenceLength: number;
 }
 

@@ -11,6 +11,7 @@ import type { CoordinatorFacts, CoordinatorStatus, Problem } from '../core/facts
 import type { CoordinatorRequest } from '../core/wanted-pods.ts';
 
 export interface CoordinatorLink {
+  /** The coordinator's latest status, and whether it is reachable. */
   facts(): CoordinatorFacts;
   /** Resolves when the coordinator has accepted the request. Throws with the reason if it refuses. */
   ask(what: CoordinatorRequest): Promise<void>;
@@ -22,6 +23,7 @@ export interface LinkOptions {
   readonly address: string;
   readonly certificates: Certificates;
   readonly token: string;
+  /** Called when a status arrives or the connection is lost. */
   readonly changed: () => void;
 }
 

@@ -31,10 +31,12 @@ export interface KubernetesApi {
   get<T>(path: string): Promise<T>;
   /** Creates the object. Returns false if it exists already, and leaves that one as it is. */
   create(object: KubernetesObject): Promise<boolean>;
+  /** Applies a JSON merge patch. */
   patch<T>(path: string, body: unknown): Promise<T>;
   /** Applies a strategic merge patch, which works only for built-in kinds. */
   patchByName<T>(path: string, body: unknown): Promise<T>;
   replace<T>(path: string, body: unknown): Promise<T>;
+  /** Deletes the object, if it exists. `uid` is a precondition that protects a newer object with the same name. */
   remove(path: string, options?: { readonly uid?: string }): Promise<void>;
   /** Streams a response body until `signal` aborts. */
   stream(path: string, signal: AbortSignal): Promise<AsyncIterable<Buffer | string>>;

@@ -41,6 +41,7 @@ interface WatchEvent<T> {
   readonly object: T;
 }
 
+/** The cached objects, keyed by `namespace/name`. */
 interface Copy<T> {
   readonly objects: Map<string, T>;
   /** Version up to which all changes are known. */
@@ -108,7 +109,7 @@ async function readList<T extends KubernetesObject>(
 ): Promise<void> {
   const { objects, syncedVersion } = copy;
   const found = new Set<string>();
-  /** Whether an object is newer than the list, which must not be older than the last known version itself. */
+  /** Whether a cached object is newer than the list. Always false if the server's resourceVersion has gone back. */
   const isNewerThanList = (object: T | undefined): boolean =>
     !isLater(syncedVersion, version) && isLater(object?.metadata.resourceVersion, version);
   let version = '';

@@ -1,4 +1,4 @@
-// Reads the operator's key from the only Secret that it may read, creating the Secret if necessary.
+// Reads the operator's master key from the only Secret that it may read, creating the Secret if necessary.
 
 import { randomBytes } from 'node:crypto';
 import { labels, operatorKeyName } from '@thaw/common/cluster/names.ts';

@@ -3,6 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface RequestBudget {
+  /** Takes one token, waiting if the bucket is empty. */
   take(): Promise<void>;
   /** Number of requests since the start. */
   readonly taken: number;

@@ -11,7 +11,9 @@ export interface Facts {
   readonly job: FineTuneJob;
   /** The job's existing Deployments, with their replica counts and pod creation failures. */
   readonly deployments: ReadonlyMap<PodRole, DeploymentFacts>;
-  /** True if the job's credentials derive from another key, so this operator cannot connect to the coordinator. */
+  /**
+   * True if the job's credentials do not derive from this operator's master key, so it cannot reach the coordinator.
+   */
   readonly isForeign: boolean;
   readonly pods: readonly PodFacts[];
   /** Terminated or lost pods that the API server still lists, newest first. The operator does not wait for them. */
@@ -80,6 +82,7 @@ export interface CoordinatorStatus {
   readonly reason: string;
   readonly message: string;
   readonly trainersReady: number;
+  /** Number of trainers that the coordinator wants now; 0 while the job is suspended. */
   readonly trainersWanted: number;
   /** Number of trainers that the job was last scaled to. */
   readonly trainersAsked: number;
@@ -120,8 +123,9 @@ export interface QueueFacts {
   readonly additions: readonly AdditionFacts[];
 }
 
+/** The state of an addition: an extra Workload that requests quota for more trainers. */
 export interface AdditionFacts extends Omit<WorkloadFacts, 'matchesSpec' | 'canGrow'> {
-  /** True if the quota was assigned on other nodes than those that the job's trainers use. */
+  /** True if Kueue assigned the quota to nodes that the job's trainers cannot use, such as another ResourceFlavor. */
   readonly isElsewhere: boolean;
 }
 

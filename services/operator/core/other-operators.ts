@@ -5,7 +5,7 @@
 import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 
-/** Whether the operator in `own` leaves a namespace to one of `operators`. */
+/** Whether one of `operators` runs in `namespace` and watches it, so that the operator in `own` must ignore it. */
 export function isLeftToOther(namespace: string, own: string, operators: Iterable<Deployment>): boolean {
   if (namespace === own) return false;
   return [...operators].some(

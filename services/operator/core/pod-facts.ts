@@ -55,7 +55,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
   };
 }
 
-/** The status of the container with this name. Kubernetes sorts containers by name, and others may add theirs. */
+/** The status of the named container, or else of the first one. Injected sidecars can precede it in the list. */
 export function containerOf({ status }: Pod, name: string): ContainerStatus | undefined {
   const containers = status?.containerStatuses ?? [];
   return containers.find((container) => container.name === name) ?? containers[0];
@@ -83,7 +83,10 @@ function sidecarProblem(pod: Pod, own: ContainerStatus | undefined): Problem | n
   return null;
 }
 
-/** A pod without a PodScheduled condition counts as waiting, because some schedulers do not report missing claims. */
+/**
+ * Whether an unscheduled pod is waiting for the default workspace claim. A pod without a PodScheduled condition counts
+ * as waiting, because some schedulers do not report missing claims.
+ */
 function awaitsWorkspace({ spec, status }: Pod): boolean {
   const mounts = spec?.volumes?.some(({ persistentVolumeClaim: claim }) => claim?.claimName === defaultClaim);
   if (!mounts || spec?.nodeName !== undefined) return false;

@@ -11,7 +11,7 @@ export type QuotaStep =
   | { readonly kind: 'add'; readonly trainers: number }
   /** Reduces a Workload's quota to this many trainers. */
   | { readonly kind: 'shrink'; readonly name: string; readonly trainers: number }
-  /** Sets PodsReady on an addition, requeues it, deletes it or deactivates it. */
+  /** Acts on an addition: `start` sets PodsReady, `giveBack` requeues, `withdraw` deletes and `decline` deactivates. */
   | { readonly kind: 'start' | 'giveBack' | 'withdraw' | 'decline'; readonly name: string };
 
 /** The next step toward quota for the requested trainers. `needed` is the number that should be running now. */

@@ -7,7 +7,10 @@ import type { Outcome } from './outcome.ts';
 import { isHeld } from './pausing.ts';
 import { type QuotaStep, quotaStep, trainerQuota } from './queue-quota.ts';
 
-/** An action on the Workload: create, update, set or clear PodsReady, requeue, delete or finish. */
+/**
+ * An action on the Workload: `ask` creates it, `renew` updates its spec, `start` and `stall` set and clear PodsReady,
+ * `giveBack` releases its quota after an eviction, `withdraw` deletes it, and `finish` marks it Finished.
+ */
 export type WorkloadStep = 'ask' | 'renew' | 'start' | 'stall' | 'giveBack' | 'withdraw' | 'finish';
 
 export type QueueStep = WorkloadStep | QuotaStep;

@@ -10,11 +10,14 @@ import { statusOf } from './status.ts';
 import { type CoordinatorRequest, waitsForEarlier, wantedPods } from './wanted-pods.ts';
 
 export interface Decision {
-  /** True when the job's objects have to exist; existing ones stay as they are. */
+  /** True if the job's Deployments, Services and other objects must exist. Existing ones are not updated. */
   readonly needsObjects: boolean;
   /** True if the job's pods are about to start or restart and need a new Secret first. */
   readonly needsCredentials: boolean;
-  /** True while the pods of a job with foreign credentials are being replaced. A job without pods is left unchanged. */
+  /**
+   * True while pods are being replaced because their credentials do not derive from this operator's master key. A
+   * stopped job without pods is left unchanged.
+   */
   readonly takesOver: boolean;
   /** True if the namespace's workspace must be created. */
   readonly needsWorkspace: boolean;
@@ -23,7 +26,7 @@ export interface Decision {
   readonly ask: CoordinatorRequest | null;
   /** The next action on the job's Kueue Workloads. */
   readonly queueStep: QueueStep | null;
-  /** New value for `trainers.replicas` of the object; null leaves it as it is. */
+  /** The autoscaler's new value for `spec.trainers.replicas`, or null for no change. */
   readonly rescale: number | null;
   readonly status: FineTuneJobStatus;
   /** True once all pods are permanently gone, so their supporting objects can be deleted. */

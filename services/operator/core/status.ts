@@ -50,6 +50,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
   };
 }
 
+/** The reason why the job is not running or is resizing, or null. */
 function troubleOf(conditions: readonly Condition[]): string | null {
   const found = (wanted: ConditionType) => conditions.find(({ type }) => type === wanted);
   const [running, resizing] = [found('Running'), found('Resizing')];

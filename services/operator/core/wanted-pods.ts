@@ -15,6 +15,7 @@ export type CoordinatorRequest =
 
 export interface Wanted {
   readonly replicas: Readonly<Record<PodRole, number>>;
+  /** The request to send to the coordinator before the Deployments are scaled. */
   readonly ask: CoordinatorRequest | null;
 }
 
@@ -95,7 +96,7 @@ function afterEnd(facts: Facts): Wanted['replicas'] {
   return { ...currentReplicas(facts), trainer: 0 };
 }
 
-/** Number of pods while the job ends: each role is removed once the pods before it are gone. */
+/** Replica counts during shutdown. Trainers, coordinator and broker stop in that order, one role at a time. */
 function teardownReplicas(facts: Facts): Wanted['replicas'] {
   const { coordinator, broker } = currentReplicas(facts);
   const has = (role: PodRole): boolean => facts.pods.some((pod) => pod.role === role);

@@ -57,6 +57,7 @@ function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
   return Object.entries(added).some(([resource, flavor]) => held[resource] !== flavor) || isPlacedByCheck(addition);
 }
 
+/** Whether an admission check adds fields to the trainer pods, which ties them to this Workload's capacity. */
 function isPlacedByCheck({ status }: Workload): boolean {
   const updates = status?.admissionChecks?.flatMap(({ podSetUpdates = [] }) => podSetUpdates) ?? [];
   return updates.some((update) => isOfTrainers(update) && Object.keys(update).length > 1);

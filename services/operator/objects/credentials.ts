@@ -1,6 +1,6 @@
 // All credentials of a job, in one Secret so that they are created atomically: a private CA with a certificate per
-// role, the broker passwords and the token. Each pod mounts only its own keys. The operator can write this Secret but
-// not read it, and rederives its credentials from its own key.
+// role, the broker passwords and the token. Each pod mounts only its own entries. The operator can write this Secret
+// but not read it, and rederives its credentials from its master key.
 
 import {
   authoritySeedBytes,
@@ -76,7 +76,7 @@ export async function makeCredentials(job: FineTuneJob, key: OperatorKey, now: D
   };
 }
 
-/** Derives the operator's client credentials for a coordinator whose Secret was created from the same key. */
+/** Derives the operator's client credentials for a coordinator whose Secret was created from the same master key. */
 export async function operatorAccess(
   job: FineTuneJob,
   key: OperatorKey,

@@ -29,6 +29,7 @@ export type EnvironmentVariable =
 export interface PodParts {
   readonly role: PodRole;
   readonly image: string;
+  /** Whether Thaw or the cluster chooses the pod's user and group IDs. */
   readonly users: PodUsers;
   readonly command: readonly string[];
   readonly env: readonly EnvironmentVariable[];

@@ -17,6 +17,7 @@ export interface Settings {
   readonly workspaceAccess: 'ReadWriteOnce' | 'ReadWriteMany';
   /** Size of each broker's volume, which holds a job's state (some kilobytes) and its events. */
   readonly brokerSize: string;
+  /** Whether Thaw or the cluster chooses the user and group IDs of pods. */
   readonly podUsers: PodUsers;
 }
 

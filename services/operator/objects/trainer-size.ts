@@ -9,7 +9,7 @@ import type { Resources } from './pod-template.ts';
 
 export interface TrainerSize {
   readonly resources: Resources;
-  /** Bytes of memory and disk for the trainer's caches; where they are absent, the trainer decides. */
+  /** Environment variables that set the trainer's cache budgets in bytes. The trainer chooses any that are absent. */
   readonly environment: Readonly<Record<string, string>>;
 }
 

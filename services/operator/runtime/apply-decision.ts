@@ -27,6 +27,7 @@ interface Dependencies {
   readonly clock: Clock;
   readonly deployments: Mirror<Deployment>;
   readonly links: CoordinatorLinks;
+  /** Takes over jobs whose credentials do not derive from this operator's master key. */
   readonly taken: Takeovers;
   readonly workloads: Workloads;
 }

@@ -14,6 +14,7 @@ export interface CoordinatorLinks {
   ask(job: FineTuneJob, what: CoordinatorRequest): Promise<void>;
   /** Whether the connection is too new for a missing response to mean anything. */
   isConnecting(key: string): boolean;
+  /** Closes a job's connection. Every `key` in this file is a job's `namespace/name`. */
   drop(key: string): void;
   close(): void;
 }
@@ -30,6 +31,7 @@ export interface LinksOptions {
   /** The credentials that the job's coordinator accepts. */
   readonly access: (job: FineTuneJob) => Promise<Pick<LinkOptions, 'certificates' | 'token'>>;
   readonly log: Logger;
+  /** Called when a coordinator sends a status or its connection is lost. */
   readonly changed: (key: string) => void;
 }
 

@@ -39,6 +39,7 @@ export async function makeWorkspace(api: KubernetesApi, job: FineTuneJob, settin
   for (const claim of workspaceObjects(job, settings)) await api.create(claim);
 }
 
+/** Annotates a Deployment with the master key's fingerprint, by which operators recognize their own jobs. */
 function withFingerprint(object: KubernetesObject, { fingerprint }: OperatorKey): KubernetesObject {
   if (object.kind !== 'Deployment') return object;
   return { ...object, metadata: { ...object.metadata, annotations: { [annotations.key]: fingerprint } } };

@@ -36,7 +36,7 @@ export interface OperatorOptions {
   readonly api: KubernetesApi;
   /** Reads the operator's settings, whenever a job starts. */
   readonly settings: () => Promise<Settings>;
-  /** The key from which the credentials of jobs are derived. */
+  /** The operator's master key, from which each job's credentials are derived. */
   readonly key: OperatorKey;
   /** The only namespace whose jobs are served; null serves all. */
   readonly onlyNamespace: string | null;

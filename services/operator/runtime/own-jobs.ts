@@ -17,8 +17,9 @@ interface OwnJobsOptions extends Pick<MirrorOptions<Deployment>, 'api' | 'log' |
 
 export interface OwnJobs {
   isOwn(object: Namespaced): boolean;
+  /** Filters `all` to the objects that this operator manages. */
   own<T extends Namespaced>(all: ReadonlyMap<string, T>): ReadonlyMap<string, T>;
-  /** Resolves once the operators that are there have been read. */
+  /** Resolves once the Deployments of all operators have been listed. */
   readonly filled: Promise<void>;
 }
 

@@ -9,6 +9,7 @@ type Tried = Pick<FineTuneJob, 'metadata'>;
 export interface RefusedJobs {
   /** Whether it is too early to try the job again. */
   isWaiting(job: Tried): boolean;
+  /** Records a rejection, which starts or doubles the job's backoff. */
   refused(job: Tried): void;
   /** Resets the backoff after a success or the job's deletion. */
   forget(uid: string): void;
@@ -16,7 +17,9 @@ export interface RefusedJobs {
 
 interface Refusal {
   readonly generation: number;
+  /** The current backoff delay. */
   readonly milliseconds: number;
+  /** Monotonic time of the next retry, in milliseconds. */
   readonly until: number;
 }
 

@@ -34,6 +34,7 @@ export interface StatusWriterOptions {
   readonly monotonic: () => number;
   /** Unix time in milliseconds. */
   readonly wall: () => number;
+  /** Called with the updated job that the API server returns. */
   readonly written: (job: FineTuneJob & KubernetesObject) => void;
 }
 

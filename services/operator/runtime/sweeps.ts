@@ -24,7 +24,9 @@ import { sweepReader } from './read-sweep.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { workQueue } from './work-queue.ts';
 
+/** A sweep as the watch cache stores it. */
 export type HeldSweep = FineTuneSweep & KubernetesObject;
+/** A job as the watch cache stores it. */
 export type HeldJob = FineTuneJob & KubernetesObject;
 
 export interface SweepsOptions {

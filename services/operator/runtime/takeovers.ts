@@ -1,6 +1,6 @@
-// Takes over jobs with foreign credentials, which come from an earlier version, another operator or a deleted key.
-// Annotations on a job's Deployments record its owner, so that two operators that accidentally serve the same namespace
-// do not fight over it.
+// Takes over jobs with foreign credentials, which come from an earlier version, another operator or a deleted master
+// key. Annotations on a job's Deployments record its owner, so that two operators that accidentally serve the same
+// namespace do not fight over it.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, labels } from '@thaw/common/cluster/names.ts';
@@ -10,22 +10,25 @@ import type { Deployment } from '../objects/kubernetes.ts';
 import { takeoverPolicy } from '../objects/policies.ts';
 
 export interface Takeovers {
-  /** Whether the job's Secret was made without this operator's key. */
+  /** Whether the job's Secret was created without this operator's master key, or another operator has claimed it. */
   isForeign(job: FineTuneJob): boolean;
   /** Whether another operator has taken the job from this one, and still seems to work on it. */
   isLost(job: FineTuneJob): boolean;
   /** Announces the takeover to other operators. */
   begin(job: FineTuneJob): Promise<void>;
-  /** Records that the job's Secret now derives from this operator's key. */
+  /** Records that the job's Secret now derives from this operator's master key. */
   finish(job: FineTuneJob): Promise<void>;
+  /** Drops the ownership record of the job with this `namespace/name`. */
   forget(key: string): void;
 }
 
 export interface TakeoverOptions {
   readonly api: KubernetesApi;
+  /** Fingerprint of this operator's master key. */
   readonly fingerprint: string;
   readonly ownNamespace: string;
   readonly deploymentsOf: (job: FineTuneJob) => readonly Deployment[];
+  /** Called with the updated Deployment that the API server returns. */
   readonly written: (deployment: Deployment) => void;
   readonly monotonic: () => number;
 }

@@ -29,7 +29,7 @@ export interface Workloads {
   /** The job's Kueue state, or null if Kueue does not manage it. Throws ApiRefusal. */
   facts(job: FineTuneJob): Promise<QueueFacts | null>;
   carryOut(job: FineTuneJob, step: QueueStep): Promise<void>;
-  /** The placement patch for a role's pod template, or null if Kueue does not manage the job. */
+  /** The placement patch for the pod template of `held`, the role's Deployment. Null without a Kueue admission. */
   template(job: FineTuneJob, role: PodRole, held: Deployment | undefined): Promise<object | null>;
 }
 

@@ -4,6 +4,7 @@ import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/ac
 
 export interface VideoSegments {
   readonly video: ShownVideo;
+  /** The predicted action segments. */
   readonly moments: readonly PredictedSegment[];
   /** The ground-truth segments, if known. */
   readonly truths?: readonly ActionSegment[];

@@ -4,7 +4,10 @@ import { type Markup, markup } from '../markup.ts';
 
 export interface LegendEntry {
   readonly name: string;
-  /** A line drawn as the chart draws it, or a filled square. */
+  /**
+   * The symbol: a line, a solid (`fill`) or translucent (`soft`) square, a ring (`best`) or a dotted vertical line
+   * (`mark`). `style` is a color number from chart-style.ts.
+   */
   readonly swatch:
     | { readonly kind: 'line'; readonly style: number }
     | { readonly kind: 'fill'; readonly style: number }

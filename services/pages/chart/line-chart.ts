@@ -49,6 +49,7 @@ const pointsDrawnMax = 300;
 const dotsMax = 60;
 const bandCharacterWidth = 6.4;
 
+/** Scales from data coordinates to SVG pixels. */
 interface Frame {
   readonly x: (value: number) => number;
   readonly y: (value: number) => number;

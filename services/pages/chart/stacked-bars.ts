@@ -10,6 +10,7 @@ export interface StackedBars {
   readonly rows: readonly { readonly name: string; readonly values: readonly number[]; readonly total: string }[];
   /** Names of the values, in their order; value i has color i + 1 of chart-style.ts. */
   readonly parts: readonly string[];
+  /** Formats a value for its tooltip. */
   readonly text: (value: number) => string;
 }
 

@@ -9,7 +9,9 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 
 interface Finished {
   readonly job: ResolvedJob;
+  /** Settings of the last stage that was not rolled back. */
   readonly stage: ResolvedStage;
+  /** The report of that stage. */
   readonly last: StageReport;
   /** The epoch whose weights were exported. */
   readonly best: EpochRecord;

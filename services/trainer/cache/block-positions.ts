@@ -13,7 +13,7 @@ export interface BlockLayout {
   readonly positionOf?: ((ref: SampleRef) => number) | undefined;
 }
 
-/** Blocks that are filled at the same time. More leave fewer gaps, but move samples further from their given order. */
+/** Maximum number of blocks being filled at once. A higher limit leaves fewer gaps, but reorders samples more. */
 const openBlocksMax = 32;
 
 /** Whether an engine needs fixed positions. On a CPU the probe checks that the position does not matter. */

@@ -6,6 +6,7 @@ import { refKey, type SampleRef } from './level.ts';
 export interface BlockPrefetcher {
   /** Returns the prefetched block, or loads it now. `following` lists the upcoming samples, as in LoadBlock. */
   take(refs: readonly SampleRef[], following?: readonly SampleRef[]): Promise<InputBlock>;
+  /** Starts prefetching a block. */
   start(refs: readonly SampleRef[], following?: readonly SampleRef[]): void;
 }
 

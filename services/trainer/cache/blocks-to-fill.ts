@@ -103,6 +103,7 @@ function rowsLeft({ level, refs, spare }: FillRequest, { store, blockSize, board
     /** Rows that other processes stored during the fill. They must be verified before use. */
     unproven: unverified,
     areClaimed: (): boolean => claimed.length > 0,
+    /** The next `count` samples that take() has not examined yet. */
     untouched: (count: number): readonly SampleRef[] => refs.slice(next, next + count),
   };
 }

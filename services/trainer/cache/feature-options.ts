@@ -28,6 +28,7 @@ export interface FeatureSourceOptions extends BlockLayout {
    * samples on each use and never cached.
    */
   readonly level: Level | null;
+  /** Floats per sample at the cache boundary. */
   readonly boundaryFloats: number;
   /** Routes in order of preference; the last one starts from the samples. */
   readonly routes: readonly Route[];

@@ -21,6 +21,7 @@ import { fitOf } from './store-fit.ts';
 export interface FeatureRows {
   /** Boundary features, [rows, boundaryFloats]; absent rows are zero. */
   readonly features: Float32Array;
+  /** Whether each sample could be read. */
   readonly present: readonly boolean[];
 }
 
@@ -41,6 +42,7 @@ export interface FeatureSource {
    * `refs` of the next call; their first block of cache misses is prefetched.
    */
   prepare(refs: readonly SampleRef[], upcoming?: readonly SampleRef[]): Promise<void>;
+  /** Copies the features of prepared `refs` into a batch, zero-padded to `rows` rows. */
   rows(refs: readonly SampleRef[], rows: number): FeatureRows;
 }
 
@@ -186,6 +188,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   };
 }
 
+/** Runs the frozen prefix on `refs`, passes each block's rows to `keep`, and starts prefetching `upcoming`. */
 type Compute = (
   refs: readonly SampleRef[],
   keep: (entries: readonly Entry[]) => void,
@@ -257,7 +260,9 @@ function groupByRoute(refs: readonly SampleRef[], options: RouteChoice): Map<Rou
 }
 
 interface PlannedBlock {
+  /** The route that computes the block. */
   readonly way: Route;
+  /** The block's samples. */
   readonly wanted: readonly SampleRef[];
 }
 

@@ -16,6 +16,7 @@ export interface DiskRows {
   /** Reads rows, verified or not, in the order of `refs`. A missing or corrupt row is undefined. */
   read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Uint8Array | undefined)[]>;
   append(level: Level, entries: readonly Entry[]): void;
+  /** Allocates the folder's budget to levels, highest priority first. */
   reserveLevels(demands: readonly Demand[]): void;
   roomFor(level: Level): number;
   retain(levels: readonly Level[]): void;

@@ -1,6 +1,7 @@
 // The basic types of the feature cache. A level is one cached representation of the dataset, such as the features at
 // one boundary of a model with specific weights, or the decoded samples. A row is one sample's bytes at a level. A ref
-// identifies a sample and its augmented view.
+// identifies a sample and its augmented view. A block is a fixed-size batch for the frozen prefix, and a fill is a pass
+// that computes and caches missing rows.
 
 import type { SetName, TimeRange } from '@thaw/common/data/manifest.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
@@ -9,6 +10,7 @@ export interface SampleRef {
   readonly set: SetName;
   /** The sample's index in the split's columns. */
   readonly index: number;
+  /** Index of the augmented view. */
   readonly view: number;
   /** The temporal window, for samples that are processed in windows; absent otherwise. */
   readonly window?: SampleWindow;
@@ -19,6 +21,7 @@ export interface SampleRef {
 export interface SampleWindow {
   /** Number of the window in its file, from 0. */
   readonly number: number;
+  /** The window's time range in its file. */
   readonly stretch: TimeRange;
 }
 

@@ -23,6 +23,7 @@ interface CachedLevel {
   readonly rowBytes: number;
   readonly rows: Map<string, Row>;
   bytes: number;
+  /** The level's share of the memory budget. */
   shareBytes: number;
 }
 

@@ -37,7 +37,7 @@ export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count
   };
 }
 
-/** A window counts if at least half of it is there. */
+/** Rounds a duration in windows to a whole number from 1 to `count`. */
 function lengthOf(windows: number, count: number): number {
   return Math.min(count, Math.max(1, Math.round(windows)));
 }

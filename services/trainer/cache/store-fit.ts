@@ -5,7 +5,9 @@ import type { Level, SampleRef } from './level.ts';
 
 export interface StoreFit {
   readonly what: 'features' | 'pixels';
+  /** Number of requested rows that are cached. */
   readonly held: number;
+  /** Number of requested rows. */
   readonly wanted: number;
   readonly heldBytes: number;
   readonly wantedBytes: number;

@@ -8,8 +8,9 @@ import { maximaOf } from './core/gradient-sum.ts';
 
 /** Fields that are constant across all announcements of an open collective. */
 export interface Announcer {
+  /** Digest of the names and shapes of the stage's trainable tensors. */
   readonly tensorSet: string;
-  /** The machine whose trainers read each other's memory, see Announcement. */
+  /** Machine ID. Members with the same nonzero ID can read each other's shared memory. */
   readonly machine: bigint;
 }
 

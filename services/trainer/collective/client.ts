@@ -26,8 +26,10 @@ import {
 
 interface Opened extends OpenOptions {
   readonly machine: bigint;
+  /** Sequence number of the open() call. Replies with another number are stale. */
   readonly opening: number;
   readonly memory: SharedMemory;
+  /** The state words that control which thread may access each shared buffer. */
   readonly words: BufferWords;
 }
 
@@ -45,8 +47,10 @@ interface State {
   opened: Opened | null;
   /** Memory that was reserved or used by the last open(). The next open() reuses it if it is large enough. */
   memory: SharedMemory | null;
+  /** Number of open() calls so far. */
   openings: number;
   failure: ThawError | null;
+  /** Pending open() calls, which wait for the machine ID. */
   readonly opening: Waiter<bigint>[];
   readonly closing: Waiter<void>[];
   exchange: Pending | null;

@@ -48,6 +48,7 @@ export interface OpenOptions {
   readonly generation: Generation;
   /** Index of the stage in the job; frames of another stage are dropped. */
   readonly stage: number;
+  /** This member's index in `generation.members`. */
   readonly self: number;
   readonly layout: TensorLayout;
   /** Identity of the stage's tensor set, announced and compared: sha256 hex of the names and shapes. */

@@ -41,6 +41,7 @@ const gemma3Config = gemma2Config.extend({
     .nullish(),
 });
 
+/** `keyHeads` is the default for `num_key_value_heads`. */
 function gemma1Facts(config: z.infer<typeof gemma1Config>, keyHeads: number): Facts {
   const biases = config.attention_bias ? 'all' : 'none';
   return {

@@ -13,8 +13,10 @@ import { type ConditionState, falseCondition, withTransitionTimes } from '../con
 import { recordedOutcome } from '../outcome.ts';
 import { activeRun, cancelReason, lastRunTime, nextRunTime, type RepeatFacts, refusalOf } from './repeat-facts.ts';
 
+/** The status fields that mirror the active run, or describe the wait between runs. */
 type Shown = Pick<FineTuneJobStatus, 'state' | 'reason' | 'progress'> & {
   readonly trainers?: FineTuneJobStatus['trainers'];
+  /** The conditions, before transition times are added. */
   readonly stated: Partial<Record<ConditionType, ConditionState>>;
 };
 

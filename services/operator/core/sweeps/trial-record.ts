@@ -20,6 +20,7 @@ export function trialOf(plan: SweepPlan, { settings: _text, places, ...trial }: 
   return { ...trial, ...valuesOf(plan, trial.number, places), seconds: 0 };
 }
 
+/** Recovers a trial's hyperparameters from their positions in the search ranges, or else from the trial's number. */
 function valuesOf({ parsed, shape }: SweepPlan, number: number, places: TrialStatus['places']): Suggestion {
   const { spec } = parsed.sweep;
   if (!places) return suggest(spec, { number: number - 1, order: shape.order, seen: [] }, []);

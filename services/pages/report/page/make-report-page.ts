@@ -28,7 +28,7 @@ export interface PageSources {
   readonly remote?: RemoteFiles;
   /** Tokenizer files of a text model. */
   readonly tokenizer?: TokenizerFiles;
-  /** Samples of the test set that the evaluation kept, in the order of the report's worst mistakes. */
+  /** The highest-ranked errors that the test evaluation retained, in the order of the report's worst mistakes. */
   readonly kept?: readonly KeptSample[];
   /** Path of events.jsonl, which may be missing. */
   readonly eventsFile: string;

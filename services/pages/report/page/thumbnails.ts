@@ -11,6 +11,7 @@ import type { AnswerSpan, ContextWindow } from '@thaw/common/objectives/label.ts
 import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
 
 export type Thumbnail =
+  /** A JPEG image. */
   | ({ readonly kind: 'made' } & Shown)
   | { readonly kind: 'quoted'; readonly text: string }
   /** A question with an excerpt of its context and the correct answer. */
@@ -32,6 +33,7 @@ export interface ThumbnailOptions {
 export interface ShownFile {
   /** Path of the file, relative to `root`. */
   readonly path: string;
+  /** The clip's time range in its video file. */
   readonly stretch?: TimeRange | undefined;
   /** The sample's byte range, if it is part of a larger file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'> | undefined;

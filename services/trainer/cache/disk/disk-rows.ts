@@ -59,12 +59,14 @@ interface OpenPack {
 
 interface OpenLevel {
   readonly level: Level;
-  /** Open packs by file; the one that this process appends to is also `own`. */
+  /** Open packs by file path, including `own`. */
   readonly packs: Map<string, OpenPack>;
   readonly locations: Map<string, PackLocation & { readonly file: number }>;
+  /** The pack that this process appends to; null before its first write. */
   own: OpenPack | null;
   /** File descriptors of the packs whose writer note matches this process. */
   readonly noted: Set<number>;
+  /** Bytes of the budget that the level may still write. */
   shareBytes: number;
   /** Whether rows from other processes matched rows recomputed by this process. */
   isVerified: boolean;

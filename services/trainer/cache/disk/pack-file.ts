@@ -62,6 +62,7 @@ export function packRowsIn(bytes: number, rowBytes: number): number {
 
 export interface PackBlock {
   readonly index: Buffer;
+  /** Row locations by sample key. */
   readonly places: ReadonlyMap<string, PackLocation>;
 }
 
@@ -108,6 +109,7 @@ export function writeFully(file: number, bytes: Uint8Array, position: number): v
 export type ReadBytes = (position: number, length: number) => Buffer | null;
 
 export interface PackIndex {
+  /** Row locations by sample key. */
   readonly places: ReadonlyMap<string, PackLocation>;
   /** Byte offset of the first unread block. */
   readonly end: number;

@@ -20,6 +20,7 @@ export interface VerifyOptions extends BlockLayout {
   readonly loadBlock: LoadBlock;
   /** Computes rows of the stage's boundary from samples, then rows of each level of `passes`. */
   readonly fromInput: (input: Uint8Array) => readonly StoredNumbers[];
+  /** Intermediate boundaries of the forward pass that later stages read. */
   readonly passes: readonly Level[];
   /**
    * Computes rows of the stage's boundary from a block of the level; returns the block itself where the level is the

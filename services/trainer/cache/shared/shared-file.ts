@@ -30,6 +30,7 @@ export type RowsOfFile = ReadonlyMap<string, PackLocation>;
 export interface SharedFile {
   readonly name: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
+  /** The byte offset and checksum of each row, by sample key. */
   readonly places: RowsOfFile;
 }
 

@@ -5,7 +5,9 @@ import type { Level } from '../level.ts';
 import type { RowsOfFile, SharedFile } from './shared-file.ts';
 
 export interface WantedRow {
+  /** The sample's key. */
   readonly sample: string;
+  /** The row's byte offset and checksum in the file. */
   readonly place: PackLocation;
 }
 

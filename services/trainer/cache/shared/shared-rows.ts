@@ -178,6 +178,7 @@ interface Found {
   /** The row's bytes, while it is buffered and not yet in a file. */
   readonly buffered: Uint8Array | undefined;
   readonly location: RowLocation | undefined;
+  /** Whether the row is usable: this process wrote it, or the level has been verified. */
   readonly isTrusted: boolean;
 }
 

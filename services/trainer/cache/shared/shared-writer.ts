@@ -12,6 +12,7 @@ export interface SharedWriterOptions {
   readonly now: () => Date;
   /** Maximum bytes of buffered rows, over all levels. */
   readonly waitingBytesMax?: number;
+  /** Called after a file has been written. */
   readonly written: (level: Level, file: SharedFile) => void;
 }
 

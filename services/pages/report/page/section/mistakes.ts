@@ -28,9 +28,11 @@ export function mistakesSection({ report: { test }, job, thumbnails }: PageData)
 }
 
 interface Shown {
+  /** Number of misclassified test samples; null if the task has no accuracy. */
   readonly wrong: number | null;
   readonly shown: number;
   readonly noun: string;
+  /** Whether every mistake has a ground-truth label that can be shown as text. */
   readonly areLabelled: boolean;
   /** Whether the images have ground-truth and prediction overlays. */
   readonly areMarked: boolean;
