@@ -18,7 +18,7 @@ export interface DropoutRates {
   readonly branches?: number;
 }
 
-/** Returns the job's dropout rates, given the model's own. */
+/** Returns the model's own dropout rates, or `choice.rate` at every site with stochastic depth disabled. */
 export function chosenRates(
   own: DropoutRates,
   choice: { readonly source?: object | undefined; readonly rate?: number | undefined },

@@ -42,7 +42,7 @@ export function boundaryGrids(graph: Graph, boundary: readonly string[]): readon
   return grids;
 }
 
-/** Grids of a tensor. `shape`: [height, width, channels], or with frames before them. */
+/** Returns one grid for a shape of [height, width, channels], or one per frame if a frame axis precedes them. */
 function gridsIn(shape: readonly number[], offset: number): Grid[] {
   const [height = 0, width = 0, channels = 0] = shape.slice(-3);
   if (shape.length !== 3 && shape.length !== 4) return [];

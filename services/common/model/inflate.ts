@@ -54,7 +54,7 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
   return { graph: { ...graph, version: graphVersion, layers: [...layers.values()] }, weights: inflated };
 }
 
-/** How often the layer halves height and width. */
+/** Returns the number of times that the layer halves height and width: log2 of its stride. */
 function halvingsIn(layer: Layer): number {
   if (layer.config.strides === undefined && layer.config.pool_size === undefined) return 0;
   const strides = sizesOf(layer, 'strides', layer.config.pool_size === undefined ? 1 : sizesOf(layer, 'pool_size'));

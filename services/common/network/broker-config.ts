@@ -12,7 +12,7 @@ export interface JobAccount {
 export type BrokerUser = keyof JobAccount['passwords'];
 
 export interface BrokerConfig {
-  /** Port of a broker that is started again; a free one otherwise. */
+  /** The port to listen on, such as that of a restarted broker. If null or absent, nats-server picks a free one. */
   readonly port?: number | null;
   /** Port of the broker's unencrypted health and monitoring endpoint; absent disables it. */
   readonly monitoringPort?: number;

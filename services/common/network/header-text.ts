@@ -10,7 +10,7 @@ export function headerFault(value: string): string | null {
   return /[\x00-\x08\x0b-\x1f\x7f]|[^\x00-\xff]/.test(value) ? 'a character that is invalid in an HTTP header' : null;
 }
 
-/** Throws SettingInvalid for a secret that cannot be sent. `variable`: the secret's source, for the message. */
+/** Throws SettingInvalid for a secret that cannot be sent. `variable` names the secret's source in the message. */
 export function requireSecret(variable: string, value: string): void {
   const fault = headerFault(value);
   if (fault)

@@ -14,9 +14,7 @@ export interface NetworkEnvironment {
 /** The variables of Python's ssl, requests and curl, and Node's own, which Node ignores once custom CAs are passed. */
 const certificateVariables = ['SSL_CERT_FILE', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'];
 
-/**
- * Reads the variables, those in lower case first, as curl does. `env`: the process environment, read by main.ts only.
- */
+/** Reads the settings from the process environment. Lowercase proxy variables take precedence, as in curl. */
 export function networkEnvironment(env: NodeJS.ProcessEnv): NetworkEnvironment {
   const proxyIn = (name: string): string => env[name.toLowerCase()]?.trim() || env[name]?.trim() || '';
   return {

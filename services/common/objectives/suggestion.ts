@@ -5,7 +5,7 @@ import type { SampleSize } from '../modalities/affine.ts';
 import type { PredictedEntity } from './token-classification/decode-entities.ts';
 
 export interface Suggestion {
-  /** From 0 (certain) to 1 (a guess). Values are not comparable between tasks. */
+  /** The model's uncertainty, from 0 (certain) to 1 (a guess). Values are not comparable between tasks. */
   readonly doubt: number;
   readonly label: SuggestedLabel;
 }

@@ -6,7 +6,7 @@ const stampForm = /-\d{6}-\d{6}$/;
 /** Length of the timestamp suffix in a run's name. */
 export const stampLength = 14;
 
-/** `job`: its name or output folder. `at`: Unix time in milliseconds. Names sort chronologically. */
+/** Appends the start time `at` (Unix milliseconds) to a job's name or output folder. Names sort chronologically. */
 export function runName(job: string, at: number): string {
   const digits = new Date(at).toISOString().replaceAll(/\D/g, '');
   return `${job}-${digits.slice(2, 8)}-${digits.slice(8, 14)}`;

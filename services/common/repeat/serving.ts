@@ -6,7 +6,10 @@ import { isLowerBetter, mainMetric, metricText, metricTitle } from '../results/m
 import type { Serving } from '../results/report.ts';
 import { compareStandings } from '../sweep/compare-trials.ts';
 
-/** `test` and `servedTest`: the metrics of this run's model and of the served one, on the same samples. */
+/**
+ * Decides whether to serve this run's model. `test` and `servedTest` are the metrics of that model and of the currently
+ * served one, on the same samples.
+ */
 export function decideServing({ serve, metric, served }: RepeatPlan, test: Metrics, servedTest?: Metrics): Serving {
   if (!served) return { isServed: true, reason: 'it is the first model of this job' };
   const { run, unlike = 'it was not tested' } = served;

@@ -10,6 +10,7 @@ export type ExportCheck = {
 
 interface Compared {
   readonly outcome: 'same' | 'differs';
+  /** The number of prompts that were compared. */
   readonly questions: number;
   /** Number of generated tokens that were compared. */
   readonly tokens: number;
@@ -30,7 +31,7 @@ interface NotCompared {
 export interface Difference {
   /** The prompt's number in questions.json, starting at 1. */
   readonly question: number;
-  /** ends: the runtime and Thaw stop generating at different tokens. */
+  /** The source of the difference. `ends` means that the runtime and Thaw stop generating at different tokens. */
   readonly fault: 'template' | 'tokenizer' | 'weights' | 'ends';
   /**
    * 1-based position of the first differing token: in the prompt for template and tokenizer, otherwise in the output.

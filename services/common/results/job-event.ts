@@ -110,6 +110,7 @@ export type LogEntry =
       readonly kind: 'generationStarted';
       readonly generation: number;
       readonly trainers: readonly string[];
+      /** The index in `trainers` of each shard's trainer. */
       readonly shardOwners: readonly number[];
       readonly firstStep: number;
       readonly reason: string;
@@ -148,7 +149,7 @@ export type LogEntry =
       readonly validation: Metrics | null;
       /** Seconds that the stage took when it was trained. */
       readonly seconds: number;
-      /** Why the stage was undone; absent for one that was not. */
+      /** Why the stage was rolled back; absent for one that was not. */
       readonly rolledBack?: RolledBack;
     }
   /** The stage continues from the cached epochs of a shorter run. Follows `stageStarted`. */
@@ -158,10 +159,10 @@ export type LogEntry =
       /** Name and uid of the job that has trained these epochs. */
       readonly job: string;
       readonly uid: string;
-      /** When they were trained, in ISO 8601. */
+      /** When these epochs were trained, in ISO 8601. */
       readonly trainedAt: string;
       readonly epochs: number;
-      /** Job-global number of the last of them. */
+      /** Job-global number of the last cached epoch. */
       readonly lastEpoch: number;
       readonly steps: number;
       readonly bestEpoch: number;
@@ -180,6 +181,7 @@ export type LogEntry =
       readonly learningRate: number;
       readonly seconds: number;
       readonly secondsByPart: StepParts;
+      /** All-reduce bytes sent and received in the epoch, summed over the trainers. */
       readonly reducedBytes: number;
     }
   | {
@@ -218,7 +220,7 @@ export type LogEntry =
       readonly bestEpoch: number;
       readonly bestValue: number;
       readonly seconds: number;
-      /** Why the stage was undone; absent for one that was not. `bestEpoch` is the best that the stage itself had. */
+      /** Why the stage was rolled back; absent for one that was not. `bestEpoch` is still the stage's own best. */
       readonly rolledBack?: RolledBack;
     }
   | {

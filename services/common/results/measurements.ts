@@ -33,13 +33,16 @@ export interface EpochRecord {
   readonly epoch: number;
   readonly steps: number;
   readonly loss: number;
+  /** The L2 and L2-SP regularization term, which `loss` includes. */
   readonly penalty: number;
   /** Training accuracy; absent for tasks that have none. */
   readonly accuracy?: number;
   readonly learningRate: number;
+  /** Steps without an optimizer update, because of non-finite values or a total sample weight of 0. */
   readonly stepsSkipped: number;
   readonly trainSeconds: number;
   readonly seconds: StepParts;
+  /** All-reduce bytes sent and received in the epoch, summed over the trainers. */
   readonly reducedBytes: number;
   readonly stateDigest: string;
   readonly validation: Metrics | null;
@@ -52,10 +55,13 @@ export interface StepParts {
   readonly data: number;
   readonly features: number;
   readonly compute: number;
+  /** The gradient all-reduce. */
   readonly exchange: number;
+  /** The optimizer update. */
   readonly apply: number;
 }
 
+/** Metrics on the pretrained model's previous task, which measure catastrophic forgetting. */
 export interface Retention {
   readonly accuracy: number;
   readonly loss: number;

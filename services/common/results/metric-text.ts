@@ -12,7 +12,7 @@ export const metricRules: ReadonlyMap<string, Metric> = new Map([
   ...taskNames.flatMap((task) => Object.entries<Metric>(tasks[task].objective.metrics)),
 ]);
 
-/** Names of metrics that a job file may give. */
+/** The names of the metrics that a job file may select. */
 export const metricNames = [...metricRules].flatMap(([name, { isOptional }]) => (isOptional ? [] : [name])) as [
   string,
   ...string[],

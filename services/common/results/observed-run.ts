@@ -10,6 +10,7 @@ export interface ObservedRun {
   readonly stages: readonly ObservedStage[];
   /** Job-global number of the newest epoch that is done, here or in an earlier run; -1 when there is none. */
   readonly lastEpoch: number;
+  /** The latest `epochTrained` event, if any. */
   readonly trained: Extract<JobEvent, { readonly kind: 'epochTrained' }> | null;
   readonly badSamples: number;
 }

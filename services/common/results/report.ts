@@ -39,6 +39,7 @@ export interface Report {
   readonly warnings?: readonly string[];
   readonly trainers: readonly string[];
   readonly shards: number;
+  /** The number of trainer groups formed during the job. */
   readonly generations: number;
   /** Steps that were applied over the whole job. */
   readonly steps: number;
@@ -62,6 +63,7 @@ export interface Report {
   readonly completions?: readonly Completion[];
   /** The previous task before and after training. Per-epoch metrics are in `history`. Absent without retention. */
   readonly oldTask?: PreviousTaskReport;
+  /** The number of samples in each split. */
   readonly samples: Readonly<Record<string, number>>;
   readonly badSamples: BadSamples;
   /**
@@ -113,13 +115,14 @@ export interface StageReport {
   readonly name: string;
   readonly steps: number;
   readonly epochs: number;
+  /** Why the stage ended. */
   readonly ended: string;
   /** Why the stage was rolled back; absent if it was not. */
   readonly rolledBack?: RolledBack;
   readonly seconds: number;
   /**
-   * The run that has trained the stage, when it was another one; times and history are then from there. `trainedAt`:
-   * ISO 8601.
+   * The earlier run that trained this stage and supplied its times and history; null if this run trained it.
+   * `trainedAt` is in ISO 8601.
    */
   readonly reused: { readonly job: string; readonly uid: string; readonly trainedAt: string } | null;
   readonly best: { readonly epoch: number; readonly metric: string; readonly value: number };
@@ -228,10 +231,7 @@ export interface FeatureCacheReport {
   /** Most bytes that all members together held in memory. */
   readonly memoryBytes: number;
   readonly writtenBytes: number;
-  /**
-   * Seconds that the cache saved over all members: read x (seconds of computing a sample - seconds of reading it), as
-   * they measured them.
-   */
+  /** Estimated seconds saved over all trainers: `read` x (measured compute time - read time per sample). */
   readonly savedSeconds: number;
   /** Samples recomputed only to verify disk cache entries; not included in `computed`. */
   readonly proved: number;
@@ -245,6 +245,7 @@ export interface LevelChoice {
   readonly chosen: 'read' | 'compute';
   /** Whether the features on disk differed bitwise from the engine's. */
   readonly otherBits: boolean;
+  /** How many times this choice was made. */
   readonly times: number;
   readonly readSeconds: number;
   readonly computeSeconds: number;

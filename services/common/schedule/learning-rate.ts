@@ -22,7 +22,7 @@ export function includesWarmup(curve: LearningRateSchedule): boolean {
   return scheduleFactor(curve, 0, 1) < 1;
 }
 
-/** Factor on the peak rate at step t of T, t from 0. */
+/** Returns the multiplier of the peak learning rate at zero-based step `t` of `total`. */
 export function scheduleFactor(curve: LearningRateSchedule, t: number, total: number): number {
   const done = Math.min(1, t / total);
   switch (curve) {

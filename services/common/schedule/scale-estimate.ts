@@ -29,6 +29,7 @@ export interface StageSize {
 
 export interface StageEstimate {
   readonly trainers: number;
+  /** Seconds for feature extraction before the stage trains. */
   readonly firstPassSeconds: number;
   readonly epochSeconds: number;
 }
@@ -52,8 +53,8 @@ export function localExchangeSeconds(trainers: number, gradientBytes: number): n
 }
 
 /**
- * How many gradients' worth of bytes go through the broker in a step: every part to its owner, and every sum to all
- * trainers.
+ * Returns the broker's traffic per step, in multiples of the gradient size. Each gradient slice goes to the trainer
+ * that sums it, and each sum goes to all trainers.
  */
 export function sentGradients(trainers: number): number {
   return 3 * trainers - 2;

@@ -101,7 +101,10 @@ export function validateTrial(parsed: ParsedSweep, trial: Trial): Trial {
 /** A run that should be in progress. */
 export interface WantedRun {
   readonly trial: Trial;
-  /** Where it stops to be compared; null for a trial that is tested and exported: the best one, or all. */
+  /**
+   * The point at which the trial pauses for comparison. Null if it runs through test and export, as the winner does, or
+   * every trial with `testAll`.
+   */
   readonly pause: PausePoint | null;
 }
 
@@ -114,7 +117,7 @@ export function wantedRuns(plan: SweepPlan, { trials, winner }: Omit<SweepState,
 /** Larger than any number of epochs, so the trial pauses only when training is complete. */
 export const unlimitedEpochs = 1_000_000_000;
 
-/** Where a trial is compared next. */
+/** Returns the trial's next pause point: its next rung, or the end of training. */
 export function nextPause({ shape, rules }: SweepPlan, { standings }: Trial): PausePoint {
   return { stage: shape.sharedStages, epochs: rules.rungs[standings.length] ?? unlimitedEpochs };
 }

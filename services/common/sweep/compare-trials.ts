@@ -9,6 +9,7 @@ import { trialCount } from './suggest.ts';
 export interface Standing {
   /** Epochs that were trained, counted from the first stage that trials do not share. */
   readonly epochs: number;
+  /** The value of the sweep's metric. */
   readonly value: number;
   /** The loss of the same epoch, used to break ties. */
   readonly loss: number;
@@ -92,7 +93,7 @@ export function promoted(trials: readonly Trial[], { rungs, factor, isLessBetter
   return undefined;
 }
 
-/** Trials by how far they came, then by their last standing, the best first. */
+/** Sorts evaluated trials best first: finished trials, then by rungs reached, then by their latest metrics. */
 export function ranked(trials: readonly Trial[], { isLessBetter }: Pick<SweepRules, 'isLessBetter'>): readonly Trial[] {
   const hasEnded = ({ state }: Trial): number => (state === 'trained' ? 1 : 0);
   return trials

@@ -7,11 +7,11 @@ import type { SweepTimes } from './sweep-times.ts';
 
 /** What the trials of a sweep have in common. */
 export interface SweepShape {
-  /** Number of first stages that trials share. Epochs count from the next one, when trials are compared. */
+  /** The number of leading stages that trials share. Rungs count epochs from the first stage after them. */
   readonly sharedStages: number;
-  /** Most epochs of the shared stages. */
+  /** Maximum epochs of the shared stages. */
   readonly sharedEpochs: number;
-  /** Most epochs of the other stages. */
+  /** Maximum epochs of the other stages. */
   readonly epochs: number;
   /** The parameters in the order in which a grid runs through them: those that change the earliest stages come first. */
   readonly order: readonly string[];
@@ -27,6 +27,7 @@ export interface SweepShape {
 
 export interface TrialNeeds {
   readonly trainers: number;
+  /** CPU cores per trainer. */
   readonly processors: number;
   readonly memoryBytes: number;
 }
@@ -39,7 +40,7 @@ export interface SweepCost {
   readonly rounds: readonly { readonly trials: number; readonly epochs: number }[];
   /** How often the shared stages are trained. */
   readonly sharedRuns: number;
-  /** Most epochs of the whole sweep. */
+  /** Maximum epochs of the whole sweep. */
   readonly epochs: number;
   /** Total epochs if every trial ran independently to completion. */
   readonly wholeEpochs: number;

@@ -14,7 +14,7 @@ import { valueAt } from './search-space.ts';
 import { searchOf } from './suggest.ts';
 
 export interface TrialJob {
-  /** The job in the form that a cluster takes, without defaults. */
+  /** The job as a FineTuneJob resource for Kubernetes, without defaults applied. */
   readonly given: object;
   readonly job: JobFile;
 }
@@ -26,7 +26,7 @@ export function trialName({ metadata }: { readonly metadata: { readonly name: st
 
 export interface ParsedSweep {
   readonly sweep: SweepFile;
-  /** The sweep in the form that a cluster takes, with its job in it and without defaults. */
+  /** The sweep as a FineTuneSweep resource for Kubernetes, with its job inlined and without defaults applied. */
   readonly given: object;
   readonly fileName: string;
   /** Builds a trial's job. Throws JobInvalid if the values do not form a valid job. */
@@ -116,7 +116,7 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
     return { given: completed as object, job };
   };
   const parsed: ParsedSweep = { sweep, given: whole, fileName, trialJob };
-  jobsOfValues(parsed); // so that no sweep fails after hours for a typo
+  jobsOfValues(parsed); // validates every value now, so that a typo cannot fail the sweep hours later
   return parsed;
 }
 

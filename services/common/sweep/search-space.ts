@@ -11,7 +11,7 @@ export function valueAt({ values, uniform, logUniform, integers }: Parameter, po
   return Math.min(max, min + Math.floor(position * (max - min + 1)));
 }
 
-/** Four digits are more than any setting of training needs, and people can type them. */
+/** Rounds to four significant digits, which is enough for any hyperparameter and easy to type. */
 function rounded(value: number): number {
   return Number(value.toPrecision(4));
 }

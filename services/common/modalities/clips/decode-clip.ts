@@ -141,6 +141,7 @@ function framesToDecode({ start = 0, end }: ClipTimeRange, last: number, wanted:
   return { stream: wanted.stream, first, frames: Math.max(1, Math.min(wanted.frames, available)) };
 }
 
+/** Returns the clip's start time in seconds. The clip is centered in the time range unless `moment` offsets it. */
 function firstSecond({ start, end }: Required<TimeRange>, { frames, framesPerSecond, moment }: ClipFrames): number {
   const seconds = frames / framesPerSecond;
   if (moment === undefined) return Math.max(start, (start + end - seconds) / 2);

@@ -41,5 +41,5 @@ export const clipAugmentations = {
     ),
 };
 
-/** An object with one of these keys. */
+/** An entry of `spec.data.augment`: an object with exactly one key of `clipAugmentations`. */
 export type ChosenClipAugmentation = z.infer<ReturnType<typeof oneOf<typeof clipAugmentations>>>;

@@ -23,7 +23,7 @@ type ResolvedClips = Omit<ResolvedSamples<ClipSettings, ClipAugmentation>, 'warn
 export function openClipReader({ settings, augment }: ResolvedClips): RowReader {
   const { height, width, resize, cropFraction = 1, frames, framesPerSecond } = settings;
   return {
-    // The key identifies bytes. Scale, mean and channel order apply later, in the conversion to floats.
+    // The cache key covers only the RGB bytes. Scale, mean and channel order apply in the conversion to floats.
     key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, frames, framesPerSecond]),
     rowBytes: frames * height * width * 3,
     ...readerOptions,

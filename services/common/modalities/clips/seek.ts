@@ -18,7 +18,7 @@ import { skipFrameOptions } from './non-reference-frames.ts';
 export interface ClipSpan {
   /** Index of the video stream in the file. */
   readonly stream: number;
-  /** Seconds from the start of the video. */
+  /** The clip's start time, in seconds from the start of the video. */
   readonly first: number;
   readonly frames: number;
 }
@@ -37,6 +37,7 @@ const gapMax = 0.5;
 
 export interface ClipRequest {
   readonly video: Content;
+  /** The frame count, frame rate, size and crop of the output. */
   readonly wanted: ClipFrames;
   readonly span: ClipSpan;
 }

@@ -168,7 +168,10 @@ export class DecodingShell {
     void rm(this.#folder, { recursive: true, force: true });
   }
 
-  /** Throws for a run that failed: BadSample, or another error where the machine was at fault. */
+  /**
+   * Throws BadSample if ffmpeg crashed or exceeded its CPU time, or another error if the machine was at fault. Ordinary
+   * decoding errors are left to the caller.
+   */
   #requireDecoder(status: number, stderr: string): void {
     if (status === 0) return;
     // Check for system errors first. ffmpeg exits with the low byte of the error code, which for an exceeded quota

@@ -11,7 +11,7 @@ import type { FileRange } from '../modality.ts';
 export const firstVideoFd = 3;
 export const videosMax = 7;
 
-/** Options that select this log format. */
+/** Options that select the log format that the parsers in this file expect. */
 export const logOptions = ['-nostdin', '-hide_banner', '-nostats', '-v', 'level+info'];
 
 /** Returns a placeholder argument that the shell expands to the input options of one video. */
@@ -85,7 +85,7 @@ export function logFirstTimestamp(video = 0): string {
   return `select='if(n,1,1+0*print(t+${video * videoSpan}))'`;
 }
 
-/** Returns the timestamps in seconds that such filters logged for a video, in order. */
+/** Returns the timestamps in seconds that logFirstTimestamp() filters logged for a video, in order. */
 export function loggedTimestamps(stderr: string, video = 0): number[] {
   const logged = [...stderr.matchAll(/^\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$/gm)].map(([, time]) => Number(time));
   return logged.flatMap((time) =>

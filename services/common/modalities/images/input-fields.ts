@@ -86,5 +86,5 @@ export const imageAugmentations = {
     ),
 };
 
-/** An object with one of these keys. */
+/** An entry of `spec.data.augment`: an object with exactly one key of `imageAugmentations`. */
 export type ChosenAugmentation = z.infer<ReturnType<typeof oneOf<typeof imageAugmentations>>>;

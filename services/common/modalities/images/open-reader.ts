@@ -11,7 +11,7 @@ type ResolvedImages = Omit<ResolvedSamples<ImageSettings, Augmentation>, 'warnin
 export function openImageReader({ settings, augment }: ResolvedImages): RowReader {
   const { height, width, resize, cropFraction } = settings;
   return {
-    // The key identifies bytes. Scale, mean and channel order apply later, in the conversion to floats.
+    // The cache key covers only the RGB bytes. Scale, mean and channel order apply in the conversion to floats.
     key: JSON.stringify([decoderVersion(), height, width, resize, cropFraction ?? 1]),
     rowBytes: height * width * 3,
     read({ bytes, framing }: Sample<Uint8Array>, vary) {

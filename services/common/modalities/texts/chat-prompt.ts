@@ -22,7 +22,7 @@ export interface ChatPrompt {
 
 const tooLong = 'found a conversation that leaves no room for an answer';
 
-/** Throws DataInvalid if the chat template rejects the turns or they are too long. */
+/** Renders and tokenizes a prompt. Throws DataInvalid if the chat template rejects the turns or they are too long. */
 export function chatPromptTokens(turns: readonly Turn[], options: ChatPromptOptions): ChatPrompt {
   const { places: contextLength, tokens, mayForget } = options;
   const first = turns[0]?.role === 'system' ? 1 : 0;

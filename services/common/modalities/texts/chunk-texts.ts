@@ -225,8 +225,11 @@ const sequenceLengthLimit = (graph: Graph): number => Math.min(contextLengthOf(g
 
 interface Lengths {
   readonly texts: number;
+  /** The number of truncated texts. */
   readonly cutOff: number;
+  /** The sequence length. */
   readonly tokens: number;
+  /** Whether the sequence length was chosen automatically, because the job does not set one. */
   readonly isChosen: boolean;
   /** The model's maximum sequence length. */
   readonly most: number;

@@ -13,6 +13,7 @@ export interface EncodedConversation {
 
 export interface ChatTokenizer {
   readonly template: ChatTemplate;
+  /** Tokenizes text without adding special tokens. */
   readonly encodePart: (text: string) => readonly number[];
   /** The end-of-turn token. */
   readonly end: number | undefined;

@@ -38,6 +38,7 @@ export function encodedWords(text: string, encoder: PartEncoder): EncodedWord[] 
   return found;
 }
 
+/** Consecutive words with no whitespace between them, which are tokenized together. */
 interface Group extends PartEncoder {
   /** The group's start offset, including leading whitespace. */
   readonly before: number;

@@ -14,10 +14,12 @@ export interface PackingOptions extends ChatTokenizer {
   readonly tokens: number;
   /** Whether several conversations may be packed into one sequence. */
   readonly areShared: boolean;
+  /** Counters that the packer increments, for packingWarnings(). */
   readonly counted: PackingCounts;
 }
 
 export interface PackingCounts {
+  /** The number of truncated conversations. */
   cutOff: number;
   /** Conversations whose first answer starts beyond the sequence length. */
   unanswered: number;
@@ -31,10 +33,14 @@ export interface PackingCounts {
  */
 const openSequencesMax = 32;
 
+/** A partially filled sequence that can still receive conversations. */
 interface OpenSequence {
   readonly ids: Int32Array;
+  /** The loss mask: 1 for each token that is a training target. */
   readonly learned: Uint8Array;
+  /** The sample IDs of the packed conversations. */
   readonly names: string[];
+  /** The number of filled positions, including separators. */
   used: number;
 }
 

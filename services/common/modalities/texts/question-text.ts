@@ -8,6 +8,7 @@ export const [answer, noAnswer] = ['answer', 'no answer'] as const;
 
 export interface QuestionWithContext {
   readonly question: string;
+  /** The context. */
   readonly text: string;
   /** The character offset of the context in the sample. */
   readonly start: number;

@@ -22,9 +22,11 @@ export interface QuestionWindowOptions extends WordEncoder {
   /** The sequence length. */
   readonly tokens: number;
   readonly encoding?: string | undefined;
+  /** Whether questions may be unanswerable, as in SQuAD 2.0. */
   readonly mayLack: boolean;
   /** Whether sequences also store their words, which evaluation needs. Otherwise they store only the answer. */
   readonly areJudged: boolean;
+  /** Counters that the chunker increments, for questionWarnings(). */
   readonly counted: QuestionCounts;
 }
 

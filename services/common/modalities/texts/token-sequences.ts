@@ -5,7 +5,7 @@ import type { TextSettings } from './text-settings.ts';
 
 type Length = Pick<TextSettings, 'tokens'>;
 
-/** Makes the input, [samples, tokens]. */
+/** Converts rows of int32 token IDs to a float32 tensor of shape [samples, tokens]. */
 export function tokensInput({ tokens }: Length): ToInput {
   return (ops, rows) => {
     const numbers = new Int32Array(rows.buffer, rows.byteOffset, rows.length / 4);

@@ -11,7 +11,7 @@ export function adapterLayers({ layer }: Pick<Adapter, 'layer'>): readonly [down
   return [`${layer}_adapter_down`, `${layer}_adapter_up`];
 }
 
-/** Names of the kernels of those two layers. */
+/** Returns the weight names of LoRA's A and B matrices. */
 export function adapterKernels(adapter: Pick<Adapter, 'layer'>): readonly [down: string, up: string] {
   const [down, up] = adapterLayers(adapter);
   return [`${down}/kernel`, `${up}/kernel`];

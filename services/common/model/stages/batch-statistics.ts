@@ -29,9 +29,9 @@ export interface StatisticsLayout {
 }
 
 export interface StageStatistics {
-  /** Statistics that are measured on the micro-batches of every step. */
+  /** Moving statistics that every step updates from its micro-batches (`batchNorm: train`). */
   readonly moved: StatisticsLayout;
-  /** Statistics that are measured once, over the training set. */
+  /** Statistics that are re-estimated once, over the training set (`batchNorm: adapt`). */
   readonly adapted: StatisticsLayout;
 }
 

@@ -7,7 +7,7 @@ import type { Graph, Layer } from '../graph.ts';
 
 /**
  * Throws NotSupported naming the first layer that has a trainable weight, or follows such a layer, and has no gradient.
- * `trainable`: weight names.
+ * `trainable` lists the names of the trainable weights.
  */
 export function requireGradients(graph: Graph, trainable: readonly string[]): void {
   const names = new Set(trainable);

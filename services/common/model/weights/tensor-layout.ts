@@ -1,5 +1,5 @@
 // The layout of a set of named tensors in one flat float32 (or int32) vector: in byte order of the names, no padding.
-// Gradients, optimizer slots, wire parts and checkpoints of one stage all share one layout.
+// Gradients, optimizer slots, all-reduce messages and checkpoints of one stage all share one layout.
 
 import type { WeightSpec } from '../graph.ts';
 

@@ -43,7 +43,8 @@ export function worstMistakes({ kept }: EvaluationSums): Mistake[] {
 }
 
 /**
- * Returns mean confidence, accuracy and expected calibration error (ECE; Guo et al. 2017). All are NaN without samples.
+ * Returns mean confidence (`sure`), accuracy (`right`) and expected calibration error (ECE; Guo et al. 2017). All are
+ * NaN without samples.
  */
 export function calibrationMetrics(cells: readonly CalibrationBin[]): { sure: number; right: number; error: number } {
   const count = cells.reduce((sum, cell) => sum + cell.count, 0);

@@ -57,7 +57,7 @@ const belowOne = 2 ** -24;
 /** Keras' epsilon: the lower bound on 1 - p before it is raised to a power. */
 const restMin = 1e-7;
 
-/** The loss of each sample, [samples]. `outputs`: logits. */
+/** Returns the loss of each sample, [samples], from the logits in `outputs`. */
 export function lossesOfClasses(ops: Ops, { outputs: logits, targets }: Batch, loss: ClassLoss): tf.Tensor {
   if (isErrorLoss(loss)) return lossOfErrors(ops, ops.sub(ops.softmax(logits), targets), loss);
   const classes = logits.shape.at(-1) as number;

@@ -60,6 +60,7 @@ export function addMaskTargets(row: Float32Array, label: Boxes, grid: GridSize):
   }
 }
 
+/** A mask cell that an object's mask overlaps. */
 interface Covered {
   readonly cell: number;
   /** The mask cell's center, in grid units. */

@@ -57,8 +57,9 @@ interface Targets {
   /** The keypoint targets, [cells, keypoints, 8]. */
   readonly target: Float32Array;
   readonly grid: GridSize;
+  /** The number of keypoints per object. */
   readonly points: number;
-  /** Grid cells per input pixel. */
+  /** Grid cells per input pixel along x; `down` is the same along y. */
   readonly across: number;
   readonly down: number;
 }

@@ -50,9 +50,10 @@ export function multiLabelProblem({ parts, counts }: Evaluated__Output, { output
 /** One label's counts at its threshold, and its ranking quality. */
 export interface LabelMetrics {
   readonly threshold: number;
-  /** The counts of actual positives, predicted positives and true positives. */
+  /** The number of samples that have the label; `predicted` counts those predicted to have it. */
   readonly support: number;
   readonly predicted: number;
+  /** The number of true positives. */
   readonly right: number;
   /** Average precision, as in scikit-learn: precision weighted by the increase in recall. NaN without positives. */
   readonly averagePrecision: number;

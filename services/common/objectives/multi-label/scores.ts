@@ -18,7 +18,7 @@ function bitsOf(value: number): number {
 
 const half = bitsOf(0.5);
 
-/** The cell of a probability. */
+/** Returns a probability's histogram cell. Cell indices increase with the probability. */
 function cellOf(probability: number): number {
   return probability < 0.5 ? bitsOf(probability) : 2 * half - bitsOf(1 - probability);
 }

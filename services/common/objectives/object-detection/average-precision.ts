@@ -48,8 +48,8 @@ export function averagePrecisions(
 }
 
 /**
- * Counts each class's detections and true positives at a confidence threshold. `iou50Index` is the index of IoU threshold
- * 0.5.
+ * Counts each class's detections (`all`) and true positives (`right`) at a confidence threshold. `iou50Index` is the
+ * index of IoU threshold 0.5.
  */
 export function detectionsAtThreshold(
   counts: Readonly<Record<string, SparseCounts>>,
@@ -77,10 +77,13 @@ function* detectionGroupsIn(
   }
 }
 
+/** Detections of one class with the same score and the same outcome at every IoU threshold. */
 interface DetectionGroup {
   /** The score as the bits of a float32. */
   readonly score: number;
+  /** The number of detections in the group. */
   readonly times: number;
+  /** Bit masks over the IoU thresholds: `right` marks true positives, and `ignored` matches with ignored objects. */
   readonly right: number;
   readonly ignored: number;
 }

@@ -38,9 +38,9 @@ export function splitTarget(
 export interface SplitBatch {
   /** The detector's loss of each sample. */
   readonly ofBoxes: tf.Tensor;
-  /** The other outputs: [samples, height, width, more.outputs]. */
+  /** The mask or keypoint outputs: [samples, height, width, extra outputs]. */
   readonly outputs: tf.Tensor;
-  /** The other targets: [samples, height * width * more.targets]. */
+  /** The mask or keypoint targets: [samples, height * width * extra targets]. */
   readonly targets: tf.Tensor;
 }
 
@@ -59,7 +59,7 @@ export function splitBatch(ops: Ops, { outputs, targets }: Batch, more: ExtraCha
 export interface SplitOutput {
   /** The detections after NMS, in descending confidence. */
   readonly objects: readonly CellDetection[];
-  /** The extra outputs: [cells, more.outputs]. */
+  /** The mask or keypoint outputs: [cells, extra outputs]. */
   readonly rest: Float32Array;
 }
 

@@ -24,6 +24,7 @@ export interface MatchedDetection {
   readonly score: number;
   /** A bit mask of the IoU thresholds at which the detection is a true positive. */
   readonly right: number;
+  /** A bit mask of the IoU thresholds at which the detection matches an ignored object. */
   readonly ignored: number;
 }
 
@@ -81,7 +82,9 @@ export function matchDetections<Found extends { readonly score: number }, True e
 interface Choice {
   /** The true boxes, with ignored ones last. */
   readonly wanted: readonly GroundTruthFlags[];
+  /** Indices of the ground-truth objects that are already matched. */
   readonly taken: ReadonlySet<number>;
+  /** The minimum IoU or OKS for a match. */
   readonly least: number;
 }
 

@@ -22,6 +22,7 @@ const [questionsCell, exactMatchesCell] = [0, 1];
  */
 const fields = ['index', 'score', 'noneScore', 'exact', 'f1', 'exactIfNone'] as const;
 type WindowCounts = Readonly<Record<(typeof fields)[number], number>>;
+/** Fixed-point scale of span scores, which are first clamped to ±scoreMax. */
 const scoreSteps = 2 ** 16;
 const scoreMax = 2 ** 14;
 const f1Steps = 2 ** 24;

@@ -14,7 +14,7 @@ export type Augmentation =
   | { readonly kind: 'brightness'; readonly amount: number }
   /** Multiplies the distance from the image's mean by a uniform factor in 1 ± amount. */
   | { readonly kind: 'contrast'; readonly amount: number }
-  /** Applies that many operations of RandAugment, at a magnitude of 0..30. */
+  /** Applies RandAugment. `operations` is the number of operations per image, and `magnitude` is 0..30. */
   | { readonly kind: 'randAugment'; readonly operations: number; readonly magnitude: number };
 
 export function augmentationOf(choice: ChosenAugmentation): Augmentation {

@@ -10,7 +10,7 @@ type Flip = Extract<Augmentation, { kind: 'flip' }>;
 
 const bits = { horizontal: 1, vertical: 2 } as const;
 
-/** Returns null if there is no augmentation, or any other than a flip. */
+/** Enumerates the flipped views. Returns null if `augment` is empty or contains anything other than flips. */
 export function flipOutcomes(augment: readonly Variation[]): FewOutcomes | null {
   if (augment.length === 0 || !augment.every(isFlip)) return null;
   const axes = new Set(augment.map(({ axis }) => axis));

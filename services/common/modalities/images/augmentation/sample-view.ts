@@ -69,7 +69,7 @@ function sampleSteps(augmentation: Augmentation, stream: RandomStream): Step[] {
     case 'randAugment':
       return sampleOperations(augmentation, stream).map((drawn) => ({ kind: 'operation', drawn }));
     case 'crop':
-      return []; // a crop is the window
+      return []; // the crop is sampled separately, as View.window
     default:
       return assertNever(augmentation, 'augmentation');
   }

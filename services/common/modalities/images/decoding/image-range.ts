@@ -11,7 +11,7 @@ import { pixelsMax } from './image-limits.ts';
  * Lower bound on an image's maximum, as a fraction of white. Below it the image is black in 8 bits (0 to 15 of 255).
  */
 const fractionMin = 1 / 16;
-/** Upper bound on an image's maximum. Sharpening and resizing overshoot the range slightly. */
+/** Upper bound on an image's maximum, as a fraction of white. Sharpening and resizing overshoot it slightly. */
 const fractionMax = 1 + 1 / 16;
 
 /** 8-bit levels below this count as black. It is the range that 12-bit data in a 16-bit file decodes to. */
