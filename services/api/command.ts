@@ -30,8 +30,8 @@ export interface Command {
 const stderrCharactersMax = 20_000;
 
 export function startCommand(args: readonly string[], { cwd, env, signal }: CommonOptions): Command {
-  const [program, ...before] = thawCommand();
-  const child = spawn(program as string, [...before, ...args], {
+  const [program, ...programArgs] = thawCommand();
+  const child = spawn(program as string, [...programArgs, ...args], {
     cwd,
     // The child's stdin closes when this process exits for any reason, which makes the child exit too.
     env: { ...process.env, ...env, THAW_ENDS_WITH_STDIN: '1' },

@@ -47,7 +47,7 @@ export interface Model {
 
 /** Maximum number of concurrent requests, equal to the server's batch size. */
 const concurrentRequestsMax = 32;
-const busyMilliseconds = 250;
+const busyRetryMilliseconds = 250;
 /** How long to wait for the process's exit to be reported after a request fails. */
 const endMilliseconds = 1000;
 
@@ -60,8 +60,8 @@ export interface LoadOptions extends CommonOptions {
  * Loads the trained model in the output folder `out`. Predictions may differ from `thaw predict` in the last digits.
  */
 export async function load(out: string, options: LoadOptions = {}): Promise<Model> {
-  const largest = options.bodyMegabytes === undefined ? [] : ['--body-megabytes', String(options.bodyMegabytes)];
-  const command = startCommand(['serve', out, '--listen', '127.0.0.1:0', '--json', ...largest], options);
+  const bodyLimitArgs = options.bodyMegabytes === undefined ? [] : ['--body-megabytes', String(options.bodyMegabytes)];
+  const command = startCommand(['serve', out, '--listen', '127.0.0.1:0', '--json', ...bodyLimitArgs], options);
   const lines = command.lines()[Symbol.asyncIterator]();
   const { value: line } = await lines.next();
   if (line === undefined) {
@@ -79,7 +79,7 @@ export async function load(out: string, options: LoadOptions = {}): Promise<Mode
       const prediction = (await response.json()) as Answer;
       if (response.status === 200 || response.status === 422) return prediction;
       if (response.status !== 503) throw new ThawError(codeOf(prediction), prediction.error ?? 'the prediction failed');
-      await delay(busyMilliseconds); // the server's queue is full
+      await delay(busyRetryMilliseconds); // the server's queue is full
     }
   };
   return {
@@ -111,8 +111,8 @@ export async function predict(out: string, samples: readonly Sample[], options: 
 
 /** Throws the error that ended the model's process or, if the process is still running, the connection error. */
 async function throwRequestFailure({ ended }: Command, cause: Error): Promise<never> {
-  const isOver = await Promise.race([ended.then(() => true), delay(endMilliseconds).then(() => false)]);
-  if (isOver) throw new ThawError('Cancelled', 'the model was closed', { cause });
+  const hasExited = await Promise.race([ended.then(() => true), delay(endMilliseconds).then(() => false)]);
+  if (hasExited) throw new ThawError('Cancelled', 'the model was closed', { cause });
   const reason = cause.cause instanceof Error ? cause.cause.message : cause.message;
   throw new ThawError('Internal', `the prediction request failed: ${reason}`, { cause });
 }
@@ -125,11 +125,11 @@ async function bodyOf(
   sample: Sample,
   cwd = '',
 ): Promise<{ readonly body: string | Uint8Array<ArrayBuffer>; readonly type: string }> {
-  const file = 'application/octet-stream';
-  if (sample instanceof Uint8Array) return { body: new Uint8Array(sample), type: file };
+  const binaryType = 'application/octet-stream';
+  if (sample instanceof Uint8Array) return { body: new Uint8Array(sample), type: binaryType };
   if (typeof sample === 'object') return { body: JSON.stringify(sample), type: 'application/json' };
   const bytes = await readFile(path.resolve(cwd, sample)).catch((cause: Error) => {
     throw new ThawError('SourceNotFound', `${sample}: cannot be read: ${cause.message}`, { cause });
   });
-  return { body: new Uint8Array(bytes), type: file };
+  return { body: new Uint8Array(bytes), type: binaryType };
 }

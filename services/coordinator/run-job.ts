@@ -213,8 +213,11 @@ async function startState(taken: JobState, { options, plan, blobs, lines }: Star
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines } };
   }
   // A job that has succeeded has no states left.
-  const { badSamples: seen } = await findCheckpoint(blobs, taken.phase === 'Succeeded' ? [] : taken.restorePoints);
-  const badSamples = [...seen, ...taken.badSamples.listed];
+  const { badSamples: knownBadSamples } = await findCheckpoint(
+    blobs,
+    taken.phase === 'Succeeded' ? [] : taken.restorePoints,
+  );
+  const badSamples = [...knownBadSamples, ...taken.badSamples.listed];
   return { taken, firstEvent: { kind: 'tookOver' }, before: { badSamples, lines } };
 }
 
@@ -230,8 +233,8 @@ async function resumed(
 ): Promise<Extract<FirstEvent, { readonly kind: 'resumed' }>> {
   const found = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
   // Some of these samples were encountered after the checkpoint and will be encountered again.
-  const seen = found.snapshot ? [...found.badSamples, ...taken.badSamples.listed] : [];
-  const badSamples = createSeenSamples(seen).all();
+  const knownBadSamples = found.snapshot ? [...found.badSamples, ...taken.badSamples.listed] : [];
+  const badSamples = createSeenSamples(knownBadSamples).all();
   return { kind: 'resumed', plan, runToken, isSameReign: false, ...found, badSamples };
 }
 

@@ -45,20 +45,20 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const early = cancelledEarly();
   let shutdown: ShutdownHandle = early;
   options.onShutdownHandle({ stop: (reason) => shutdown.stop(reason), cancel: (reason) => shutdown.cancel(reason) });
-  const before = resume || takeOver ? await readSavedJob(out) : null;
-  const text = options.given ?? (before && { ...before, baseDir: jobFolder(before, out) });
+  const savedJob = resume || takeOver ? await readSavedJob(out) : null;
+  const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
   const given = { ...options, ...text };
-  const preparing = before ? prepareAgain(given, before) : prepareJob(given);
+  const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob(given);
   const withServedModel = preparing.then((alone) => withServed(alone, out));
   const prepared = await Promise.race([withServedModel, early.asked]).catch((thrown: unknown) => {
-    throw before && !options.given ? withMovedHint(thrown, out) : thrown;
+    throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
-  if (before) requireSameJob(before, prepared);
+  if (savedJob) requireSameJob(savedJob, prepared);
   const { pause, finish } = options;
   const plan = { ...prepared.plan, ...(pause && { pause }), ...(finish && { isToFinish: true as const }) };
   const { uid, ...claimed } = await claim(options, prepared);
-  if (!before) await writeSavedJob(out, text, prepared);
+  if (!savedJob) await writeSavedJob(out, text, prepared);
   const token = await openToken(out, options.token);
   const log = options.openLog();
   let isOurs = !takeOver;
@@ -135,14 +135,14 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
  * throws, both with Cancelled.
  */
 function cancelledEarly(): ShutdownHandle & { readonly asked: Promise<never>; check(): void } {
-  const asking = new AbortController();
-  const { signal } = asking;
+  const abortController = new AbortController();
+  const { signal } = abortController;
   const asked = new Promise<never>((_resolve, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason));
   });
   asked.catch(() => undefined);
   const cancel = (reason: string): void => {
-    asking.abort(new ThawError('Cancelled', `cancelled before training started: ${reason}`));
+    abortController.abort(new ThawError('Cancelled', `cancelled before training started: ${reason}`));
   };
   return { asked, cancel, stop: cancel, check: () => signal.throwIfAborted() };
 }

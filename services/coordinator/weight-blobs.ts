@@ -19,7 +19,7 @@ export function weightBlobs(graph: Graph, weights: Weights): Weights[] {
   const select = (is: (name: string) => boolean): Weights => new Map([...weights].filter(([name]) => is(name)));
   const oldClassifier = select((name) => !inGraph.has(name));
   return [
-    ...inParts(
+    ...splitIntoBlobs(
       [...fed].filter((name) => !isRandomlyInitialized(name)).map((name) => [name, weights.get(name) as Tensor]),
     ),
     select((name) => !isRandomlyInitialized(name) && inGraph.has(name) && !fed.has(name)),
@@ -28,7 +28,7 @@ export function weightBlobs(graph: Graph, weights: Weights): Weights[] {
   ];
 }
 
-function inParts(tensors: readonly (readonly [string, Tensor])[]): Weights[] {
+function splitIntoBlobs(tensors: readonly (readonly [string, Tensor])[]): Weights[] {
   const parts: Map<string, Tensor>[] = [];
   let floats = blobFloats;
   for (const [name, tensor] of tensors) {

@@ -87,14 +87,14 @@ export async function checkData(
     ...(segmentCount > 0 ? [] : misplaced),
   ];
   const samples = found.listed.length + missing.length;
-  const overOf = (of: TooManyBad['of'], bad: number, all: number): TooManyBad[] => {
+  const overLimit = (of: TooManyBad['of'], bad: number, all: number): TooManyBad[] => {
     const allowed = badSamplesAllowed(spec.data.maxBadSamples, all);
     return bad > allowed ? [{ of, bad, samples: all, allowed }] : [];
   };
   const segmentReport = segmentCount > 0 && { moments: { listed: segmentCount, unusable: misplaced } };
-  const overList = [
-    ...overOf('listed', missing.length, samples),
-    ...(segmentReport ? overOf('moments', misplaced.length, segmentCount) : []),
+  const listingOverLimit = [
+    ...overLimit('listed', missing.length, samples),
+    ...(segmentReport ? overLimit('moments', misplaced.length, segmentCount) : []),
   ];
   const data = await indexFound(found, dataSpec, options).catch((thrown: unknown) => {
     if (missing.length + misplaced.length === 0 || !(thrown instanceof ThawError)) throw thrown;
@@ -107,7 +107,7 @@ export async function checkData(
       missing,
       ...segmentReport,
       ...nothing,
-      over: overList,
+      over: listingOverLimit,
       ...(found.listed.length > 0 && { problem: data.message }),
     };
   }
@@ -120,11 +120,11 @@ export async function checkData(
   });
   const lengths = new DurationCache(options.cacheDirectory);
   const { unreadable, doubtful } = await readEach(data, { reader, lengths, doubtsOf: chunker?.issuesOf }, onProgress);
-  const overSets = splitNames.flatMap((set) => {
+  const splitsOverLimit = splitNames.flatMap((set) => {
     const bad = unreadable.filter((one) => one.set === set).length;
-    return overOf(set, bad, data.manifest.sets[set].ids.length);
+    return overLimit(set, bad, data.manifest.sets[set].ids.length);
   });
-  const over = [...overList, ...overSets];
+  const over = [...listingOverLimit, ...splitsOverLimit];
   const bad = new Set(unreadable.map(({ set, id }) => `${set} ${id}`));
   const copies = findDuplicates(data.manifest, bad);
   const withDetails = sourceDetailsFrom(found.listed);
@@ -170,7 +170,7 @@ async function readEach(
 ): Promise<Record<'unreadable' | 'doubtful', FoundSample[]>> {
   const { read, opensFiles, secondsOf } = reader;
   const positions = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
-  const [reasons, doubts] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
+  const [reasons, sampleWarnings] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
   let done = 0;
   const queue = positions.entries();
   const worker = async (): Promise<void> => {
@@ -186,7 +186,7 @@ async function readEach(
         const bytes = isOpened ? fileLocation(file) : await readAll();
         const fileSeconds = secondsOf && (await lengths.of(fileIdentityOf(columns, row), () => secondsOf(bytes)));
         await read({ bytes, stretch: timeRangeOf(columns, row), fileSeconds }, null);
-        if (doubtsOf && bytes instanceof Uint8Array) doubts.set(position, doubtsOf(bytes));
+        if (doubtsOf && bytes instanceof Uint8Array) sampleWarnings.set(position, doubtsOf(bytes));
       } catch (thrown) {
         if (!(thrown instanceof BadSample)) throw thrown;
         reasons.set(position, [thrown.message]);
@@ -195,14 +195,14 @@ async function readEach(
       onProgress(done, positions.length);
     }
   };
-  const atOnce = readConcurrency(
+  const concurrency = readConcurrency(
     reader,
     splitNames.flatMap((set) => Array.from(manifest.sets[set].byteLengths)),
   );
-  await Promise.all(Array.from({ length: atOnce }, worker));
+  await Promise.all(Array.from({ length: concurrency }, worker));
   const foundIn = (messages: typeof reasons): FoundSample[] =>
     positions.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
-  return { unreadable: foundIn(reasons), doubtful: foundIn(doubts) };
+  return { unreadable: foundIn(reasons), doubtful: foundIn(sampleWarnings) };
 }
 
 /**

@@ -55,13 +55,13 @@ export async function guessTable(file: string, field: string): Promise<GuessedTa
   const samples = task
     ? columns.find(containsFilesOf(task, folder))
     : (pair?.[0] ?? columns.toSorted((a, b) => characterCount(b) - characterCount(a))[0]);
-  const own = task ? 'path' : 'text';
+  const sampleRole = task ? 'path' : 'text';
   const tagging = taggings[task ?? 'textClassification'];
-  const named = { [own]: samples?.name };
+  const named = { [sampleRole]: samples?.name };
   const tagged = pair ? null : guessTags({ header, rows: all }, { file, field, task: tagging, columns: named });
   if (tagged) {
     const { label, samples: count, classes } = tagged;
-    const isUsual = samples?.name === own && label === undefined;
+    const isUsual = samples?.name === sampleRole && label === undefined;
     return {
       task: tagging,
       arePairs: false,
@@ -90,13 +90,13 @@ export async function guessTable(file: string, field: string): Promise<GuessedTa
   }
   const index = header.indexOf(label.name);
   const unlabeled = all.filter((row) => isUnlabeled(row, { label: index })).length;
-  const isUsual = samples.name === own && label.name === 'label' && !pair;
+  const isUsual = samples.name === sampleRole && label.name === 'label' && !pair;
   const textPair = pair?.[1]?.name;
   return {
     arePairs: pair !== undefined,
     ...{ task: task ?? 'textClassification', samples: samples.values.length - unlabeled, classes: label.distinct },
     ...(!isUsual && {
-      columns: { [own]: samples.name, ...(textPair !== undefined && { textPair }), label: label.name },
+      columns: { [sampleRole]: samples.name, ...(textPair !== undefined && { textPair }), label: label.name },
     }),
   };
 }

@@ -91,14 +91,14 @@ export async function indexFound(
   const { split, labels = 'classes' } = spec;
   const hasClasses = labels === 'classes';
   const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
-  const ownClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
+  const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
   if (hasClasses && !isReadBy(2, dataRules)) rejectSpreadsheetErrors(listed);
-  if (hasClasses) requireClasses(ownClasses, listed, place);
+  if (hasClasses) requireClasses(labelClasses, listed, place);
   const { sets, dividedBy, warnings: splitWarnings } = assignSplits(listed, { ...spec, dataRules });
   requireSamples(listed, { sets, split, dividedBy });
   const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
   const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
-  const classes = hasClasses ? ownClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
+  const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
   const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
   const files = await filesOf();
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';

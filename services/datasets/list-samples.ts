@@ -30,20 +30,20 @@ const foldersField = 'spec.data.split.folders';
 
 /** Lists the samples. `main` is the source's local path. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function listSamples(
-  { split, format: wanted, missingMax, ...known }: DataSpec,
+  { split, format: requestedFormat, missingMax, ...known }: DataSpec,
   main: string,
   { written, ...options }: IndexOptions & Pick<SampleReadOptions, 'written'>,
 ): Promise<SampleListing & { readonly format: DataFormat }> {
-  const decisive = split.kind === 'explicit' ? await locate(split.train, `${foldersField}.train`, options) : main;
-  const dataPath = await DataPath.at(decisive, sourceField);
+  const trainLocation = split.kind === 'explicit' ? await locate(split.train, `${foldersField}.train`, options) : main;
+  const dataPath = await DataPath.at(trainLocation, sourceField);
   const defaultFormat = (await tarsAt(dataPath, known.of)) ? 'webdataset' : dataPath.isFile ? 'csv' : 'imageFolder';
-  if (wanted !== undefined && wanted !== defaultFormat && supportsTables(known.labels)) {
+  if (requestedFormat !== undefined && requestedFormat !== defaultFormat && supportsTables(known.labels)) {
     // The job may have specified jsonl, which maps to csv.
-    const format = wanted === 'csv' ? 'csv/jsonl' : wanted;
-    const found = `found ${format} for ${decisive}, which is a ${dataPath.isFile ? 'file' : 'folder'}`;
+    const format = requestedFormat === 'csv' ? 'csv/jsonl' : requestedFormat;
+    const found = `found ${format} for ${trainLocation}, which is a ${dataPath.isFile ? 'file' : 'folder'}`;
     throw new ThawError('DataInvalid', `spec.data.format: ${found}; expected ${defaultFormat}, or no format`);
   }
-  const format = wanted ?? defaultFormat;
+  const format = requestedFormat ?? defaultFormat;
   const { dataRules, cacheDirectory } = options;
   const { labels, of, columns, encoding, endMark } = known;
   const lengths = new DurationCache(cacheDirectory);
@@ -102,8 +102,8 @@ async function listExplicit(
     samples.skeleton ??= skeleton;
     if (skeleton && samples.skeleton)
       requireSameKeypoints(skeleton, samples.skeleton, { place: field, of: 'the training set' });
-    const joined = mergeClasses(samples, listed.samples.annotationClasses);
-    for (const sample of listed.samples) samples.push({ ...joined(sample), id: `${set}/${sample.id}`, set });
+    const remap = mergeClasses(samples, listed.samples.annotationClasses);
+    for (const sample of listed.samples) samples.push({ ...remap(sample), id: `${set}/${sample.id}`, set });
     samples.lists.push(...listed.samples.lists);
     samples.labelForm ??= listed.samples.labelForm;
     samples.groupColumn ??= listed.samples.groupColumn;

@@ -59,7 +59,7 @@ interface Attempt extends DownloadOptions {
 
 async function tryOnce(address: SourceUrl, attempt: Attempt): Promise<string | null> {
   const { part, known, limits, fetching, isFixed = false } = attempt;
-  const started = await startedPart(part, isFixed);
+  const partial = await resumablePart(part, isFixed);
   const stall = new AbortController();
   const { silenceMilliseconds, progressBytes } = limits;
   const stallMessage = `the download stalled (fewer than ${progressBytes} bytes in ${silenceMilliseconds} ms)`;
@@ -68,21 +68,21 @@ async function tryOnce(address: SourceUrl, attempt: Attempt): Promise<string | n
   try {
     const { server, url } = address;
     const headers: Record<string, string> = { 'accept-encoding': 'identity' };
-    if (started) headers.range = `bytes=${started.bytes}-`;
-    if (started && !isFixed) headers[server.ifSame] = started.etag;
-    else if (known !== null && !started) headers['if-none-match'] = known;
+    if (partial) headers.range = `bytes=${partial.bytes}-`;
+    if (partial && !isFixed) headers[server.ifSame] = partial.etag;
+    else if (known !== null && !partial) headers['if-none-match'] = known;
     const response = await server.request(url, headers, stall.signal);
     if (!(response instanceof Response)) throw refused(address, response);
-    if (response.status === 304 && !started && known !== null) return 'unchanged';
+    if (response.status === 304 && !partial && known !== null) return 'unchanged';
     await requireUsableResponse(address, response, part);
-    const from = response.status === 206 ? (started?.bytes ?? 0) : 0;
+    const from = response.status === 206 ? (partial?.bytes ?? 0) : 0;
     const length = lengthOf(response, from);
     if (length > limits.bytesMax)
       throw notFetched(address, `it has ${length} bytes; expected at most ${limits.bytesMax}`);
     const etag = response.headers.get('etag');
-    if (from > 0 && !isFixed && etag !== null && etag !== started?.etag) {
+    if (from > 0 && !isFixed && etag !== null && etag !== partial?.etag) {
       await writeFile(etagFile(part), '');
-      throw new Error(`the file changed during the download: found ETag ${etag}; expected ${started?.etag}`);
+      throw new Error(`the file changed during the download: found ETag ${etag}; expected ${partial?.etag}`);
     }
     await writeFile(etagFile(part), etag !== null && !etag.startsWith('W/') ? etag : '');
     fetching?.(address.shown);
@@ -112,7 +112,7 @@ export function etagFile(part: string): string {
 }
 
 /** The partial download of an earlier attempt; null if there is none that can be resumed. */
-async function startedPart(part: string, isFixed: boolean): Promise<{ bytes: number; etag: string } | null> {
+async function resumablePart(part: string, isFixed: boolean): Promise<{ bytes: number; etag: string } | null> {
   const found = await stat(part).catch(() => null);
   const etag = await readFile(etagFile(part), 'utf8').catch(() => '');
   return found && found.size > 0 && (isFixed || etag !== '') ? { bytes: found.size, etag } : null;

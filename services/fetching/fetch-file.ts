@@ -48,9 +48,9 @@ export async function fetchFile(address: SourceUrl, options: FetchOptions): Prom
     return { file: cachePath(address.sha256), sha256: address.sha256, shown: address.shown, warning: null };
   }
   const addressKey = digestOf(address.url.href).slice('sha256:'.length);
-  const knownFile = path.join(folder, 'addresses', `${addressKey}.json`);
+  const recordFile = path.join(folder, 'addresses', `${addressKey}.json`);
   const leftover = path.join(folder, 'addresses', addressKey);
-  const known = await readRecord(knownFile, cachePath);
+  const known = await readRecord(recordFile, cachePath);
   const part = `${leftover}.${randomBytes(6).toString('hex')}${temporarySuffix}`;
   try {
     await makeFolder(path.dirname(part));
@@ -64,9 +64,9 @@ export async function fetchFile(address: SourceUrl, options: FetchOptions): Prom
     requireDigest(address, sha256);
     await makeFolder(path.dirname(cachePath(sha256)));
     await rename(part, cachePath(sha256));
-    const now: DownloadRecord = { version: 1, etag, sha256, name: address.name };
-    await writeFileAtomic(knownFile, `${JSON.stringify(now)}\n`, 'recording the download');
-    return fetched(address, now, cachePath);
+    const record: DownloadRecord = { version: 1, etag, sha256, name: address.name };
+    await writeFileAtomic(recordFile, `${JSON.stringify(record)}\n`, 'recording the download');
+    return fetched(address, record, cachePath);
   } catch (thrown) {
     if (!isDigestMismatch(thrown)) await movePart(part, leftover);
     throw storageFailed(thrown, part, `downloading ${address.shown}`);
@@ -106,10 +106,10 @@ async function movePart(from: string, to: string): Promise<void> {
 
 /** The record of an earlier download from this URL, if the cached file is still intact. */
 async function readRecord(file: string, cachePath: (sha256: string) => string): Promise<DownloadRecord | null> {
-  const note = await readFile(file, 'utf8')
+  const json = await readFile(file, 'utf8')
     .then((text) => JSON.parse(text) as unknown)
     .catch(() => null); // without a readable record, the file is downloaded again
-  const { success, data } = recordSchema.safeParse(note);
+  const { success, data } = recordSchema.safeParse(json);
   return success && (await hashOf(cachePath(data.sha256))) === data.sha256 ? data : null;
 }
 

@@ -30,13 +30,17 @@ export async function* listObjects(
   folder: string,
   { field, isFlat }: { readonly field: string; readonly isFlat: boolean },
 ): AsyncGenerator<ObjectPage> {
-  const above = root.prefix;
+  const rootPrefix = root.prefix;
   for (let next: string | null = ''; next !== null; ) {
-    const query = { 'list-type': '2', 'encoding-type': 'url', prefix: above + folder };
-    const asked = { ...query, ...(isFlat && { delimiter: '/' }), ...(next !== '' && { 'continuation-token': next }) };
+    const query = { 'list-type': '2', 'encoding-type': 'url', prefix: rootPrefix + folder };
+    const parameters = {
+      ...query,
+      ...(isFlat && { delimiter: '/' }),
+      ...(next !== '' && { 'continuation-token': next }),
+    };
     const url = new URL(root.bucket.url);
     // Encoded exactly as the signature has it.
-    url.search = Object.entries(asked)
+    url.search = Object.entries(parameters)
       .map(([name, value]) => `${name}=${percentEncoded(value)}`)
       .join('&');
     const file = { server: root.bucket.server, url, shown: `${root.shown}/${folder}` };
@@ -45,13 +49,13 @@ export async function* listObjects(
       const found = "the server's response is not an S3 object listing";
       throw new ThawError('SourceNotFound', `${field}: ${file.shown} cannot be listed: ${found}`);
     }
-    const below = (key: string): string => decodeURIComponent(key.replaceAll('+', ' ')).slice(above.length);
+    const relativeKey = (key: string): string => decodeURIComponent(key.replaceAll('+', ' ')).slice(rootPrefix.length);
     const objects = elements(xml, 'Contents').map((object) => ({
-      path: below(textOf(object, 'Key')),
+      path: relativeKey(textOf(object, 'Key')),
       bytes: Number(textOf(object, 'Size')),
       etag: textOf(object, 'ETag'),
     }));
-    const folders = elements(xml, 'CommonPrefixes').map((prefix) => below(textOf(prefix, 'Prefix')));
+    const folders = elements(xml, 'CommonPrefixes').map((prefix) => relativeKey(textOf(prefix, 'Prefix')));
     // S3 consoles make an empty object for each folder.
     yield { objects: objects.filter(({ path }) => path !== '' && !path.endsWith('/')), folders };
     next = textOf(xml, 'IsTruncated') === 'true' ? textOf(xml, 'NextContinuationToken') : null;

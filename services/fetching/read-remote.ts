@@ -43,9 +43,9 @@ export async function readRemote(
   what: string,
   { fetching, ...options }: ReadOptions,
 ): Promise<ReadBytes> {
-  const patience = { triesMax, pauseMilliseconds, shown: file.shown, fetching };
+  const retryPolicy = { triesMax, pauseMilliseconds, shown: file.shown, fetching };
   try {
-    return await retryRequest(() => readOnce(file, what, options), patience);
+    return await retryRequest(() => readOnce(file, what, options), retryPolicy);
   } catch (thrown) {
     throw thrown instanceof RetriesExhausted ? notRead(file, what, thrown.message) : thrown;
   }

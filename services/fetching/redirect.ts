@@ -8,12 +8,12 @@ import type { Refusal } from './file-server.ts';
 /** Finds all IP addresses of a host. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
-const byName: Lookup = async (host) => (await lookup(host, { all: true })).map(({ address }) => address);
+const dnsLookup: Lookup = async (host) => (await lookup(host, { all: true })).map(({ address }) => address);
 
 /**
  * The redirect's target URL, or the reason it is rejected. `location`: the Location header in the response from `from`.
  */
-export async function redirectTarget(from: URL, location: string, addressesOf = byName): Promise<URL | Refusal> {
+export async function redirectTarget(from: URL, location: string, addressesOf = dnsLookup): Promise<URL | Refusal> {
   if (!URL.canParse(location, from.href)) return refused('an invalid URL', 'http(s)://HOST/PATH');
   const to = new URL(location, from.href);
   if (to.protocol !== 'https:' && to.protocol !== 'http:') return refused(`${to.protocol}`, 'http(s)://HOST/PATH');

@@ -30,12 +30,12 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
   }
   const bucket = s3Bucket(name, environment);
   const shown = `s3://${name}${prefix && `/${prefix}`}`;
-  const above = prefix && `${prefix}/`;
+  const keyPrefix = prefix && `${prefix}/`;
   return {
-    ...{ bucket, shown, prefix: above },
+    ...{ bucket, shown, prefix: keyPrefix },
     fileAt: (path) => ({
       server: bucket.server,
-      url: new URL(bucket.url.href + (above + path).split('/').map(percentEncoded).join('/')),
+      url: new URL(bucket.url.href + (keyPrefix + path).split('/').map(percentEncoded).join('/')),
       shown: `${shown}/${path}`,
     }),
   };

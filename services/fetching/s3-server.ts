@@ -86,14 +86,14 @@ interface BucketConnection {
   readonly isAws: boolean;
 }
 
-function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: BucketConnection): S3Server {
-  let region = first;
+function serverOf({ bucket, region: initialRegion, find, url: firstUrl, isAws }: BucketConnection): S3Server {
+  let region = initialRegion;
   let anonymousBecause: string | null = null;
   const requestInRegion: FileServer['request'] = async (url, headers, signal) => {
     const found = await find();
     requireSendable(found.keys);
     anonymousBecause = found.keys ? null : found.reason;
-    const there = region === first ? url : inRegion(url);
+    const there = region === initialRegion ? url : inRegion(url);
     const signed = found.keys ? await signature(there, region, found.keys) : {};
     try {
       return await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
@@ -108,7 +108,7 @@ function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: BucketC
   const urlFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
     const { keys } = await find();
     requireSendable(keys);
-    const there = region === first ? url : inRegion(url);
+    const there = region === initialRegion ? url : inRegion(url);
     return keys ? presignedUrl(there, { method, region, keys, seconds }) : there;
   };
   return {
@@ -118,9 +118,9 @@ function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: BucketC
     },
     async request(url, headers, signal) {
       const response = await requestInRegion(url, headers, signal);
-      const home = isAws && response instanceof Response ? await regionIn(response.clone()) : null;
-      if (home === null || home === region) return response;
-      region = home;
+      const bucketRegion = isAws && response instanceof Response ? await regionIn(response.clone()) : null;
+      if (bucketRegion === null || bucketRegion === region) return response;
+      region = bucketRegion;
       return requestInRegion(url, headers, signal);
     },
     readable: (url, seconds) => urlFor('GET', url, seconds),

@@ -22,20 +22,20 @@ async function request(
   headers: Readonly<Record<string, string>>,
   signal: AbortSignal,
 ): Promise<Response | Refusal> {
-  let at = url;
-  const { authorization: _own, ...forOthers } = headers;
-  for (let taken = 0; taken <= redirectsMax; taken++) {
-    const response = await fetchExternal(at, {
-      headers: at.origin === url.origin ? headers : forOthers,
+  let currentUrl = url;
+  const { authorization: _authorization, ...forOthers } = headers;
+  for (let redirectCount = 0; redirectCount <= redirectsMax; redirectCount++) {
+    const response = await fetchExternal(currentUrl, {
+      headers: currentUrl.origin === url.origin ? headers : forOthers,
       signal,
       redirect: 'manual',
     });
     const location = response.headers.get('location');
     if (!redirects.has(response.status) || location === null) return response;
     await response.body?.cancel();
-    const next = await redirectTarget(at, location);
+    const next = await redirectTarget(currentUrl, location);
     if (!(next instanceof URL)) return next;
-    at = next;
+    currentUrl = next;
   }
   return { reason: `too many redirects (${redirectsMax})`, isRetryable: false };
 }

@@ -9,14 +9,14 @@ export const typicalMacsPerThreadSecond = 25e9;
 
 /** MACs of a training step for one sample: forward pass, input gradients where needed, and weight gradients. */
 export function stepMacs(graph: Graph, { suffix }: Partition, trained: ReadonlySet<string>): number {
-  const wanted = new Set(suffix);
-  const reached = new Set<string>();
+  const suffixPaths = new Set(suffix);
+  const requiresGrad = new Set<string>();
   let macs = 0;
   for (const layer of graph.layers) {
-    if (!wanted.has(layer.path)) continue;
+    if (!suffixPaths.has(layer.path)) continue;
     const isTrained = layer.weights.some(({ name }) => trained.has(name));
-    const needsInputGradient = layer.inputs.some((input) => reached.has(input));
-    if (isTrained || needsInputGradient) reached.add(layer.path);
+    const needsInputGradient = layer.inputs.some((input) => requiresGrad.has(input));
+    if (isTrained || needsInputGradient) requiresGrad.add(layer.path);
     macs += (1 + Number(isTrained) + Number(needsInputGradient)) * forwardMacs(graph, layer);
   }
   return macs;
@@ -42,6 +42,6 @@ export function forwardMacs(
   const { affine } = kindOf({ path, kind, config });
   const [kernel] = weights;
   if (!affine || !kernel) return 0;
-  const known = frozen?.get(kernel.name);
-  return positions * elementsOf((known && affine.smaller?.(known)?.shape) ?? kernel.shape);
+  const frozenKernel = frozen?.get(kernel.name);
+  return positions * elementsOf((frozenKernel && affine.smaller?.(frozenKernel)?.shape) ?? kernel.shape);
 }

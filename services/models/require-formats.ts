@@ -33,9 +33,9 @@ const problems = [
 /** Default export formats for a job that specifies none. `head` lists the layers that the job adds to the backbone. */
 export function defaultFormats(graph: Graph, head: readonly HeadChoice[] = []): Format[] {
   if (sourceInput(graph)) return ['onnx', 'safetensors'];
-  const isOwn =
+  const hasCustomLayers =
     graph.layers.some((layer) => unsupportedFeatureOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
-  return isOwn ? ['safetensors'] : ['tfjs', 'safetensors'];
+  return hasCustomLayers ? ['safetensors'] : ['tfjs', 'safetensors'];
 }
 
 /** Adds safetensors if Thaw can read none of the formats, so that prediction and later jobs can load the model. */
@@ -90,12 +90,12 @@ export function possibleFormats(definition: ModelDefinition, formats: readonly F
 }
 
 function requireLayers(graph: Graph, formats: readonly Format[]): void {
-  const own = graph.layers.find((layer) => unsupportedFeatureOf(layer) !== null);
-  const unable = formats.find((wanted) => layerFormats.has(wanted));
-  if (own && unable) {
+  const customLayer = graph.layers.find((layer) => unsupportedFeatureOf(layer) !== null);
+  const layerFormat = formats.find((wanted) => layerFormats.has(wanted));
+  if (customLayer && layerFormat) {
     throw new ThawError(
       'NotSupported',
-      `spec.output.formats: ${unable} cannot store a model whose layer ${own.path} ${unsupportedFeatureOf(own)}; ` +
+      `spec.output.formats: ${layerFormat} cannot store a model whose layer ${customLayer.path} ${unsupportedFeatureOf(customLayer)}; ` +
         'use safetensors, onnx or savedModel',
     );
   }

@@ -33,7 +33,7 @@ export interface ExportOptions {
 const doing = 'writing the model';
 
 /** Writes Thaw's own graph file, the tokenizer and the requested formats. */
-export async function writeModel(out: string, model: ExportableModel, as: ExportOptions): Promise<void> {
+export async function writeModel(out: string, model: ExportableModel, options: ExportOptions): Promise<void> {
   const { task, graph, tokenizer } = model;
   const files = resultFiles(out);
   await writeJsonAtomic(files.graph, graph, doing);
@@ -44,7 +44,7 @@ export async function writeModel(out: string, model: ExportableModel, as: Export
   const { chat } = model.preprocessing as Partial<TextSettings>;
   // Omit the source's sampling settings, which would make other runtimes generate different text than Thaw.
   if (chat) await writeJsonAtomic(files.generationConfig, { eos_token_id: stopTokensOf(chat) }, doing);
-  await writeFormats(out, model, as);
+  await writeFormats(out, model, options);
 }
 
 /** Writes tokenizer_config.json, with the changes that transformers needs to tokenize exactly like Thaw. */

@@ -68,8 +68,8 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
   ) {
     return jobs().flatMap((job) => {
       const { name, namespace } = job.metadata;
-      const own = { finetunejob: name, finetunejob_namespace: namespace };
-      return read(job).map(([labels, value]) => [{ ...own, ...labels }, value] as const);
+      const jobLabelValues = { finetunejob: name, finetunejob_namespace: namespace };
+      return read(job).map(([labels, value]) => [{ ...jobLabelValues, ...labels }, value] as const);
     });
   }
 }

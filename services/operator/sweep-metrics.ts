@@ -44,8 +44,8 @@ export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<strin
   ) {
     return [...sweeps().values()].flatMap((sweep) => {
       const { name, namespace } = sweep.metadata;
-      const own = { finetunesweep: name, finetunesweep_namespace: namespace };
-      return read(sweep).map(([labels, value]) => [{ ...own, ...labels }, value] as const);
+      const sweepLabelValues = { finetunesweep: name, finetunesweep_namespace: namespace };
+      return read(sweep).map(([labels, value]) => [{ ...sweepLabelValues, ...labels }, value] as const);
     });
   }
 }

@@ -46,7 +46,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
   const main = mainMetric(epochs.findLast(({ validation }) => validation)?.validation ?? { accuracy: 0 });
   const metricOf = (metrics: object | null): number | undefined =>
     namedMetricsIn(metrics ?? {}).find(({ name }) => name === main?.name)?.value;
-  const trained = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
+  const trainingSeries = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
   const rate = [seriesOf('learning rate', 3, epochs, [])(({ learningRate }) => learningRate)];
   const charts = [
     figure('Loss', { id: 'chart-loss', series: loss, yText: shortText, ...frame }),
@@ -54,7 +54,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       ? [
           figure(capitalized(main.title), {
             id: `chart-${main.name}`,
-            series: [...trained, validation(({ validation }) => metricOf(validation))],
+            series: [...trainingSeries, validation(({ validation }) => metricOf(validation))],
             yText: main.shown === 'percent' ? percentTick : shortText,
             ...frame,
           }),
@@ -62,7 +62,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       : []),
     figure("Learning rate at each epoch's end", { id: 'chart-rate', series: rate, yText: shortText, ...frame }),
   ];
-  const key = legend([
+  const legendMarkup = legend([
     { name: 'training', swatch: { kind: 'line', style: 1 } },
     { name: 'validation', swatch: { kind: 'line', style: 2 } },
     { name: 'best epoch of a stage', swatch: { kind: 'best', style: 2 } },
@@ -70,7 +70,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       ? []
       : [{ name: `tested and exported (epoch ${chosenEpoch + 1})`, swatch: { kind: 'mark' } } as const]),
   ]);
-  return { figures: charts, legend: key };
+  return { figures: charts, legend: legendMarkup };
 }
 
 /** Chart of the accuracy on the previous task, beginning before training. */
@@ -90,8 +90,8 @@ export function previousTaskChart(run: ChartedRun, before: ClassifierMetrics): M
 /** The stages as a background of the chart, and a mark for the chosen epoch. */
 export function chartsFrame({ epochs, stages, chosenEpoch }: ChartedRun): ChartsFrame {
   const bands = stages.flatMap(({ name }, stage): Band[] => {
-    const own = epochs.filter((epoch) => epoch.stage === stage);
-    const [first, last] = [own[0], own.at(-1)];
+    const stageEpochs = epochs.filter((epoch) => epoch.stage === stage);
+    const [first, last] = [stageEpochs[0], stageEpochs.at(-1)];
     return first && last ? [{ name, from: first.epoch + 1, to: last.epoch + 1 }] : [];
   });
   if (chosenEpoch === null) return { bands, mark: null };

@@ -43,11 +43,11 @@ const style = `
 @media (max-width:700px){.nearest section{grid-template-columns:minmax(0,1fr)}.query .picture{max-width:160px}}`;
 
 export function nearestPage({ name, model, noun, count, queries, asked }: NearestPage): string {
-  const set = `${groupedText(count)} ${noun}${count === 1 ? '' : 's'}`;
-  const left =
+  const sampleCountText = `${groupedText(count)} ${noun}${count === 1 ? '' : 's'}`;
+  const truncationNote =
     asked > queries.length ? note(`The first ${queries.length} of ${groupedText(asked)} queries are shown.`) : null;
   const body = markup`<header><p class="kind">Thaw</p><h1>Nearest ${noun}s</h1>
-<p class="lead">Searched ${set} in <code>${name}</code>, embedded with <code>${model}</code>. Scores are cosine similarities; 1 is the closest possible match.</p>${left}</header>
+<p class="lead">Searched ${sampleCountText} in <code>${name}</code>, embedded with <code>${model}</code>. Scores are cosine similarities; 1 is the closest possible match.</p>${truncationNote}</header>
 <main class="nearest">${queries.map((query, i) => queryMarkup(query, { noun, number: i + 1 }))}</main>`;
   return standalonePage({ title: `Nearest ${noun}s in ${name}`, body, style });
 }

@@ -42,14 +42,14 @@ export type LoggedEpochs = Map<number, EpochMetrics>;
 /** Reads the epochs from the text of events.jsonl, leaving out an incomplete last line; none when the text is empty. */
 export function loggedEpochs(log: string): LoggedEpochs {
   const epochs: LoggedEpochs = new Map();
-  const whole = log.slice(0, log.lastIndexOf('\n') + 1);
-  for (const line of whole.split('\n')) if (line !== '') noteEpoch(epochs, JSON.parse(line) as LogEntry);
+  const completeLines = log.slice(0, log.lastIndexOf('\n') + 1);
+  for (const line of completeLines.split('\n')) if (line !== '') noteEpoch(epochs, JSON.parse(line) as LogEntry);
   return epochs;
 }
 
 /** Records an event's epoch metrics. Other events are ignored. */
 export function noteEpoch(epochs: LoggedEpochs, event: LogEntry): void {
-  if (event.kind === 'epochTrained') epochs.set(event.epoch, trained(event));
+  if (event.kind === 'epochTrained') epochs.set(event.epoch, metricsFromEvent(event));
   if (event.kind !== 'epochEvaluated') return;
   const known = epochs.get(event.epoch);
   const { validation, retention = null } = event;
@@ -59,7 +59,7 @@ export function noteEpoch(epochs: LoggedEpochs, event: LogEntry): void {
 export function runHistory(stages: readonly StageEpochs[], logged: ReadonlyMap<number, EpochMetrics>): RunHistory {
   const epochs = new Map(logged);
   for (const [stage, { history }] of stages.entries()) {
-    for (const record of history) epochs.set(record.epoch, recorded(record, stage));
+    for (const record of history) epochs.set(record.epoch, metricsFromRecord(record, stage));
   }
   const sorted = [...epochs.values()].sort((a, b) => a.epoch - b.epoch);
   const ran = stages.reduce((sum, stage) => sum + stage.epochs, 0);
@@ -68,7 +68,7 @@ export function runHistory(stages: readonly StageEpochs[], logged: ReadonlyMap<n
 
 type Trained = Extract<LogEntry, { readonly kind: 'epochTrained' }>;
 
-function trained(event: Trained): EpochMetrics {
+function metricsFromEvent(event: Trained): EpochMetrics {
   const { epoch, stage, loss, accuracy, learningRate, seconds, secondsByPart, reducedBytes } = event;
   const parts = secondsByPart ?? null;
   return {
@@ -85,7 +85,7 @@ function trained(event: Trained): EpochMetrics {
   };
 }
 
-function recorded(record: EpochRecord, stage: number): EpochMetrics {
+function metricsFromRecord(record: EpochRecord, stage: number): EpochMetrics {
   const { epoch, loss, accuracy, learningRate, trainSeconds, seconds, reducedBytes, validation, retention } = record;
   return {
     epoch,

@@ -16,8 +16,14 @@ export interface StandalonePage {
   readonly more?: readonly string[];
 }
 
-export function standalonePage({ title, body, style: own = '', script = '', more = [] }: StandalonePage): string {
-  const style = pageStyle + own;
+export function standalonePage({
+  title,
+  body,
+  style: extraStyle = '',
+  script = '',
+  more = [],
+}: StandalonePage): string {
+  const style = pageStyle + extraStyle;
   const page = markup`<!doctype html>
 <html lang="en">
 <head>

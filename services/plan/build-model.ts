@@ -42,21 +42,21 @@ interface BuildOptions {
 
 /** Builds the model. Throws HeadMismatch, JobInvalid or an adapter loading error, with the location in the job file. */
 export async function buildTrainableModel(
-  given: BuildInputs,
+  inputs: BuildInputs,
   { classes, baseDirectory }: BuildOptions,
 ): Promise<TrainableModel> {
-  const { parsed, job, pretrained } = given;
+  const { parsed, job, pretrained } = inputs;
   const { source, cut } = pretrained;
   const { head, adapters } = job.model;
-  const whole = await withHead(given);
+  const baseGraph = await withHead(inputs);
   const adapted =
     adapters &&
     (await withJobLocation(
       parsed,
-      () => adaptedModel(whole, adapters, { source, baseDirectory }),
+      () => adaptedModel(baseGraph, adapters, { source, baseDirectory }),
       locateAdaptersField,
     ));
-  const graph = adapted?.graph ?? whole;
+  const graph = adapted?.graph ?? baseGraph;
   const learned = adapted?.learned;
   const withHeadWeights = withPretrainedHead(source, {
     labels: objectiveOf(job.task).labels,

@@ -28,11 +28,11 @@ const samplesAdvised = 8;
 /** Returns warnings. Throws JobInvalid for statistics that cannot be measured. */
 export function checkStatistics(measured: MeasuredStage): string[] {
   const { stage, statistics, tensors } = measured;
-  const numbers = Math.max(statistics.moved.length, statistics.adapted.length);
-  if (numbers === 0) return [];
-  if (!fitsAnnouncement({ tensors, statistics: stepMetrics.length + numbers })) {
+  const statisticCount = Math.max(statistics.moved.length, statistics.adapted.length);
+  if (statisticCount === 0) return [];
+  if (!fitsAnnouncement({ tensors, statistics: stepMetrics.length + statisticCount })) {
     throw refused(
-      `found ${stage.batchNorm} for ${numbers / 2} channels, too many to exchange in one message; expected fewer`,
+      `found ${stage.batchNorm} for ${statisticCount / 2} channels, too many to exchange in one message; expected fewer`,
     );
   }
   const fewest = fewestSamples(measured);

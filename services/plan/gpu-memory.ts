@@ -36,23 +36,30 @@ function weightBytes({ graph, weights }: PreparedJob, layers: readonly Layer[]):
   );
   const used = [...new Set([...layers, ...tied])];
   const isHalf = (name: string): boolean => (storedFormOf(weights.get(name) ?? {})?.type ?? 'F32') !== 'F32';
-  const halves = used
+  const halfPrecisionSizes = used
     .flatMap((layer) => layer.weights)
     .flatMap(({ name, shape }) => (isHalf(name) ? [elementsOf(shape)] : []));
-  return floatBytes * (parametersOf(used) - halves.reduce((sum, count) => sum + count / 2, 0) + Math.max(0, ...halves));
+  return (
+    floatBytes *
+    (parametersOf(used) -
+      halfPrecisionSizes.reduce((sum, count) => sum + count / 2, 0) +
+      Math.max(0, ...halfPrecisionSizes))
+  );
 }
 
 /** Floats per sample that the forward pass saves for the backward pass. */
 function savedFloats(graph: Graph, layers: readonly Layer[], { trainable, statistics }: PreparedStage): number {
   const trained = new Set(trainable.map(({ name }) => name));
-  const measured = new Set(statistics.moved.entries.map(({ path }) => path));
+  const batchStatisticsLayers = new Set(statistics.moved.entries.map(({ path }) => path));
   const savesInputs = ({ kind, path, weights }: Layer): boolean => {
-    if (kind.endsWith('Normalization')) return measured.has(path);
+    if (kind.endsWith('Normalization')) return batchStatisticsLayers.has(path);
     return /Attention|Multiply|MaxPool/.test(kind) || weights.some(({ name }) => trained.has(name));
   };
   const inputs = new Set(layers.filter(savesInputs).flatMap((layer) => layer.inputs));
   const inputFloats = graph.layers.filter(({ path }) => inputs.has(path)).map(floatsOf);
-  const internal = layers.map((layer) => (measured.has(layer.path) ? floatsOf(layer) : internalFloats(layer)));
+  const internal = layers.map((layer) =>
+    batchStatisticsLayers.has(layer.path) ? floatsOf(layer) : internalFloats(layer),
+  );
   return [...inputFloats, ...internal].reduce((sum, floats) => sum + floats, 0);
 }
 

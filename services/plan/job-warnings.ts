@@ -49,12 +49,12 @@ function engineWarnings(parsed: ParsedJob, { trainers }: ResolvedJob): string[] 
 
 /** Warns about stages whose global batch is larger than the training set. */
 function stepWarnings({ stages, data }: ResolvedJob, trainSamples: number): string[] {
-  const wide = stages.filter(({ microBatch }) => microBatch * data.shards > trainSamples);
-  if (wide.length === 0) return [];
-  const names = wide.map(({ name }) => `"${name}"`).join(', ');
-  const wanted = Math.max(...wide.map(({ microBatch }) => microBatch)) * data.shards;
+  const oversizedStages = stages.filter(({ microBatch }) => microBatch * data.shards > trainSamples);
+  if (oversizedStages.length === 0) return [];
+  const names = oversizedStages.map(({ name }) => `"${name}"`).join(', ');
+  const globalBatchSize = Math.max(...oversizedStages.map(({ microBatch }) => microBatch)) * data.shards;
   return [
-    `the batch size (data.shards x microBatch) is ${wanted}, but the training set has ${trainSamples} samples, so an ` +
+    `the batch size (data.shards x microBatch) is ${globalBatchSize}, but the training set has ${trainSamples} samples, so an ` +
       `epoch of ${names} is one step; for more steps, lower train.microBatch or data.shards`,
   ];
 }

@@ -86,7 +86,7 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
       : `the source specifies no preprocessing, so the job must set it. ${likely}`,
     parameters: parametersOf(graph.layers),
     parametersToCut: parametersOf(backbone.layers),
-    cut: ownName(backbone.output),
+    cut: withoutBackbonePrefix(backbone.output),
     blocks: blockSummaries(backbone),
     layers: graph.layers.map((layer) => ({
       path: layer.path,
@@ -102,8 +102,10 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
 /** Describes the maximum sequence length, for text models with a position limit. */
 function maxLengthText(graph: Graph): string {
   if (inputShapeOf(graph).length > 1) return '';
-  const most = contextLengthOf(graph);
-  return Number.isFinite(most) ? `, or up to ${Math.min(most, sequenceLengthMax)} with model.input.tokens` : '';
+  const contextLength = contextLengthOf(graph);
+  return Number.isFinite(contextLength)
+    ? `, or up to ${Math.min(contextLength, sequenceLengthMax)} with model.input.tokens`
+    : '';
 }
 
 /** Finds the modality that accepts the model's input. `likely` describes its guess at the preprocessing. */
@@ -127,7 +129,7 @@ function blockSummaries(backbone: Graph): BlockSummary[] {
     return {
       name,
       last: blocks.length - index,
-      cut: ownName(cut),
+      cut: withoutBackbonePrefix(cut),
       outputShape: byPath.get(cut)?.outputShape ?? [],
       layers,
       parameters: parametersOf(layers.map((path) => byPath.get(path) as Layer)),
@@ -135,6 +137,6 @@ function blockSummaries(backbone: Graph): BlockSummary[] {
   });
 }
 
-function ownName(path: string): string {
+function withoutBackbonePrefix(path: string): string {
   return path.replace(/^backbone\//, '');
 }

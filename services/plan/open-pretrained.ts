@@ -54,26 +54,26 @@ export async function openPretrained(
   };
   const opened = await withJobLocation(parsed, () => openModelSource(name, openOptions), locateModelField);
   const isGrid = grid && !modality.windows;
-  const ended = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
+  const taskModel = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
   const samples = modality.resolve(sampleSettingsOf(spec), {
     source: name,
-    graph: ended.graph,
-    name: ended.modelName,
-    stated: ended.preprocessing,
+    graph: taskModel.graph,
+    name: taskModel.modelName,
+    stated: taskModel.preprocessing,
   });
-  const wanted = spec.model.cut ?? ended.defaultCut;
+  const requestedCut = spec.model.cut ?? taskModel.defaultCut;
   const sampleShape = modality.inputShape(samples.settings);
-  const whole = await withJobLocation(
+  const inflated = await withJobLocation(
     parsed,
-    () => inflateForClips(ended, { cut: wanted, sampleShape }),
+    () => inflateForClips(taskModel, { cut: requestedCut, sampleShape }),
     locateModelField,
   );
   const windows = modality.windows?.(samples.settings).count;
   const source =
     windows === undefined
-      ? whole
-      : await withJobLocation(parsed, () => inWindows(whole, { cut: wanted, windows }), locateModelField);
-  const cut = windows === undefined ? wanted : source.defaultCut;
+      ? inflated
+      : await withJobLocation(parsed, () => inWindows(inflated, { cut: requestedCut, windows }), locateModelField);
+  const cut = windows === undefined ? requestedCut : source.defaultCut;
   const backbone = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
   return { source, cut, trunk: backbone, samples };
 }

@@ -85,14 +85,14 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   // Some tasks need the dataset before the model. For dense prediction, image sizes determine the input size. For
   // labeled texts, the data shows whether samples are sentence pairs, which need token type IDs in some models.
   const { grid, labels } = objectiveOf(parsed.job.spec.task);
-  const isFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && labels !== 'none');
-  const first = isFirst ? await index() : null;
-  const spec = first ? withGridInput(parsed.job.spec, first.manifest) : parsed.job.spec;
+  const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && labels !== 'none');
+  const earlyDataset = needsDataFirst ? await index() : null;
+  const spec = earlyDataset ? withGridInput(parsed.job.spec, earlyDataset.manifest) : parsed.job.spec;
   const pretrained = await openPretrained(
     { parsed, spec },
-    { ...sourceOptions, hub, begunWith, arePairs: first?.arePairs },
+    { ...sourceOptions, hub, begunWith, arePairs: earlyDataset?.arePairs },
   );
-  const data = first ?? (await index(await eosTokenFor(spec.task, pretrained.source.tokenizer)));
+  const data = earlyDataset ?? (await index(await eosTokenFor(spec.task, pretrained.source.tokenizer)));
   requireOneSplit(spec, data);
   const cut = await withJobLocation(
     parsed,
@@ -182,12 +182,19 @@ async function assemble(
   const inspector: Pick<typeof modality, 'warnings'> = {
     warnings: (set, samples) => modality.warnings(set, samples, preprocessing),
   };
-  const seen = { cacheDirectory, keepsDigests, data: manifest.digest, settings: { task: job.task, preprocessing } };
+  const inspectionKey = {
+    cacheDirectory,
+    keepsDigests,
+    data: manifest.digest,
+    settings: { task: job.task, preprocessing },
+  };
   const warnings = [
     ...(source.warnings ?? []),
     ...cut.samples.warnings,
     ...data.warnings,
-    ...(await inspectUnlessPassed(seen, () => sampleWarnings(inspector, { sets: manifest.sets, root, remote }))),
+    ...(await inspectUnlessPassed(inspectionKey, () =>
+      sampleWarnings(inspector, { sets: manifest.sets, root, remote }),
+    )),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...stages.flatMap((stage) => stage.warnings),
   ];

@@ -86,11 +86,11 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
   const isLast = index === stages.length - 1;
   // The last stage selects its best epoch by output.metric; earlier stages use their early stopping metric.
   const metric = isLast ? output.metric : (advanceOn?.metric ?? output.metric);
-  const sameEpochs = epochSettingsDigest(stage, metric);
+  const epochDigest = epochSettingsDigest(stage, metric);
   return {
     name,
     facts: stageSettingsDigest(stage, metric),
-    ...(sameEpochs !== null && { epochFacts: sameEpochs }),
+    ...(epochDigest !== null && { epochFacts: epochDigest }),
     stepsPerEpoch: perEpoch,
     steps: stageStepsMax(stage, perEpoch),
     advanceOn,

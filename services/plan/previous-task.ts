@@ -53,7 +53,7 @@ export async function openPreviousTask(
   const { samples, warnings } = await listSamplesAt(location, field, { encoding: data.encoding, of: modality });
   requireNoSplitColumn(samples, location);
   const listed = samples.toSorted((a, b) => compareNames(a.id, b.id));
-  requireKnown(new Set(listed.map(({ label }) => label)), names);
+  requireKnownLabels(new Set(listed.map(({ label }) => label)), names);
   const files = await digestFiles(
     listed.map(({ file }) => file),
     { ...options, source: location, now: systemClock.wall() },
@@ -69,8 +69,8 @@ export function withPreviousTask(
   { columns, warnings: previousTaskWarnings }: PreviousTask,
 ): IndexedDataset {
   const { ids, labels, contents, stretches } = columns;
-  const known = [data.manifest.digest, 'retention', ids, labels, contents];
-  const text = JSON.stringify(stretches ? [...known, stretches] : known);
+  const digestInputs = [data.manifest.digest, 'retention', ids, labels, contents];
+  const text = JSON.stringify(stretches ? [...digestInputs, stretches] : digestInputs);
   const digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
   const manifest = { ...data.manifest, digest, sets: { ...data.manifest.sets, retention: columns } };
   return { ...data, manifest, warnings: [...data.warnings, ...previousTaskWarnings] };
@@ -115,14 +115,14 @@ function columnsOf(listed: readonly ListedSample[], files: FileDigestColumn, nam
   };
 }
 
-function requireKnown(found: ReadonlySet<string>, names: readonly string[]): void {
+function requireKnownLabels(found: ReadonlySet<string>, names: readonly string[]): void {
   const labelOf = indexByName(names);
   const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
   if (unknown.length === 0) return;
-  const some = (all: readonly string[]): string =>
+  const shortList = (all: readonly string[]): string =>
     `${all.slice(0, namedMax).join(', ')}${all.length > namedMax ? ` and ${all.length - namedMax} more` : ''}`;
   throw new ThawError(
     'DataInvalid',
-    `${field}: found the labels ${some(unknown)}; expected classes of the source's classifier: ${some(names)}`,
+    `${field}: found the labels ${shortList(unknown)}; expected classes of the source's classifier: ${shortList(names)}`,
   );
 }

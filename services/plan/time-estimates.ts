@@ -37,20 +37,22 @@ export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
   // The full forward pass already counts one window per sample.
   const otherWindows = windows ? windows.test - samples.test : 0;
   const otherWindowsCost = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
-  const tested = job.data.testViews ? totalTestViews(job, samples) : samples.test;
+  const testPasses = job.data.testViews ? totalTestViews(job, samples) : samples.test;
   const times: EstimatedTimes = {
-    testSeconds: tested * forward(graph.layers.map(({ path }) => path)) + otherWindowsCost,
+    testSeconds: testPasses * forward(graph.layers.map(({ path }) => path)) + otherWindowsCost,
     probeSeconds:
       probedBlocks * blockSizeOf(graph) * Math.max(...stages.map(({ partition }) => forward(partition.prefix))),
     stages: stages.map((prepared, index) => {
       const { stage, plan, partition } = prepared;
       const prefix = forward(partition.prefix);
-      const passed = isCachedEarlier(cuts, index) ? 0 : cachedSamples({ job, plan: planned }, viewsUsed({ job }, plan));
+      const extractedSamples = isCachedEarlier(cuts, index)
+        ? 0
+        : cachedSamples({ job, plan: planned }, viewsUsed({ job }, plan));
       // Inputs mixed with other samples have no cacheable features.
-      const again = mixesInput(job) ? stage.microBatch * prefix : 0;
+      const uncachedPrefixSeconds = mixesInput(job) ? stage.microBatch * prefix : 0;
       return {
-        passSeconds: passed * (windows?.ofSample ?? 1) * prefix,
-        shardSeconds: estimateShardSeconds({ job, graph }, prepared) + again,
+        passSeconds: extractedSamples * (windows?.ofSample ?? 1) * prefix,
+        shardSeconds: estimateShardSeconds({ job, graph }, prepared) + uncachedPrefixSeconds,
       };
     }),
   };

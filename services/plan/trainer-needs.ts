@@ -93,23 +93,23 @@ export function stageBytes(
   const { job } = prepared;
   const graph = withLossPositions(prepared);
   // Ranking the blocks takes the gradients of all of them.
-  const measured = selectTrainable(graph, withEveryBlock(stage, graph).select).tensors;
-  const gradientBytes = measured.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
+  const gradientTensors = selectTrainable(graph, withEveryBlock(stage, graph).select).tensors;
+  const gradientBytes = gradientTensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
   const hostedShards = Math.ceil(job.data.shards / job.trainers.min);
-  const slots = 2;
-  const averages = stage.emaDecay === null ? 0 : 1;
-  const state = gradientBytes * (1 + slots + averages);
+  const optimizerSlots = 2;
+  const emaCopies = stage.emaDecay === null ? 0 : 1;
+  const state = gradientBytes * (1 + optimizerSlots + emaCopies);
   const exchange = gradientBytes * (exchangeVectors + hostedShards);
   const block = blockSizeOf(graph) * floatBytes;
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
   const step = 2 * stage.microBatch * floatBytes * outputsOf(graph, partition.suffix) + engineVectors * gradientBytes;
-  const level = cachedSamples(prepared, viewsUsed(prepared, plan)) * sampleBytesAt(graph, partition);
-  const featureBytes = Math.min(level, job.trainers.cache?.memoryBytes ?? featureBytesMax);
+  const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * sampleBytesAt(graph, partition);
+  const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   return {
     memoryBytes:
       processBytes +
-      weightBytes(prepared, measured) +
+      weightBytes(prepared, gradientTensors) +
       state +
       exchange +
       Math.max(prefix, evaluation, step) +
@@ -163,8 +163,8 @@ function cacheBytes(prepared: PreparedJob): number {
   const levels = new Map<string, number>();
   for (const { partition, plan } of stages) {
     if (!prefixComputes(partition)) continue;
-    const tested = plan === stages.at(-1)?.plan ? totalTestViews(job, prepared.plan.samples) : 0;
-    const rows = tested + cachedSamples(prepared, viewsUsed(prepared, plan));
+    const testViewCount = plan === stages.at(-1)?.plan ? totalTestViews(job, prepared.plan.samples) : 0;
+    const rows = testViewCount + cachedSamples(prepared, viewsUsed(prepared, plan));
     levels.set(partition.boundary.join(), rows * sampleBytesAt(graph, partition));
   }
   const cuts = stageCuts(
@@ -205,26 +205,26 @@ export function largestLive({ layers }: Graph, paths: readonly string[]): number
   for (const [index, layer] of layers.entries()) {
     if (!wanted.has(layer.path)) continue;
     const before = [...live.values()].reduce((sum, count) => sum + count, 0);
-    const own = floats.get(layer.path) ?? 0;
-    largest = Math.max(largest, before + Math.max(own, temporaryFloats(layer, floats, scoresMax)));
-    live.set(layer.path, own);
+    const outputFloats = floats.get(layer.path) ?? 0;
+    largest = Math.max(largest, before + Math.max(outputFloats, temporaryFloats(layer, floats, scoresMax)));
+    live.set(layer.path, outputFloats);
     for (const input of layer.inputs) if (lastReader.get(input) === index) live.delete(input);
   }
   return largest;
 }
 
 /**
- * A layer's temporary floats. Attention holds a score and a probability per head and pair of positions. `scoresAtOnce`:
+ * A layer's temporary floats. Attention holds a score and a probability per head and pair of positions. `scoresPerChunk`:
  * the chunk size for a clip's scores in inference.
  */
 function temporaryFloats(
   layer: Layer,
   floats: ReadonlyMap<string, number>,
-  scoresAtOnce = Number.POSITIVE_INFINITY,
+  scoresPerChunk = Number.POSITIVE_INFINITY,
 ): number {
   if (layer.kind !== 'Attention') return conv3dTemporaryFloats(layer, floats);
   const scores = Number(layer.config.heads) * (layer.outputShape[0] as number) ** 2;
-  return 2 * (layer.config.grid === undefined ? scores : Math.min(scores, scoresAtOnce));
+  return 2 * (layer.config.grid === undefined ? scores : Math.min(scores, scoresPerChunk));
 }
 
 /**

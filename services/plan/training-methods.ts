@@ -39,12 +39,12 @@ export function trainingMethods(prepared: PreparedJob, measuredPace?: number): T
   if (!planned) return [];
   const pace = measuredPace ?? (hasTypicalSpeed(prepared.job) ? 1 : null);
   const plain = withoutAdapters(prepared.graph);
-  const head = plain.layers.some((layer) => layer.path.startsWith('head/') && layer.weights.length > 0);
-  const others = head ? ['head/**'] : [];
+  const hasTrainableHead = plain.layers.some((layer) => layer.path.startsWith('head/') && layer.weights.length > 0);
+  const headPatterns = hasTrainableHead ? ['head/**'] : [];
   const blocks = Math.min(lastBlocks, rankableBlocks(plain).length);
   const adapted = prepared.graph.adapters
     ? prepared.graph
-    : unlessRefused(() =>
+    : nullIfUnsupported(() =>
         withAdapters(plain, adaptersFor(plain, { ...defaultLoraSettings, layers: defaultAdaptedLayers(plain) })),
       );
   const methods: readonly [name: string, graph: Graph | null, pattern: string][] = [
@@ -54,8 +54,8 @@ export function trainingMethods(prepared: PreparedJob, measuredPace?: number): T
   ];
   return methods.flatMap(([name, graph, pattern]) =>
     graph
-      ? (unlessRefused(() =>
-          estimateMethod({ ...prepared, graph }, { planned, name, select: [...others, pattern], pace }),
+      ? (nullIfUnsupported(() =>
+          estimateMethod({ ...prepared, graph }, { planned, name, select: [...headPatterns, pattern], pace }),
         ) ?? [])
       : [],
   );
@@ -64,7 +64,7 @@ export function trainingMethods(prepared: PreparedJob, measuredPace?: number): T
 /**
  * Returns null if the model does not support a method: it is narrower than the LoRA rank, or a layer has no gradient.
  */
-function unlessRefused<T>(make: () => T): T | null {
+function nullIfUnsupported<T>(make: () => T): T | null {
   try {
     return make();
   } catch (thrown) {
@@ -123,6 +123,6 @@ function epochSeconds(prepared: PreparedJob, { planned: { plan, stage }, partiti
 export function recommendedMethod(methods: readonly TrainingMethod[]): TrainingMethod | null {
   const fastest = Math.min(...methods.map(({ epochSeconds }) => epochSeconds ?? Number.POSITIVE_INFINITY));
   if (!Number.isFinite(fastest)) return null;
-  const near = methods.filter(({ epochSeconds }) => (epochSeconds ?? Number.POSITIVE_INFINITY) <= 1.1 * fastest);
-  return near.reduce((best, one) => (one.memoryBytes < best.memoryBytes ? one : best));
+  const nearFastest = methods.filter(({ epochSeconds }) => (epochSeconds ?? Number.POSITIVE_INFINITY) <= 1.1 * fastest);
+  return nearFastest.reduce((best, one) => (one.memoryBytes < best.memoryBytes ? one : best));
 }

@@ -25,11 +25,11 @@ async function main(): Promise<void> {
   const incarnation = randomBytes(8).toString('hex');
   const log = createLogger({ name: environment.name, file: environment.logFile, level: environment.logLevel });
   const options = await commsOptions(environment, incarnation);
-  const started = exitOnEarlySigterm(process, environment);
+  const removeEarlyHandler = exitOnEarlySigterm(process, environment);
   const link = await startComms(options);
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);
   const wasAsked = leaveOnSignal(process, link, environment);
-  started();
+  removeEarlyHandler();
   const training = runTrainer(link, { ...environment, incarnation, log });
   const { isReplaced } = environment;
   process.exit(

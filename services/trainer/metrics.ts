@@ -301,15 +301,15 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
     () => board.get('featureWaitSeconds'),
   );
   // Another thread writes the board concurrently, so a phase's total may briefly appear to decrease.
-  const reached = new Map<string, number>();
+  const maxSecondsByPhase = new Map<string, number>();
   labeledCallbackCounter(registry, {
     name: 'thaw_trainer_phase_seconds_total',
     help: 'Seconds in each phase, summing to the uptime. The exchange phase includes waiting for slower trainers.',
     labelNames: ['phase'],
     read: () =>
       phases.map((phase) => {
-        reached.set(phase, Math.max(reached.get(phase) ?? 0, board.seconds(phase)));
-        return [{ phase }, reached.get(phase) ?? 0] as const;
+        maxSecondsByPhase.set(phase, Math.max(maxSecondsByPhase.get(phase) ?? 0, board.seconds(phase)));
+        return [{ phase }, maxSecondsByPhase.get(phase) ?? 0] as const;
       }),
   });
 }

@@ -50,11 +50,11 @@ export function gpusOption(): Option {
 
 export function setOption(): Option {
   return new Option('--set <field=value>', 'override a job field under spec, e.g. train.seed=2')
-    .argParser(collected)
+    .argParser(appendValue)
     .default([]);
 }
 
-function collected(text: string, before: readonly string[]): readonly string[] {
+function appendValue(text: string, before: readonly string[]): readonly string[] {
   return [...before, text];
 }
 
@@ -106,8 +106,8 @@ export function listenAddress(text: string): string {
 export function origins(text: string, before: readonly string[]): readonly string[] {
   if (text === '*' || text === 'null') return [...before, text];
   const url = URL.canParse(text) ? new URL(text) : null;
-  const isWhole = url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
-  if (isWhole) return [...before, url.origin];
+  const isBareOrigin = url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
+  if (isBareOrigin) return [...before, url.origin];
   // Browser extensions have their own URL schemes.
   if (/^[a-z-]+-extension:\/\/[\w-]+$/.test(text)) return [...before, text];
   const expected = 'https://example.com or http://localhost:3000, without a path; "null" for a page opened from disk';

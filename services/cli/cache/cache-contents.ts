@@ -171,7 +171,7 @@ const kindsOfRuns: ReadonlySet<string> = new Set([
   ...fileFolders,
 ]);
 
-const listedOtherwise: ReadonlySet<string> = new Set([
+const separatelyListedFolders: ReadonlySet<string> = new Set([
   ...['stages', 'features', blobFolder, path.dirname(sampleCacheFolder), cutFolder, writtenFolder],
   ...fileFolders,
 ]);
@@ -181,7 +181,7 @@ async function otherEntries(cacheDirectory: string): Promise<CacheEntry[]> {
   const entries: CacheEntry[] = [];
   const counted = new Set<string>();
   const folders = await readdir(cacheDirectory, { withFileTypes: true }).catch(() => []);
-  for (const { name: kind } of folders.filter((one) => !one.isFile() && !listedOtherwise.has(one.name))) {
+  for (const { name: kind } of folders.filter((one) => !one.isFile() && !separatelyListedFolders.has(one.name))) {
     const own: CacheEntry[] = [];
     for (const name of (await readdir(path.join(cacheDirectory, kind)).catch(() => [])).sort()) {
       const { bytes, changedAt } = await sizeOf(path.join(cacheDirectory, kind, name), counted);

@@ -44,8 +44,8 @@ export async function writeCertificates(
     const preserved: (Role | 'ca')[] = existing ? ['ca'] : [];
     for (const role of roles) {
       const { cert, key } = certificateFiles(folder, role);
-      const isThere = (await exists(cert)) && (await exists(key));
-      if (existing && isThere && !renew) {
+      const hasPair = (await exists(cert)) && (await exists(key));
+      if (existing && hasPair && !renew) {
         preserved.push(role);
         continue;
       }
@@ -66,8 +66,8 @@ async function readAuthority(folder: string): Promise<KeyPair | null> {
   const [hasCert, hasKey] = [await exists(cert), await exists(key)];
   if (!hasCert && !hasKey) return null;
   if (hasCert && hasKey) return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
-  const [there, missing] = hasCert ? [cert, key] : [key, cert];
-  const message = `found ${there}, but no ${missing}; expected both to sign more certificates, or neither to start over`;
+  const [present, missing] = hasCert ? [cert, key] : [key, cert];
+  const message = `found ${present}, but no ${missing}; expected both to sign more certificates, or neither to start over`;
   throw new ThawError('SetupMissing', message);
 }
 

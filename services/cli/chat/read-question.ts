@@ -12,19 +12,19 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
   return () =>
     new Promise((resolve) => {
       const terminal = stderr.isTTY === true;
-      const reading = createInterface({ input: stdin, output: stderr, terminal, history, prompt: '> ' });
+      const readline = createInterface({ input: stdin, output: stderr, terminal, history, prompt: '> ' });
       const lines: string[] = [];
       let question: string | null = null;
       let isPasting = false;
       const prompt = (): void => {
-        reading.setPrompt(lines.length === 0 ? '> ' : '. ');
-        reading.prompt(true);
+        readline.setPrompt(lines.length === 0 ? '> ' : '. ');
+        readline.prompt(true);
       };
       const onKey = (_text: unknown, key?: { readonly name?: string }): void => {
         if (key?.name?.startsWith('paste-')) isPasting = key.name === 'paste-start';
       };
       stdin.on('keypress', onKey);
-      reading.on('line', (line) => {
+      readline.on('line', (line) => {
         const isContinued = !isPasting && line.endsWith('\\');
         lines.push(isContinued ? line.slice(0, -1) : line);
         if (isPasting || isContinued) return prompt();
@@ -34,18 +34,18 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
         }
         // Lines that arrive together form one message: they were typed ahead, or pasted without bracketed paste.
         question = lines.join('\n').trim();
-        setImmediate(() => reading.close());
+        setImmediate(() => readline.close());
       });
-      reading.on('SIGINT', () => {
-        if (reading.line === '' && lines.length === 0) return reading.close();
+      readline.on('SIGINT', () => {
+        if (readline.line === '' && lines.length === 0) return readline.close();
         lines.length = 0;
-        reading.write(null, { ctrl: true, name: 'e' });
-        reading.write(null, { ctrl: true, name: 'u' });
+        readline.write(null, { ctrl: true, name: 'e' });
+        readline.write(null, { ctrl: true, name: 'u' });
         prompt();
       });
-      reading.once('close', () => {
+      readline.once('close', () => {
         stdin.off('keypress', onKey);
-        typedAhead = reading.line;
+        typedAhead = readline.line;
         setBracketedPaste(stderr, false);
         if (question === null) writeText(stderr, '\n');
         resolve(question);
@@ -53,6 +53,6 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
       // Enable bracketed paste, so that newlines in pasted text do not submit the message.
       setBracketedPaste(stderr, true);
       prompt();
-      if (typedAhead) reading.write(typedAhead);
+      if (typedAhead) readline.write(typedAhead);
     });
 }

@@ -29,11 +29,11 @@ export async function runChat(world: World, model: Model, { name, system, ...cho
   for (let { seed } = choice; ; seed++) {
     const question = await nextQuestion();
     if (question === null) return;
-    const asked = [...turns, { role: 'user', content: question }];
+    const conversation = [...turns, { role: 'user', content: question }];
     try {
-      const request = { ...choice, seed, text: withSystemPrompt(asked, { system }), mayForget: true };
+      const request = { ...choice, seed, text: withSystemPrompt(conversation, { system }), mayForget: true };
       const { text, forgotten } = await showAnswer(world, model, request);
-      if (text.trim() !== '') turns = [...asked.slice(forgotten), { role: assistantRole, content: text }];
+      if (text.trim() !== '') turns = [...conversation.slice(forgotten), { role: assistantRole, content: text }];
     } catch (thrown) {
       // A rejected message does not end the chat.
       if (!(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
@@ -46,11 +46,11 @@ export async function runChat(world: World, model: Model, { name, system, ...cho
 /** Streams a reply. `forgotten` is the number of oldest turns dropped to fit the context length. */
 async function showAnswer(world: World, model: Model, request: TextRequest) {
   const { stdout } = world;
-  const flow = streamingWrapper((stdout.isTTY && stdout.columns) || Number.POSITIVE_INFINITY);
+  const wrapper = streamingWrapper((stdout.isTTY && stdout.columns) || Number.POSITIVE_INFINITY);
   const stopping = new AbortController();
   let forgotten = 0;
   const onNotice = (notice: Notice): void => {
-    if (notice.kind === 'written' && !stopping.signal.aborted) writeText(stdout, flow.add(notice.text));
+    if (notice.kind === 'written' && !stopping.signal.aborted) writeText(stdout, wrapper.add(notice.text));
     if (notice.kind !== 'turnsForgotten') return;
     forgotten = notice.turns;
     remark(world, `the context length is ${notice.places} tokens; dropped the first ${plural(forgotten, 'turn')}`);
@@ -61,7 +61,7 @@ async function showAnswer(world: World, model: Model, request: TextRequest) {
   try {
     const { text, tokens, isEnded } = await model.generate(request, onNotice, stopping.signal);
     const isStopped = stopping.signal.aborted;
-    writeText(stdout, isStopped ? '\n' : flow.end());
+    writeText(stdout, isStopped ? '\n' : wrapper.end());
     const why = tokens === request.tokens ? 'increase --tokens for more' : 'reached the context length';
     if (!isEnded && !isStopped) remark(world, `cut off after ${plural(tokens, 'token')}: ${why}`);
     return { text, forgotten };

@@ -16,25 +16,25 @@ const tabColumns = 8;
 export function streamingWrapper(columns: number): StreamingWrapper {
   let [column, blanks, word] = [0, '', ''];
   let isLong = false;
-  const shownWord = (): string => {
+  const flushWord = (): string => {
     if (word === '') return '';
     const afterBlanks = [...blanks].reduce(
       (at, blank) => at + (blank === '\t' ? tabColumns - (at % tabColumns) : 1),
       column,
     );
     const width = displayWidth(word);
-    const isBroken = column > 0 && afterBlanks + width > columns;
-    const shown = (isBroken ? '\n' : blanks) + word;
-    [column, blanks, word] = [(isBroken ? 0 : afterBlanks) + width, '', ''];
+    const needsLineBreak = column > 0 && afterBlanks + width > columns;
+    const shown = (needsLineBreak ? '\n' : blanks) + word;
+    [column, blanks, word] = [(needsLineBreak ? 0 : afterBlanks) + width, '', ''];
     return shown;
   };
-  const take = (character: string): string => {
+  const addCharacter = (character: string): string => {
     if (!' \t\n'.includes(character)) {
       word += character;
       isLong ||= displayWidth(word) >= Math.min(wordColumnsMax, columns);
-      return isLong ? shownWord() : '';
+      return isLong ? flushWord() : '';
     }
-    const shown = shownWord();
+    const shown = flushWord();
     isLong = false;
     blanks += character;
     if (character !== '\n') return shown;
@@ -42,7 +42,7 @@ export function streamingWrapper(columns: number): StreamingWrapper {
     return `${shown}\n`;
   };
   return {
-    add: (piece) => Array.from(piece, take).join(''),
-    end: () => (column > 0 || word !== '' ? take('\n') : ''),
+    add: (piece) => Array.from(piece, addCharacter).join(''),
+    end: () => (column > 0 || word !== '' ? addCharacter('\n') : ''),
   };
 }

@@ -25,12 +25,12 @@ export async function applyJob(
   const { kubectl, name } = named;
   const results = `\`thaw results ${name}${kubectl.flags}\` downloads its output`;
   const remedy = `${results}, --overwrite restarts the job and moves that output aside`;
-  const held = await activeObject<FineTuneJob>(named, overwrite, remedy);
+  const existing = await activeObject<FineTuneJob>(named, overwrite, remedy);
   // The job may have been scaled since; reattaching must not undo that.
-  const replicas = trainers ?? held?.spec.trainers.replicas;
+  const replicas = trainers ?? existing?.spec.trainers.replicas;
   const object = replicas === undefined ? given : withTrainers(given, replicas);
-  return applyObject(named, object, held).catch((thrown: unknown) => {
-    throw held ? explainImmutableJob(name, thrown) : thrown;
+  return applyObject(named, object, existing).catch((thrown: unknown) => {
+    throw existing ? explainImmutableJob(name, thrown) : thrown;
   });
 }
 
@@ -45,9 +45,9 @@ export async function activeObject<T extends ClusterObject>(
 ): Promise<T | null> {
   const { kubectl, name, resource } = named;
   // This is the first request to the cluster, so an interactive login can prompt here.
-  const held = await readObject<T>(named);
-  const end = held && terminalCondition(held);
-  if (!end) return held;
+  const existing = await readObject<T>(named);
+  const end = existing && terminalCondition(existing);
+  if (!end) return existing;
   const [what, cascade] = resource === sweepResource ? ['sweep', ['--cascade=foreground']] : ['job', []];
   if (!overwrite)
     throw new ThawError(
@@ -58,15 +58,15 @@ export async function activeObject<T extends ClusterObject>(
   return null;
 }
 
-/** Runs `kubectl apply` and returns the stored object. `held` is the object on the cluster, or null for a new one. */
+/** Runs `kubectl apply` and returns the stored object. `existing` is the object on the cluster, or null for a new one. */
 export async function applyObject<T extends ClusterObject>(
   { kubectl }: ObjectRef,
   object: unknown,
-  held: T | null,
+  existing: T | null,
 ): Promise<T> {
   // Use client-side apply for an object created by `kubectl apply`, because the next `kubectl apply` needs its
   // last-applied-configuration annotation.
-  const isByKubectl = held?.metadata.annotations?.[appliedByKubectl] !== undefined;
+  const isByKubectl = existing?.metadata.annotations?.[appliedByKubectl] !== undefined;
   const ownership = isByKubectl ? [] : ['--server-side', `--field-manager=${fieldManager}`, '--force-conflicts'];
   const args = ['apply', ...ownership, '--filename=-', '--output=json'];
   return JSON.parse(await kubectl.run(args, { input: JSON.stringify(object) })) as T;

@@ -70,12 +70,15 @@ export function nameInFile(world: World, parsed: ParsedJob, target: ClusterTarge
     const expected = 'a Kubernetes name: at most 40 lower-case letters, digits and dashes, starting with a letter';
     throw new ThawError('JobInvalid', `${found}; expected ${expected}`);
   }
-  const asked = target.namespace ?? namespace;
-  if (namespace !== undefined && asked !== namespace) {
+  const requestedNamespace = target.namespace ?? namespace;
+  if (namespace !== undefined && requestedNamespace !== namespace) {
     const where = parsed.where(['metadata', 'namespace']);
-    throw new ThawError('JobInvalid', `${where}: ${namespace} conflicts with -n ${asked}; specify only one namespace`);
+    throw new ThawError(
+      'JobInvalid',
+      `${where}: ${namespace} conflicts with -n ${requestedNamespace}; specify only one namespace`,
+    );
   }
-  return { name, resource, kubectl: createKubectl(world, { ...target, namespace: asked }) };
+  return { name, resource, kubectl: createKubectl(world, { ...target, namespace: requestedNamespace }) };
 }
 
 /** Returns the object, or null if it does not exist. */

@@ -15,11 +15,11 @@ export interface OptionScopes {
   readonly kube?: string;
 }
 
-export function addClusterOptions(command: Command, own: OptionScopes = {}): Command {
-  const { kube = 'use the Kubernetes cluster of the kubectl context' } = own;
+export function addClusterOptions(command: Command, scopes: OptionScopes = {}): Command {
+  const { kube = 'use the Kubernetes cluster of the kubectl context' } = scopes;
   return addClusterTargetOptions(command.option('--kube', kube, false)).hook('preAction', (_program, action) => {
-    const wrong = optionConflict(action, own);
-    if (wrong !== null) action.error(`error: ${wrong}`);
+    const conflict = optionConflict(action, scopes);
+    if (conflict !== null) action.error(`error: ${conflict}`);
   });
 }
 
@@ -33,8 +33,10 @@ export function addClusterTargetOptions(command: Command): Command {
 function optionConflict(command: Command, { localOnly = [], clusterOnly = [] }: OptionScopes): string | null {
   const isGiven = (name: string): boolean => command.getOptionValueSource(camelCase(name)) === 'cli';
   if (!isGiven('kube')) {
-    const alone = ['namespace', 'context', ...clusterOnly].find(isGiven);
-    return alone === undefined ? null : `--${alone} requires --kube; it applies only to jobs on a cluster`;
+    const clusterOption = ['namespace', 'context', ...clusterOnly].find(isGiven);
+    return clusterOption === undefined
+      ? null
+      : `--${clusterOption} requires --kube; it applies only to jobs on a cluster`;
   }
   const local = localOnly.find(isGiven);
   return local === undefined ? null : `--${local} cannot be used with --kube; it applies only to local runs`;

@@ -36,8 +36,8 @@ export async function endingOnCluster(
   const { name, kubectl } = named;
   const { job, last } = heard;
   // The final events were not received, but the workspace stores them.
-  const hasMore = last === null && job?.status?.startTime !== undefined;
-  if (hasMore) {
+  const hasMissedEvents = last === null && job?.status?.startTime !== undefined;
+  if (hasMissedEvents) {
     const events = await readFinalFile(world, named, applied, 'events').catch(() => '');
     view.update({ status: null, events: events.split('\n').slice(0, -1) });
   }
@@ -54,7 +54,7 @@ export async function endingOnCluster(
   }
   const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'the job ended without a reason' };
   const shown = withCommandName(withLocalLocations(message, parsed), world.command);
-  const hasStarted = last !== null || hasMore;
+  const hasStarted = last !== null || hasMissedEvents;
   return refused({ code, message: shown }, hasStarted ? savedText : notStartedText(world, named, code, parsed));
 }
 
@@ -73,9 +73,9 @@ function notStartedText(
   code: string,
   { fileName }: ParsedJob,
 ): string {
-  const again = `\`${command} run ${shellWord(fileName)} --kube --overwrite${flags}\` restarts the job`;
-  if (code !== 'SourceNotFound') return `Nothing was written; ${again}.`;
-  return `Nothing was written. \`${command} upload ${shellWord(fileName)}${flags}\` uploads the job's sources; ${again}.`;
+  const restartHint = `\`${command} run ${shellWord(fileName)} --kube --overwrite${flags}\` restarts the job`;
+  if (code !== 'SourceNotFound') return `Nothing was written; ${restartHint}.`;
+  return `Nothing was written. \`${command} upload ${shellWord(fileName)}${flags}\` uploads the job's sources; ${restartHint}.`;
 }
 
 /**
@@ -89,12 +89,12 @@ async function readFinalFile(
   file: 'report' | 'events',
 ): Promise<string> {
   const { namespace, name } = job.metadata;
-  const inside = resultFiles(resultFolder(namespace, name))[file];
+  const relativePath = resultFiles(resultFolder(namespace, name))[file];
   const pod = await coordinatorPod(kubectl, job).catch(() => null);
-  const args = ['exec', `pod/${pod}`, '--container=coordinator', '--', 'cat', `${workspaceFolder}/${inside}`];
+  const args = ['exec', `pod/${pod}`, '--container=coordinator', '--', 'cat', `${workspaceFolder}/${relativePath}`];
   const text = pod === null ? null : await kubectl.run(args).catch(() => null);
   const access = { claim: claimOf(job), waiting: () => undefined };
-  return text ?? withWorkspace(world, kubectl, access, (workspace) => workspace.read(inside));
+  return text ?? withWorkspace(world, kubectl, access, (workspace) => workspace.read(relativePath));
 }
 
 async function succeeded(

@@ -40,7 +40,7 @@ export async function followOnCluster(
   const watched = watchObject(named, first);
   const stopped = stopping.requested.then(() => 'stopped' as const);
   let shown = '';
-  let again = retryMilliseconds;
+  let backoffMilliseconds = retryMilliseconds;
   let isForbidden = false;
   let last: JobStatus__Output | null = null;
   let isPageShown = false;
@@ -48,7 +48,7 @@ export async function followOnCluster(
     if (!isPageShown) view.page(pageOfJob(named.kubectl, first));
     isPageShown = true;
     shown = '';
-    again = retryMilliseconds;
+    backoffMilliseconds = retryMilliseconds;
     last = update.status ?? last;
     view.update(update);
   };
@@ -58,19 +58,19 @@ export async function followOnCluster(
     while (!stopping.asked) {
       // Check this first, because the coordinator of a finished job stays reachable for a while.
       const isOver = watched.now === null || terminalCondition(watched.now) !== null;
-      const hearing = isForbidden ? 'broken' : streamUpdates(named.kubectl, first, { show, stopped });
-      const heard = await Promise.race([hearing, stopped]);
-      if (heard === 'whole') return { job: watched.now, last };
-      if (heard instanceof ThawError) {
+      const subscription = isForbidden ? 'broken' : streamUpdates(named.kubectl, first, { show, stopped });
+      const streamEnd = await Promise.race([subscription, stopped]);
+      if (streamEnd === 'whole') return { job: watched.now, last };
+      if (streamEnd instanceof ThawError) {
         isForbidden = true;
-        view.warn(`only the state of the FineTuneJob is shown: ${heard.message}`);
+        view.warn(`only the state of the FineTuneJob is shown: ${streamEnd.message}`);
       }
       if (isOver || stopping.asked) break;
-      const words = watched.now ? waitingText(watched.now, isForbidden) : '';
-      if (words !== shown && words !== '') view.starting(words);
-      shown = words;
-      await Promise.race([delay(again), watched.changed(), stopped]);
-      again = Math.min(2 * again, retryMillisecondsMax);
+      const waitingMessage = watched.now ? waitingText(watched.now, isForbidden) : '';
+      if (waitingMessage !== shown && waitingMessage !== '') view.starting(waitingMessage);
+      shown = waitingMessage;
+      await Promise.race([delay(backoffMilliseconds), watched.changed(), stopped]);
+      backoffMilliseconds = Math.min(2 * backoffMilliseconds, retryMillisecondsMax);
     }
     return { job: watched.now, last: null };
   } finally {
@@ -103,9 +103,9 @@ async function streamUpdates(
   // Retrying does not fix a missing permission, but a deleted pod is replaced.
   if (forwarded instanceof ThawError) return forwarded.code === 'AccessDenied' ? forwarded : 'broken';
   const jobs = connectJobs(forwarded.address);
-  const hearing = subscribeToJob(jobs, show);
-  void stopped.then(hearing.cancel);
-  return hearing.ended.finally(() => {
+  const subscription = subscribeToJob(jobs, show);
+  void stopped.then(subscription.cancel);
+  return subscription.ended.finally(() => {
     jobs.close();
     forwarded.stop();
   });
@@ -124,7 +124,7 @@ interface Forwarded {
   stop(): void;
 }
 
-const announced = /^Forwarding from (127\.0\.0\.1:\d+) ->/;
+const forwardingPattern = /^Forwarding from (127\.0\.0\.1:\d+) ->/;
 
 /** Forwards a local port to a pod while kubectl runs. Throws kubectl's errors, including for a deleted pod. */
 async function forwardPort(kubectl: Kubectl, pod: string, port: number): Promise<Forwarded> {
@@ -132,7 +132,7 @@ async function forwardPort(kubectl: Kubectl, pod: string, port: number): Promise
   const address = await new Promise<string | ThawError | null>((resolve) => {
     // Drain all other lines too, so that kubectl never blocks on a full pipe.
     createInterface({ input: running.output }).on('line', (line) => {
-      const [, found] = announced.exec(line) ?? [];
+      const [, found] = forwardingPattern.exec(line) ?? [];
       if (found !== undefined) resolve(found);
     });
     void running.ended.then(resolve);

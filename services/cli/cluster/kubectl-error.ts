@@ -61,12 +61,12 @@ const prefixes = /^(error: |Error from server( \(\w+\))?: |error when \w+ "[^"]*
 const linesShownMax = 5;
 
 /**
- * Builds the error for a failed call. `how` is the exit code or signal, used if stderr is empty. If the API server
+ * Builds the error for a failed call. `exitReason` is the exit code or signal, used if stderr is empty. If the API server
  * rejected the call, `data.reason` contains its reason, such as NotFound.
  */
-export function kubectlError(stderr: string, how: string): ThawError {
+export function kubectlError(stderr: string, exitReason: string): ThawError {
   const lines = stderr.split('\n').filter((line) => isErrorLine(line));
-  const words = lines
+  const errorText = lines
     .slice(-linesShownMax)
     .map((line) => line.replace(prefixes, '').trim())
     .join('\n');
@@ -74,7 +74,7 @@ export function kubectlError(stderr: string, how: string): ThawError {
     code: 'ClusterFailed',
     remedy: '',
   };
-  const message = `kubectl: ${words || `failed with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
+  const message = `kubectl: ${errorText || `failed with ${exitReason}`}${remedy === '' ? '' : `; ${remedy}`}`;
   const [, reason] = /^Error from server \((\w+)\)/m.exec(stderr) ?? [];
   return new ThawError(code, message, { data: { reason } });
 }

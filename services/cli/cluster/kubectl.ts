@@ -47,12 +47,12 @@ const errorCharactersMax = 64 * 1024;
 
 export function createKubectl(world: Pick<World, 'env' | 'stderr'>, target: ClusterTarget): Kubectl {
   const { namespace, context } = target;
-  const chosen = [
+  const targetFlags = [
     ...(namespace === undefined ? [] : [`--namespace=${namespace}`]),
     ...(context === undefined ? [] : [`--context=${context}`]),
   ];
-  const startIn = (args: readonly string[], options: StartOptions): ChildProcess =>
-    spawn('kubectl', [...chosen, ...args], { env: world.env, ...options });
+  const spawnKubectl = (args: readonly string[], options: StartOptions): ChildProcess =>
+    spawn('kubectl', [...targetFlags, ...args], { env: world.env, ...options });
   const started = new Set<KubectlProcess>();
   let isClosed = false;
   const requireOpen = (): void => {
@@ -66,7 +66,7 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, target: Clus
       const stdin = input === undefined ? (isLast ? 'ignore' : 'inherit') : 'pipe';
       // A process in its own session receives no terminal signals.
       const detached = isLast || world.env.THAW_NOHUP === '1';
-      const child = startIn(args, { stdio: [stdin, 'pipe', 'pipe'], detached });
+      const child = spawnKubectl(args, { stdio: [stdin, 'pipe', 'pipe'], detached });
       const printed: Buffer[] = [];
       child.stdout?.on('data', (chunk: Buffer) => printed.push(chunk));
       child.stdin?.on('error', () => undefined).end(input);
@@ -76,7 +76,7 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, target: Clus
     },
     start(args) {
       requireOpen();
-      const child = startIn(args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
+      const child = spawnKubectl(args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
       const one = startedChild(child, () => void started.delete(one));
       started.add(one);
       return one;
@@ -88,7 +88,7 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, target: Clus
   };
 }
 
-function startedChild(child: ChildProcess, gone: () => void): KubectlProcess {
+function startedChild(child: ChildProcess, onExit: () => void): KubectlProcess {
   const { stdin, stdout } = child as ChildProcess & { readonly stdin: Writable; readonly stdout: Readable };
   stdin.on('error', () => undefined);
   let isStopped = false;
@@ -96,7 +96,7 @@ function startedChild(child: ChildProcess, gone: () => void): KubectlProcess {
   process.once('exit', kill);
   const ended = waitForExit(child, null).then((error) => {
     process.off('exit', kill);
-    gone();
+    onExit();
     return isStopped ? null : error;
   });
   return {

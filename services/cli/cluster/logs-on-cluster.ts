@@ -46,8 +46,8 @@ export async function printPodLogs(
 function trainerPods(pods: readonly LoggedPod[], trainer: string | undefined): readonly LoggedPod[] {
   const found = pods.filter((one) => isSelectedPod(one, trainer));
   if (found.length > 0) return found;
-  const there = pods.map(({ process }) => process).join(', ');
-  throw new ThawError('SourceNotFound', `found no pod for ${trainer}; available: ${there}`);
+  const available = pods.map(({ process }) => process).join(', ');
+  throw new ThawError('SourceNotFound', `found no pod for ${trainer}; available: ${available}`);
 }
 
 async function followPods(
@@ -58,13 +58,13 @@ async function followPods(
 ): Promise<void> {
   const followed = followPodLogs(named.kubectl);
   const watched = watchObject(named, first);
-  let askedAt = Number.NEGATIVE_INFINITY;
+  let polledAt = Number.NEGATIVE_INFINITY;
   let pods: readonly LoggedPod[] = [];
   try {
     while (!stopping.asked) {
       const isOver = watched.now === null || terminalCondition(watched.now) !== null;
-      if (isOver || performance.now() - askedAt > podsMilliseconds) {
-        askedAt = performance.now();
+      if (isOver || performance.now() - polledAt > podsMilliseconds) {
+        polledAt = performance.now();
         pods = (await podsOf(named.kubectl, watched.now ?? first)).filter((one) => isSelectedPod(one, trainer));
         if (isOver) await followed.catchUp(pods);
         else followed.take(pods);

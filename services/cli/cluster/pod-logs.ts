@@ -58,15 +58,15 @@ function processOf(role: string, name: string): string {
 }
 
 /** Whether the user selected this pod by pod name, process name or trial number. */
-export function isSelectedPod({ pod, process }: LoggedPod, asked: string | undefined): boolean {
-  return asked === undefined || asked === pod || matchesProcess(process, asked);
+export function isSelectedPod({ pod, process }: LoggedPod, selection: string | undefined): boolean {
+  return selection === undefined || selection === pod || matchesProcess(process, selection);
 }
 
 /** Returns all log lines sorted by time. A container that has not started has none. */
 export async function readPodLogs(kubectl: Kubectl, pods: readonly LoggedPod[]): Promise<TimedLine[]> {
   const texts = pods.flatMap((pod) =>
     [...(pod.hasEarlier ? [['--previous']] : []), []].map(async (flags) => {
-      const text = await kubectl.run([...logsOf(pod), ...flags]).catch(() => '');
+      const text = await kubectl.run([...logsArgs(pod), ...flags]).catch(() => '');
       return text.split('\n').flatMap((line) => timedLine(line, pod) ?? []);
     }),
   );
@@ -94,12 +94,12 @@ export function followPodLogs(kubectl: Kubectl): FollowedPods {
     newest.set(one.pod, stamp);
     received.push(line);
   };
-  const rest = (one: LoggedPod): string[] => {
+  const unreadLogsArgs = (one: LoggedPod): string[] => {
     const since = newest.get(one.pod);
-    return [...logsOf(one), ...(since === undefined ? [] : [`--since-time=${since}`])];
+    return [...logsArgs(one), ...(since === undefined ? [] : [`--since-time=${since}`])];
   };
   const follow = async (one: LoggedPod): Promise<void> => {
-    const running = kubectl.start([...rest(one), '--follow']);
+    const running = kubectl.start([...unreadLogsArgs(one), '--follow']);
     createInterface({ input: running.output }).on('line', (text) => takeLine(text, one));
     await running.ended;
     followed.delete(one.pod);
@@ -113,7 +113,7 @@ export function followPodLogs(kubectl: Kubectl): FollowedPods {
       }
     },
     async catchUp(pods) {
-      const texts = await Promise.all(pods.map((one) => kubectl.run(rest(one)).catch(() => '')));
+      const texts = await Promise.all(pods.map((one) => kubectl.run(unreadLogsArgs(one)).catch(() => '')));
       for (const [i, text] of texts.entries()) {
         for (const line of text.split('\n')) takeLine(line, pods[i] as LoggedPod);
       }
@@ -126,7 +126,7 @@ export function followPodLogs(kubectl: Kubectl): FollowedPods {
   };
 }
 
-function logsOf({ pod, container }: LoggedPod): string[] {
+function logsArgs({ pod, container }: LoggedPod): string[] {
   return ['logs', `pod/${pod}`, `--container=${container}`, '--timestamps'];
 }
 
@@ -136,12 +136,12 @@ function logsOf({ pod, container }: LoggedPod): string[] {
  */
 function timedLine(text: string, { pod, process }: LoggedPod): TimedLine | null {
   const space = text.indexOf(' ');
-  const written = Date.parse(text.slice(0, space));
-  if (Number.isNaN(written)) return null;
+  const loggedAt = Date.parse(text.slice(0, space));
+  if (Number.isNaN(loggedAt)) return null;
   const line = readLogLine(text.slice(space + 1), process);
   const trial = process.slice(0, process.indexOf('/') + 1);
   const writer = line.process.replace(pod, process);
-  return { ...line, at: line.at ?? written, process: writer.startsWith(trial) ? writer : `${trial}${writer}` };
+  return { ...line, at: line.at ?? loggedAt, process: writer.startsWith(trial) ? writer : `${trial}${writer}` };
 }
 
 function byTime(lines: readonly TimedLine[]): TimedLine[] {

@@ -36,6 +36,6 @@ export async function runNow(named: ObjectRef, job: FineTuneJob): Promise<{ name
 /** Explains why no run can start, or returns null if nothing is known to block it. */
 function blockingReason(job: FineTuneJob): string | null {
   const { reason, message = '', observedGeneration } = terminalCondition(job) ?? conditionOf(job, 'Running') ?? {};
-  const isKnown = observedGeneration === job.metadata.generation;
-  return isKnown && reason !== 'Scheduled' ? message : null;
+  const isCurrent = observedGeneration === job.metadata.generation;
+  return isCurrent && reason !== 'Scheduled' ? message : null;
 }

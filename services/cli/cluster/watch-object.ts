@@ -29,7 +29,7 @@ export function watchObject<T extends ClusterObject>(named: ObjectRef, first: T)
   const { signal } = stopping;
   let running: KubectlProcess | null = null;
   let waiting: (() => void)[] = [];
-  const take = (found: T | null): void => {
+  const update = (found: T | null): void => {
     // A different UID means that the object was deleted and recreated.
     now = found?.metadata.uid === first.metadata.uid ? found : null;
     for (const resolve of waiting) resolve();
@@ -39,8 +39,8 @@ export function watchObject<T extends ClusterObject>(named: ObjectRef, first: T)
     running = kubectl.start(['get', resource, name, '--watch', '--output-watch-events', '--output=json']);
     createInterface({ input: running.output }).on('line', (line) => {
       const event = JSON.parse(line) as WatchEvent<T>;
-      if (event.type === 'ADDED' || event.type === 'MODIFIED') take(event.object);
-      if (event.type === 'DELETED') take(null);
+      if (event.type === 'ADDED' || event.type === 'MODIFIED') update(event.object);
+      if (event.type === 'DELETED') update(null);
     });
     await running.ended;
   };
@@ -49,7 +49,7 @@ export function watchObject<T extends ClusterObject>(named: ObjectRef, first: T)
       await watch();
       if (signal.aborted) return;
       // The object may have been deleted in the meantime. An unreachable cluster is retried later.
-      await readObject<T>(named).then(take, (thrown: unknown) => {
+      await readObject<T>(named).then(update, (thrown: unknown) => {
         if (toThawError(thrown).code === 'Cancelled') throw thrown;
       });
       await delay(reopenMilliseconds, undefined, { signal });
@@ -73,18 +73,18 @@ export function watchObject<T extends ClusterObject>(named: ObjectRef, first: T)
   };
 }
 
-/** The first state for which `is` returns true. Throws NotRunning when the object is deleted. */
+/** The first state for which `predicate` returns true. Throws NotRunning when the object is deleted. */
 export async function untilObject<T extends ClusterObject>(
   named: ObjectRef,
   first: T,
-  is: (now: T) => boolean,
+  predicate: (now: T) => boolean,
 ): Promise<T> {
   const watched = watchObject(named, first);
   try {
     for (;;) {
       const { now } = watched;
       if (now === null) throw new ThawError('NotRunning', `the ${first.kind} ${named.name} was deleted`);
-      if (is(now)) return now;
+      if (predicate(now)) return now;
       await watched.changed();
     }
   } finally {

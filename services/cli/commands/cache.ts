@@ -51,9 +51,9 @@ async function list(world: World, { json }: { readonly json: boolean }): Promise
   if (json) return writeJson(world, { folder, bytes: total, entries: entries.map(entryJson) });
   const kinds = [...new Set(entries.map(({ kind }) => kind))];
   const lines = kinds.flatMap((kind) => {
-    const own = entries.filter((entry) => entry.kind === kind);
-    const note = own.some(({ isRemovable }) => isRemovable) ? '' : retentionNote(kind);
-    return [`${kind}: ${bytesText(sumOf(own))}${note}`, ...own.map(entryLine)];
+    const kindEntries = entries.filter((entry) => entry.kind === kind);
+    const note = kindEntries.some(({ isRemovable }) => isRemovable) ? '' : retentionNote(kind);
+    return [`${kind}: ${bytesText(sumOf(kindEntries))}${note}`, ...kindEntries.map(entryLine)];
   });
   writeText(world.stdout, `${[...lines, `${bytesText(total)} in ${folder}`].join('\n')}\n`);
 }

@@ -24,11 +24,11 @@ export function completionCommand(world: World, program: Command): Command {
 /** Returns the completions of every command, subcommands before their parents. */
 function completionsOf(command: Command, after = ''): Completions[] {
   const help = new Help();
-  const inner = help.visibleCommands(command).filter((one) => one.name() !== 'help');
+  const subcommands = help.visibleCommands(command).filter((one) => one.name() !== 'help');
   const options = help.visibleOptions(command).flatMap(({ long }) => long ?? []);
   return [
-    ...inner.flatMap((one) => completionsOf(one, `${after} ${one.name()}`.trim())),
-    { after, words: [...inner.map((one) => one.name()), ...options] },
+    ...subcommands.flatMap((one) => completionsOf(one, `${after} ${one.name()}`.trim())),
+    { after, words: [...subcommands.map((one) => one.name()), ...options] },
   ];
 }
 

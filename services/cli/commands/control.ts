@@ -16,9 +16,9 @@ interface ControlOptions extends ClusterOptions {
   readonly reason: string;
 }
 
-function controlCommand(name: string, description: string, own?: OptionScopes): Command {
+function controlCommand(name: string, description: string, scopes?: OptionScopes): Command {
   const command = new Command(name).description(description).argument(...jobArgument);
-  return addClusterOptions(command.option('--json', 'print JSON', false), own);
+  return addClusterOptions(command.option('--json', 'print JSON', false), scopes);
 }
 
 export function scaleCommand(world: World): Command {

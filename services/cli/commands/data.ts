@@ -89,15 +89,18 @@ interface SummaryOptions {
 
 export function checkSummary(job: string, checked: CheckedData, { maxBadSamples, noun }: SummaryOptions): string {
   const { samples, missing, moments, unreadable, copies, doubtful = [], over, problem, warnings } = checked;
-  const left = missing.length + unreadable.length;
+  const badCount = missing.length + unreadable.length;
   const unusable = moments?.unusable ?? [];
   const allowed = `data.maxBadSamples: ${maxBadSamples}`;
-  const part = Math.max(...over.map(({ bad, samples }) => bad / samples));
-  const remedy = over.length > 0 && part < 1 ? `; \`--set ${maxBadSamplesSetting(part)}\` skips them` : '';
-  const isOver = `too many to skip (${allowed}): ${over.map(overLimitText).join('; ')}${remedy}`;
-  const shouldStop = problem === undefined ? `training skips them (${allowed})` : 'training needs some of them';
+  const worstBadFraction = Math.max(...over.map(({ bad, samples }) => bad / samples));
+  const remedy =
+    over.length > 0 && worstBadFraction < 1 ? `; \`--set ${maxBadSamplesSetting(worstBadFraction)}\` skips them` : '';
+  const overLimitMessage = `too many to skip (${allowed}): ${over.map(overLimitText).join('; ')}${remedy}`;
+  const withinLimitMessage = problem === undefined ? `training skips them (${allowed})` : 'training needs some of them';
   const bad = [
-    ...(left > 0 ? [`${left} of ${plural(samples, noun)} ${left === 1 ? 'is' : 'are'} missing or unreadable`] : []),
+    ...(badCount > 0
+      ? [`${badCount} of ${plural(samples, noun)} ${badCount === 1 ? 'is' : 'are'} missing or unreadable`]
+      : []),
     ...(unusable.length > 0
       ? [`${unusable.length} of ${plural(moments?.listed ?? 0, 'action segment')} cannot be used`]
       : []),
@@ -105,7 +108,7 @@ export function checkSummary(job: string, checked: CheckedData, { maxBadSamples,
   const first =
     bad.length === 0
       ? `all ${plural(samples, noun)} can be read`
-      : `${bad.join(', and ')}: ${over.length > 0 ? isOver : shouldStop}`;
+      : `${bad.join(', and ')}: ${over.length > 0 ? overLimitMessage : withinLimitMessage}`;
   const duplicatesText =
     copies.length === 0 ? '' : `; ${copies.length} ${copies.length === 1 ? 'is a duplicate' : 'are duplicates'}`;
   const suspectCount = new Set(doubtful.map(({ id }) => id)).size;

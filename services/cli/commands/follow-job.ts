@@ -52,7 +52,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
   const jobs = connectJobs(local.address, local.access);
   const refusals = trackRefusals();
   let lost: LostProcess | null = null;
-  let isDecided = false;
+  let isTerminal = false;
   let over = false;
   let lose = (_lost: LostProcess): void => undefined;
   const trainerLost = new Promise<LostProcess>((resolve) => {
@@ -90,15 +90,15 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     ...realTime,
   });
   const { isAutoscaled, trainers: defaultTrainers } = options;
-  const follow =
+  const autoscale =
     isAutoscaled &&
     createAutoscaler((replicas) => scale(jobs, replicas), { isAutoscaled, usual: defaultTrainers.wanted });
   const show = (update: JobUpdate__Output): void => {
-    if (update.status) isDecided = isTerminalPhase(update.status.state);
+    if (update.status) isTerminal = isTerminalPhase(update.status.state);
     view.update(update);
     refusals.note(update.events);
     trainers.update(update);
-    if (update.status) follow?.(update.status);
+    if (update.status) autoscale?.(update.status);
   };
   const watching = watchJob(jobs, { show, isOver: () => over || coordinator.isGone });
   const cancelled = stopping.requested.then((signal) =>
@@ -115,7 +115,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     const refusal = await Promise.race([refusals.of(first.child.name), verdict]);
     if (refusal) lost = { child: first.child, ...refusal };
     // When a job ends, the coordinator notifies the trainers before it exits.
-    if (isDecided) await coordinator.gone;
+    if (isTerminal) await coordinator.gone;
   });
   try {
     await Promise.race([coordinator.gone, loss, cancelled]);
@@ -136,8 +136,8 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
 
 /** Reports a process exit to the coordinator, waiting for the connection if the coordinator is restarting. */
 function reportExit(jobs: JobsClient, exit: ReportExitRequest): void {
-  const whenBack = new Metadata({ waitForReady: true });
-  jobs.reportExit(exit, whenBack, { deadline: Date.now() + reportMilliseconds }, () => undefined);
+  const waitForReady = new Metadata({ waitForReady: true });
+  jobs.reportExit(exit, waitForReady, { deadline: Date.now() + reportMilliseconds }, () => undefined);
 }
 
 /** Requests a new trainer count. If the call fails, the coordinator repeats its advice. */

@@ -73,8 +73,8 @@ async function label(world: World, { out, names, options }: Request): Promise<vo
     const modality = modalityOf(task);
     const listOptions = { cwd: world.cwd, cacheDirectory: folder, columns, hasPairs: readsPairs(result) };
     const listed = await listFiles([...new Set(names)], listOptions, modality);
-    await withInferenceSession(world, { result, engine: options.engine, ...listed, folder }, (asked) =>
-      suggest(world, { ...asked, result, options, writer, to }),
+    await withInferenceSession(world, { result, engine: options.engine, ...listed, folder }, (session) =>
+      suggest(world, { ...session, result, options, writer, to }),
     );
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -117,8 +117,8 @@ async function suggest(world: World, { inference, samples, refuse, result, optio
   const named = suggested.map((sample, i) => ({ ...sample, below: names[i] as string }));
   const { chosen, copies } = await chooseSamples(named, { limit: options.limit, task: result.task });
   await writeLabels(chosen, { result, writer, destination: path.resolve(world.cwd, to) });
-  const left = copies > 0 ? `; ${plural(copies, 'near-duplicate')} skipped` : '';
+  const skippedText = copies > 0 ? `; ${plural(copies, 'near-duplicate')} skipped` : '';
   const order = chosen.length > 1 ? ', least confident first' : '';
   const labelled = `${plural(chosen.length, modalityOf(result.task).noun)} in ${plainText(to)} as ${writer.name}`;
-  writeText(world.stdout, `${labelled}${order}${left}\n`);
+  writeText(world.stdout, `${labelled}${order}${skippedText}\n`);
 }

@@ -53,7 +53,7 @@ async function exportModel(world: World, out: string, formats: readonly Format[]
 
 /** Returns the file or folder that users load for a format. */
 function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
-  const opened: Readonly<Record<typeof format, string>> = {
+  const pathByFormat: Readonly<Record<typeof format, string>> = {
     tfjs: files.modelJson,
     safetensors: files.safetensors,
     h5: files.kerasH5,
@@ -63,7 +63,7 @@ function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
     transformers: path.dirname(files.classifierConfig),
     gguf: files.gguf,
   };
-  return opened[format];
+  return pathByFormat[format];
 }
 
 /** Replaces job field names in error messages with the corresponding flags. */

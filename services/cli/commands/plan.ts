@@ -145,17 +145,17 @@ function windowsRow({ data: { windows } }: PlanSummary): string[] {
   if (!windows) return [];
   const { train, validation, test, seconds, ofSample } = windows;
   const all = train + validation + test;
-  const seen = `${groupedText(all)} clips of ${secondsText(seconds)}`;
+  const clipsText = `${groupedText(all)} clips of ${secondsText(seconds)}`;
   return [
-    `videos  ${durationText(all * seconds)} in total, split into ${seen}; a sample is ${ofSample} consecutive clips`,
+    `videos  ${durationText(all * seconds)} in total, split into ${clipsText}; a sample is ${ofSample} consecutive clips`,
   ];
 }
 
 /** Reports the compute time per clip, and how it grows with more frames or a higher resolution. */
-function clipsRow({ clips: [own, longer, larger] = [] }: PlanSummary): string[] {
-  if (!own || !longer || !larger) return [];
+function clipsRow({ clips: [configured, longer, larger] = [] }: PlanSummary): string[] {
+  if (!configured || !longer || !larger) return [];
   const sizeOf = ({ width, height }: ClipCost): string => `${width} x ${height}`;
-  const each = `${own.frames} frames of ${sizeOf(own)}, ${secondsText(own.seconds)} per clip on one trainer`;
+  const each = `${configured.frames} frames of ${sizeOf(configured)}, ${secondsText(configured.seconds)} per clip on one trainer`;
   const more = `${secondsText(longer.seconds)} with ${longer.frames} frames, ${secondsText(larger.seconds)} with ${sizeOf(larger)} pixels`;
   return [`clips   ${each}; ${more}`];
 }

@@ -109,8 +109,8 @@ async function predict(world: World, { out, names: typed, options }: Request): P
 
 /** Whether the task is question answering. Throws ModelInvalid if --question or --context is given for another task. */
 function hasQuestions(task: TaskName, { question, context }: QuestionOptions): boolean {
-  const isAsked = objectiveOf(task).labels === 'answers';
-  if (isAsked || (question === undefined && context === undefined)) return isAsked;
+  const isQuestionAnswering = objectiveOf(task).labels === 'answers';
+  if (isQuestionAnswering || (question === undefined && context === undefined)) return isQuestionAnswering;
   throw new ThawError('ModelInvalid', `--question: found a model trained for ${task}; expected questionAnswering`);
 }
 

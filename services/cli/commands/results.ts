@@ -84,8 +84,8 @@ async function list(world: World, { pvc = defaultClaim, image, json, ...target }
     one.state === 'Running' && active?.includes(one.name) === false ? { ...one, state: 'Stopped' } : one,
   );
   if (json) return void writeText(world.stdout, `${JSON.stringify(results, null, 2)}\n`);
-  const cells = widest(results.map(({ name }) => name));
-  const text = results.map((result) => `${resultText(result, cells)}\n`).join('');
+  const nameWidth = widest(results.map(({ name }) => name));
+  const text = results.map((result) => `${resultText(result, nameWidth)}\n`).join('');
   writeText(world.stdout, text || 'the workspace has no job outputs yet\n');
 }
 
@@ -97,12 +97,12 @@ async function activeJobNames(kubectl: Kubectl): Promise<readonly string[] | nul
   return items.filter((job) => terminalCondition(job) === null).map(({ metadata }) => metadata.name);
 }
 
-function resultText(result: StoredResult, cells: number): string {
+function resultText(result: StoredResult, nameWidth: number): string {
   const { name, state, changedAt } = result;
   const main = mainMetric(result);
   const when = changedAt.slice(0, 16).replace('T', ' ');
   const measured = main === null ? '' : `  ${main.title} ${metricText(main.name, main.value)}`;
-  return `${name.padEnd(cells)}  ${when} UTC  ${state.toLowerCase()}${measured}`;
+  return `${name.padEnd(nameWidth)}  ${when} UTC  ${state.toLowerCase()}${measured}`;
 }
 
 /** Matches NAME.N, the output of an earlier job with the same name. */
@@ -123,9 +123,9 @@ async function remove(world: World, job: string, options: ResultsOptions): Promi
 
 /** Throws OutputConflict while the job or its model server exists, because either may access the output. */
 async function requireUnused({ name, kubectl }: ObjectRef): Promise<void> {
-  for (const user of [`${resource}/${name}`, `deployments/${servedName(name)}`]) {
-    if ((await kubectl.run(['get', user, '--ignore-not-found', '--output=name'])).trim() === '') continue;
-    const remedy = `run \`kubectl delete ${user}${kubectl.flags}\` first`;
+  for (const dependent of [`${resource}/${name}`, `deployments/${servedName(name)}`]) {
+    if ((await kubectl.run(['get', dependent, '--ignore-not-found', '--output=name'])).trim() === '') continue;
+    const remedy = `run \`kubectl delete ${dependent}${kubectl.flags}\` first`;
     throw new ThawError('OutputConflict', `the output of ${name} is in use; ${remedy}`);
   }
 }
@@ -164,9 +164,9 @@ async function download(world: World, job: string, options: ResultsOptions): Pro
 
 /** Returns `out`, or `out-cluster` if a local run uses `out`. Jobs are often tried locally first. */
 export async function downloadFolder(out: string): Promise<string> {
-  const held = await readJobMarker(resultFiles(out).jobMark);
+  const marker = await readJobMarker(resultFiles(out).jobMark);
   // Cluster jobs have a UUID. Local runs have a ULID, which contains no dashes.
-  return held === null || held.uid.includes('-') ? out : `${out}-cluster`;
+  return marker === null || marker.uid.includes('-') ? out : `${out}-cluster`;
 }
 
 /** Returns the best trial of a finished sweep, or null if no sweep has that name. Throws SourceNotFound. */
@@ -194,10 +194,11 @@ interface Copy {
 async function copy(world: World, workspace: Workspace, { name, out, options }: Copy): Promise<void> {
   const folder = resultFolder(workspace.namespace, name);
   const mark = await readRemoteMarker(workspace, name);
-  const here = await readJobMarker(resultFiles(out).jobMark);
+  const localMarker = await readJobMarker(resultFiles(out).jobMark);
   const { uid, jobDigest } = mark;
   // An interrupted download of the same job is resumed.
-  if (here?.uid !== uid) await claimOutput(out, { uid, name: mark.name, jobDigest, overwrite: options.overwrite });
+  if (localMarker?.uid !== uid)
+    await claimOutput(out, { uid, name: mark.name, jobDigest, overwrite: options.overwrite });
   const line = progressLine(world.stderr, systemClock, bytesText);
   const { cacheDirectory } = world;
   const unfinished = path.join(out, '.thaw', 'unfinished');

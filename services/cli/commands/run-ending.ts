@@ -39,8 +39,8 @@ export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promi
     const cause = lost && lost.code === code ? `\n(${lost.message})` : '';
     const atFault = lost?.child ?? children.findLast(({ name }) => name === trainer);
     const logLines = atFault?.lastLines() ?? [];
-    const left = code === 'TooManyBadSamples' ? savedFilesText(run, badSamplesRemedy) : savedText;
-    return { kind: 'failed', code, message: `${message}${cause}`, kept: left, logLines };
+    const savedAndRemedy = code === 'TooManyBadSamples' ? savedFilesText(run, badSamplesRemedy) : savedText;
+    return { kind: 'failed', code, message: `${message}${cause}`, kept: savedAndRemedy, logLines };
   }
   if (lost) return { kind: 'failed', ...lossReason(lost), kept: savedText, logLines: lost.child.lastLines() };
   return {

@@ -59,8 +59,8 @@ export function runCommand(world: World): Command {
     .option('--detach', 'run in the background and log to OUTPUT_FOLDER.log', false)
     .option('--json', 'print events as JSON lines to stdout', false)
     .action(async (given: string | undefined, options: RunOptions, command: Command) => {
-      const wrong = usageError(given, options);
-      if (wrong !== null) command.error(`error: ${wrong}`);
+      const usageProblem = usageError(given, options);
+      if (usageProblem !== null) command.error(`error: ${usageProblem}`);
       const job = given === undefined ? undefined : await jobFileFor(world, given, options);
       if (options.detach) return world.exitWith(await runDetached(world, job, options));
       if (await isForSweep(world, job, options)) {
@@ -126,9 +126,11 @@ async function trainLocally(
   const { parsed, warning, ...overrides } = local;
   const options = { ...given, ...overrides };
   if (warning) view.warn(warning);
-  const named = outputFolder(world, parsed, options.resume ?? options.out);
+  const configuredOut = outputFolder(world, parsed, options.resume ?? options.out);
   const isNextRun = parsed.job.spec.repeat !== undefined && options.resume === undefined;
-  const out = isNextRun ? await nextRunFolder(world, named, systemClock.wall()).catch(toThawError) : named;
+  const out = isNextRun
+    ? await nextRunFolder(world, configuredOut, systemClock.wall()).catch(toThawError)
+    : configuredOut;
   if (out instanceof ThawError) return refused(out);
   const children: Child[] = [];
   const stopping = watchSignals(env, () => {

@@ -171,11 +171,11 @@ export function requestExample(result: TrainedModel, url: string): string {
   }
   const { noun, canBeInline } = modalityOf(task);
   if (canBeInline) {
-    const isAsked = objectiveOf(task).labels === 'answers';
+    const isQuestionAnswering = objectiveOf(task).labels === 'answers';
     const exampleBody = readsPairs(result)
       ? '{"text": "It rains.", "text_pair": "It is wet."}'
       : '{"text": "your text"}';
-    const sent = isAsked ? '{"question": "Who?", "context": "It was me."}' : exampleBody;
+    const sent = isQuestionAnswering ? '{"question": "Who?", "context": "It was me."}' : exampleBody;
     return `for predictions on ${noun}s\n  curl -d '${sent}' ${url}predict`;
   }
   return `for predictions on ${noun}s\n  curl --data-binary @FILE -H 'content-type: application/octet-stream' ${url}predict`;

@@ -34,8 +34,8 @@ export async function train(run: Run): Promise<RunEnding> {
 
 /** The message shown after the first signal. Training cannot start before the coordinator is listening. */
 function stoppingMessage(signal: NodeJS.Signals, hasStarted: boolean): string {
-  const asked = signal === 'SIGINT' ? 'stopping' : `stopping after ${signal}`;
-  return `${asked}: ${hasStarted ? 'saving a checkpoint' : 'training has not started'}; Ctrl-C again quits immediately`;
+  const prefix = signal === 'SIGINT' ? 'stopping' : `stopping after ${signal}`;
+  return `${prefix}: ${hasStarted ? 'saving a checkpoint' : 'training has not started'}; Ctrl-C again quits immediately`;
 }
 
 function start(run: Run): Promise<LocalRun> {
@@ -85,8 +85,14 @@ function follow(
   world.notifyStarted();
   view.starting(trainers === 1 ? 'starting 1 trainer' : `starting ${trainers} trainers`);
   // A run that starts with fewer trainers than trainers.min may also continue with that number.
-  const wanted = { wanted: trainers, min: Math.min(ofJob.min, trainers) };
-  return followJob(local, { eventsFile: resultFiles(out).events, view, stopping, trainers: wanted, isAutoscaled });
+  const trainerCounts = { wanted: trainers, min: Math.min(ofJob.min, trainers) };
+  return followJob(local, {
+    eventsFile: resultFiles(out).events,
+    view,
+    stopping,
+    trainers: trainerCounts,
+    isAutoscaled,
+  });
 }
 
 function wireOptions({ cwd, env }: World, { listen, certs, insecurePlaintext }: RunOptions): WireOptions {

@@ -72,9 +72,9 @@ async function upload(world: World, job: string, options: UploadOptions): Promis
   const hasStarted = uploaded.length > 0 && (await wakeJob(named));
   if (options.json) writeText(world.stdout, `${JSON.stringify({ name, claim, sources: uploaded }, null, 2)}\n`);
   else writeText(world.stdout, uploadedText({ name, claim, hasStarted }, uploaded));
-  const mixed = uploaded.filter(({ others }) => others > 0);
-  for (const one of mixed) writeText(world.stderr, extraSamplesText(one));
-  if (mixed.length > 0) world.exitWith(1);
+  const withLeftovers = uploaded.filter(({ others }) => others > 0);
+  for (const one of withLeftovers) writeText(world.stderr, extraSamplesText(one));
+  if (withLeftovers.length > 0) world.exitWith(1);
 }
 
 /** Returns the job to upload and the base directory of its paths. A sweep's job template covers all its trials. */

@@ -66,18 +66,18 @@ const sharedInputFields: ReadonlySet<string> = new Set(['frames', 'framesPerSeco
  */
 export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set, cwd }: CandidateOptions): Candidate[] {
   const folder = path.dirname(path.resolve(cwd, fileName));
-  const own = relativeToJob(job.spec.model.source, { from: folder, folder });
+  const jobSource = relativeToJob(job.spec.model.source, { from: folder, folder });
   const sources =
     typed.length > 0
       ? typed.map((text) => relativeToJob(asSource(text), { from: cwd, folder }))
-      : [own, ...defaultComparison(job.spec.task).sources];
+      : [jobSource, ...defaultComparison(job.spec.task).sources];
   const { source: _source, ...modelFields } = valueAt(given, ['spec', 'model']) as { source: string; input?: object };
-  const kept = Object.entries(modelFields.input ?? {}).filter(([field]) => sharedInputFields.has(field));
-  const input = kept.length > 0 ? { input: Object.fromEntries(kept) } : {};
+  const sharedFields = Object.entries(modelFields.input ?? {}).filter(([field]) => sharedInputFields.has(field));
+  const input = sharedFields.length > 0 ? { input: Object.fromEntries(sharedFields) } : {};
   const appliesToAll = JSON.stringify(modelFields) === JSON.stringify(input);
   const others = set.filter((field) => !isWithin(['spec', 'model', 'source'], setField(field).path));
   return [...new Set(sources)].map((source) => {
-    if (source === own) return { source, set };
+    if (source === jobSource) return { source, set };
     const model = stringify(appliesToAll ? source : { source, ...input }, oneLine).trimEnd();
     return { source, set: [`model=${model}`, ...others] };
   });

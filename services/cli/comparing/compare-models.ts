@@ -100,8 +100,12 @@ interface MeasureOptions extends Omit<ExtractionOptions, 'progress'> {
   readonly warn: (warning: string) => void;
 }
 
-async function measure(world: World, { source, take }: OpenedCandidate, how: MeasureOptions): Promise<MeasuredModel> {
-  const { metric, folds, foldOf, ending, warn } = how;
+async function measure(
+  world: World,
+  { source, take }: OpenedCandidate,
+  options: MeasureOptions,
+): Promise<MeasuredModel> {
+  const { metric, folds, foldOf, ending, warn } = options;
   const prepared = await take();
   const { job, graph, manifest, plan } = prepared;
   for (const warning of plan.warnings ?? []) warn(warning);
@@ -109,10 +113,10 @@ async function measure(world: World, { source, take }: OpenedCandidate, how: Mea
   ending.throwIfAborted();
   const line = progressLine(world.stderr, systemClock);
   const progress = (done: number, total: number): void => line.show(`${source}:`, done, total);
-  const seen = await extractFeatures(world, prepared, { ...how, progress }).finally(() => line.clear());
-  const badSamples = foldOf.size - seen.samples.length;
-  const found = badSamplesText(seen, { badSamples, noun: modalityOf(job.task).noun });
-  if (new Set(seen.samples.map(({ fold }) => fold)).size < folds) {
+  const extracted = await extractFeatures(world, prepared, { ...options, progress }).finally(() => line.clear());
+  const badSamples = foldOf.size - extracted.samples.length;
+  const found = badSamplesText(extracted, { badSamples, noun: modalityOf(job.task).noun });
+  if (new Set(extracted.samples.map(({ fold }) => fold)).size < folds) {
     const expected = 'expected readable samples in every fold; `thaw data check` lists the bad ones';
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
   }
@@ -121,14 +125,14 @@ async function measure(world: World, { source, take }: OpenedCandidate, how: Mea
     await turn();
     ending.throwIfAborted();
   };
-  const scores = await foldMetrics(seen.samples, { metric, classes: manifest.classes.length, folds }, pause);
+  const scores = await foldMetrics(extracted.samples, { metric, classes: manifest.classes.length, folds }, pause);
   const parameters = parametersOf(graph.layers.filter((layer) => !layer.path.startsWith('head/')));
   return {
     source,
     figures: scores,
-    sampleSeconds: seen.sampleSeconds,
+    sampleSeconds: extracted.sampleSeconds,
     parameters,
-    computed: seen.computed,
+    computed: extracted.computed,
     badSamples,
   };
 }

@@ -49,10 +49,10 @@ export function comparisonText(comparison: Comparison, columns: number): string 
 
 function samplesText({ name, task, folds, samples, available, groups }: Comparison): string[] {
   const all = plural(available, modalityOf(task).noun);
-  const taken = samples < available ? `${samples} of the ${all}` : `the ${all}`;
-  const whole = groups === null ? '' : `, keeping each of ${groups} groups in one fold`;
+  const usedText = samples < available ? `${samples} of the ${all}` : `the ${all}`;
+  const groupsText = groups === null ? '' : `, keeping each of ${groups} groups in one fold`;
   const more = samples < available ? '; --samples uses more' : '';
-  return [`${plainText(name)}: ${taken} outside of the test set${more}`, `${folds} folds${whole}`];
+  return [`${plainText(name)}: ${usedText} outside of the test set${more}`, `${folds} folds${groupsText}`];
 }
 
 function legend(rankedModels: readonly RankedModel[]): string {
@@ -68,6 +68,6 @@ function adviceText({ networks, recommended }: Comparison): string {
   const best = networks[0] as RankedModel;
   const chosen = networks.find(({ source }) => source === recommended) ?? best;
   if (chosen === best) return networks.length === 1 ? 'Train this model:' : 'Train the best model:';
-  const times = Number((best.sampleSeconds / chosen.sampleSeconds).toPrecision(2));
-  return `Train ${plainText(recommended)}, which is about as good as the best and ${times} times as fast:`;
+  const speedup = Number((best.sampleSeconds / chosen.sampleSeconds).toPrecision(2));
+  return `Train ${plainText(recommended)}, which is about as good as the best and ${speedup} times as fast:`;
 }

@@ -48,14 +48,14 @@ export async function extractFeatures(
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
-  const wanted = (['train', 'validation'] as const).flatMap((set) => {
+  const selected = (['train', 'validation'] as const).flatMap((set) => {
     const { ids, labels } = prepared.manifest.sets[set];
     return Array.from(ids).flatMap((id, index) => {
       const [fold, ref] = [foldOf.get(id), { set, index, view: 0 } satisfies SampleRef];
       return fold === undefined ? [] : [{ id, ref, fold, label: labels[index] as number }];
     });
   });
-  const parts = partsOf(wanted, blockSizeOf(graph), processesMax);
+  const parts = partsOf(selected, blockSizeOf(graph), processesMax);
   const subject = { job, graph, weights, manifest: writeManifest(prepared.manifest), dataRoot, cacheDirectory };
   const done = parts.map(() => 0);
   const bad = new Set<string>();
@@ -66,13 +66,13 @@ export async function extractFeatures(
       if (notice.kind === 'badSample') bad.add(`${notice.id}: ${notice.reason}`);
       if (notice.kind !== 'progress') return;
       done[position] = notice.done;
-      progress(sumOf(done), wanted.length);
+      progress(sumOf(done), selected.length);
     };
     return computeFeatures({ ...subject, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
   });
   const results = await Promise.all(computing).finally(() => failing.abort());
   const rows = results.flatMap((result) => result.rows);
-  const samples = wanted.flatMap(({ id, label, fold }, position) => {
+  const samples = selected.flatMap(({ id, label, fold }, position) => {
     const features = rows[position];
     if (features?.every(Number.isFinite) === false) {
       throw new ThawError('NonFinite', `${id}: the features contain NaN or infinity; expected finite values`);

@@ -56,11 +56,11 @@ export async function foldMetrics(
         heldOut.reduce((sum, { label, answer }) => sum + Math.abs((answer[0] as number) - label), 0) / heldOut.length
       );
     }
-    const sizes = new Float64Array(classes);
-    for (const { label, fold } of samples) if (fold !== i + 1) sizes[label] = (sizes[label] as number) + 1;
+    const classCounts = new Float64Array(classes);
+    for (const { label, fold } of samples) if (fold !== i + 1) classCounts[label] = (classCounts[label] as number) + 1;
     const confusion = new Map<number, number>();
     for (const { label, answer } of heldOut) {
-      const cell = label * classes + argmax(metric === 'balancedAccuracy' ? asIfBalanced(answer, sizes) : answer);
+      const cell = label * classes + argmax(metric === 'balancedAccuracy' ? asIfBalanced(answer, classCounts) : answer);
       confusion.set(cell, (confusion.get(cell) ?? 0) + 1);
     }
     return confusionMetrics(sparseOfMap(confusion), classes)[metric];
@@ -68,6 +68,6 @@ export async function foldMetrics(
 }
 
 /** Rescales class scores as if the head had been fitted on balanced classes. */
-function asIfBalanced(scores: Float64Array, sizes: Float64Array): Float64Array {
-  return scores.map((score, label) => (sizes[label] ? score / sizes[label] : Number.NEGATIVE_INFINITY));
+function asIfBalanced(scores: Float64Array, classCounts: Float64Array): Float64Array {
+  return scores.map((score, label) => (classCounts[label] ? score / classCounts[label] : Number.NEGATIVE_INFINITY));
 }

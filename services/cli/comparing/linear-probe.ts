@@ -24,16 +24,16 @@ export async function outOfFoldPredictions(
   pause: () => Promise<void>,
 ): Promise<Matrix> {
   const folds = await foldProblems(samples, pause);
-  const predictionsAt = async (step: number) => {
+  const predictionsAt = async (penaltyIndex: number) => {
     const predictions = new Array<Float64Array>(samples.length);
     for (const { system, right, held, indices, means } of folds) {
       await pause();
-      const found = matmulTransposed(held, choleskySolve(system, penalties[step] as number, right));
+      const found = matmulTransposed(held, choleskySolve(system, penalties[penaltyIndex] as number, right));
       for (const [i, row] of found.entries()) {
         predictions[indices[i] as number] = row.map((value, target) => value + (means[target] as number));
       }
     }
-    return { step, answers: predictions, error: squaredError(predictions, samples) };
+    return { step: penaltyIndex, answers: predictions, error: squaredError(predictions, samples) };
   };
   let best = await predictionsAt(firstPenalty);
   for (const direction of [1, -1]) {
@@ -67,30 +67,35 @@ interface FoldProblem {
  */
 async function foldProblems(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<FoldProblem[]> {
   const rows = standardized(samples.map(({ features }) => features));
-  const at = (indices: readonly number[], of: Matrix = rows): Matrix =>
-    indices.map((index) => of[index] as Float64Array);
+  const rowsAt = (indices: readonly number[], matrix: Matrix = rows): Matrix =>
+    indices.map((index) => matrix[index] as Float64Array);
   const targets = samples.map((sample) => sample.targets);
   const isWide = (rows[0]?.length ?? 0) >= rows.length;
-  const whole = gram(isWide ? rows : transposed(rows));
+  const fullGram = gram(isWide ? rows : transposed(rows));
   const problems: FoldProblem[] = [];
   for (const fold of new Set(samples.map((sample) => sample.fold))) {
     await pause();
     const indices = [...samples.keys()].filter((index) => samples[index]?.fold === fold);
-    const others = [...samples.keys()].filter((index) => samples[index]?.fold !== fold);
-    const learned = transposed(at(others, targets));
-    const means = learned.map(meanOf);
-    const centered = learned.map((row, target) => row.map((value) => value - (means[target] as number)));
+    const trainIndices = [...samples.keys()].filter((index) => samples[index]?.fold !== fold);
+    const trainTargets = transposed(rowsAt(trainIndices, targets));
+    const means = trainTargets.map(meanOf);
+    const centered = trainTargets.map((row, target) => row.map((value) => value - (means[target] as number)));
     if (isWide) {
-      const withOthers = (row: Float64Array) => Float64Array.from(others, (index) => row[index] as number);
-      const [system, held] = [at(others, whole).map(withOthers), at(indices, whole).map(withOthers)];
+      const trainColumns = (row: Float64Array) => Float64Array.from(trainIndices, (index) => row[index] as number);
+      const [system, held] = [
+        rowsAt(trainIndices, fullGram).map(trainColumns),
+        rowsAt(indices, fullGram).map(trainColumns),
+      ];
       problems.push({ system, right: centered, held, indices, means });
     } else {
-      const own = gram(transposed(at(indices)));
-      const system = own.map((row, i) => row.map((value, j) => ((whole[i] as Float64Array)[j] as number) - value));
+      const heldOutGram = gram(transposed(rowsAt(indices)));
+      const system = heldOutGram.map((row, i) =>
+        row.map((value, j) => ((fullGram[i] as Float64Array)[j] as number) - value),
+      );
       problems.push({
         system,
-        right: matmulTransposed(centered, transposed(at(others))),
-        held: at(indices),
+        right: matmulTransposed(centered, transposed(rowsAt(trainIndices))),
+        held: rowsAt(indices),
         indices,
         means,
       });

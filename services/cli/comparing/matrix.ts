@@ -11,10 +11,10 @@ export function matmulTransposed(a: Matrix, b: Matrix): Float64Array[] {
 export function gram(a: Matrix): Float64Array[] {
   const result = a.map(() => new Float64Array(a.length));
   for (const [i, row] of a.entries()) {
-    const own = result[i] as Float64Array;
+    const resultRow = result[i] as Float64Array;
     for (let j = 0; j <= i; j++) {
-      own[j] = dot(row, a[j] as Float64Array, row.length);
-      (result[j] as Float64Array)[i] = own[j] as number;
+      resultRow[j] = dot(row, a[j] as Float64Array, row.length);
+      (result[j] as Float64Array)[i] = resultRow[j] as number;
     }
   }
   return result;

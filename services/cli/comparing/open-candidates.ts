@@ -24,7 +24,7 @@ const frozenPass = [
 ];
 
 /** Maximum number of parameters kept in memory. Further models are reloaded when their turn comes. */
-const heldParametersMax = 250e6;
+const inMemoryParametersMax = 250e6;
 
 /** Opens the candidates in the order that finds errors soonest. Errors are prefixed with the model's name. */
 export async function openCandidates(
@@ -33,22 +33,22 @@ export async function openCandidates(
   candidates: readonly Candidate[],
 ): Promise<OpenedCandidate[]> {
   const hubCandidates = candidates.filter(({ source }) => isHubSource(source));
-  const asking = { cacheDirectory: world.cacheDirectory, hub: world.hub, fetching: downloadReporter(world) };
+  const hubOptions = { cacheDirectory: world.cacheDirectory, hub: world.hub, fetching: downloadReporter(world) };
   await Promise.all(
-    hubCandidates.map(({ source }) => withModelInErrors(source, () => requireKnownModel(source, asking))),
+    hubCandidates.map(({ source }) => withModelInErrors(source, () => requireKnownModel(source, hubOptions))),
   );
   const opened: OpenedCandidate[] = [];
   let parameters = 0;
   for (const candidate of [...candidates.filter((one) => !hubCandidates.includes(one)), ...hubCandidates]) {
     const prepare = (): Promise<PreparedJob> =>
       withModelInErrors(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
-    const held = [await prepare()];
-    for (const prepared of held) {
+    const inMemory = [await prepare()];
+    for (const prepared of inMemory) {
       requireLocalData(job, prepared, 'models are compared');
       parameters += parametersOf(prepared.graph.layers);
     }
-    if (parameters > heldParametersMax) held.pop();
-    opened.push({ ...candidate, take: async () => held.pop() ?? prepare() });
+    if (parameters > inMemoryParametersMax) inMemory.pop();
+    opened.push({ ...candidate, take: async () => inMemory.pop() ?? prepare() });
   }
   return opened;
 }

@@ -60,8 +60,8 @@ const criticalValues = [12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306,
 /** Whether a paired t-test over the folds finds a significant difference. */
 function differ(scores: readonly number[], others: readonly number[]): boolean {
   const { mean, deviation } = spreadOf(scores.map((score, fold) => score - (others[fold] as number)));
-  const freedom = scores.length - 1;
+  const degreesOfFreedom = scores.length - 1;
   // Beyond the table, this formula is less than 0.01 off.
-  const critical = criticalValues[freedom - 1] ?? 1.96 + 2.65 / freedom;
+  const critical = criticalValues[degreesOfFreedom - 1] ?? 1.96 + 2.65 / degreesOfFreedom;
   return Math.abs(mean) > (critical * deviation) / Math.sqrt(scores.length);
 }

@@ -46,10 +46,10 @@ export async function bundleContents(world: World, run: FoundRun): Promise<Bundl
   const root = await realpath(run.out);
   const files = new Map<string, string>();
   const missing: Missing[] = [];
-  const plain: BundleContext = { world, run, root, redact: (text) => text, files, missing };
+  const unredacted: BundleContext = { world, run, root, redact: (text) => text, files, missing };
   const { token, ...paths } = resultFiles(run.out);
-  const jobToken = await tailOf(plain, token, otherBytesMax).catch(() => '');
-  const context = { ...plain, redact: withoutSecrets([jobToken.trim(), ...secretValues(world.env)]) };
+  const jobToken = await tailOf(unredacted, token, otherBytesMax).catch(() => '');
+  const context = { ...unredacted, redact: withoutSecrets([jobToken.trim(), ...secretValues(world.env)]) };
   await Promise.all([
     add(context, 'versions.json', async () => json(versions())),
     add(context, 'doctor.json', async () => json(await checkAll(world))),
@@ -104,9 +104,9 @@ async function tailOf({ root, run }: BundleContext, file: string, bytesMax: numb
 }
 
 async function statusText({ run }: BundleContext): Promise<string> {
-  const reached = await connectToRun(run);
-  reached?.jobs.close();
-  if (reached) return json({ running: true, mark: run.mark, ...reached.status });
+  const connection = await connectToRun(run);
+  connection?.jobs.close();
+  if (connection) return json({ running: true, mark: run.mark, ...connection.status });
   const { mark, isUnderWay } = await readLiveness(run);
   if (isUnderWay) return json({ running: true, mark, state: 'StartingOrEnding' });
   return json({ running: false, mark, ...(await readStoppedRun(run.out, mark)) });
@@ -125,9 +125,9 @@ async function addLogs(context: BundleContext, folder: string): Promise<void> {
     context.missing.push({ file: 'logs', why: error.message });
     return [];
   });
-  const left = names.sort().slice(logFilesMax);
-  if (left.length > 0)
-    context.missing.push({ file: 'logs', why: `skipped ${left.length} beyond the limit of ${logFilesMax} files` });
+  const skipped = names.sort().slice(logFilesMax);
+  if (skipped.length > 0)
+    context.missing.push({ file: 'logs', why: `skipped ${skipped.length} beyond the limit of ${logFilesMax} files` });
   for (const name of names.slice(0, logFilesMax)) {
     await add(context, `logs/${name}`, () => tailOf(context, path.join(folder, name), logBytesMax));
   }

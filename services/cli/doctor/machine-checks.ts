@@ -19,8 +19,8 @@ export function checkMemory(): Check {
   const limit = process.constrainedMemory();
   const isLimited = limit > 0 && limit < os.totalmem();
   const usable = isLimited ? limit : os.totalmem();
-  const of = isLimited ? `cgroup limit (the machine has ${bytesText(os.totalmem())})` : 'no limit';
-  const found = `${bytesText(usable)}, ${bytesText(Math.min(usable, os.freemem()))} free, ${of}`;
+  const limitText = isLimited ? `cgroup limit (the machine has ${bytesText(os.totalmem())})` : 'no limit';
+  const found = `${bytesText(usable)}, ${bytesText(Math.min(usable, os.freemem()))} free, ${limitText}`;
   if (usable >= memoryBytesLow) return { part: 'memory', state: 'ok', found };
   return { part: 'memory', state: 'note', found, advice: 'use small models and one trainer, or raise the limit' };
 }

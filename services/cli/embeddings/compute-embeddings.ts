@@ -28,20 +28,20 @@ export interface EmbeddingRunOptions {
 export type ChunkHandler = (samples: readonly NamedFile[], embedded: readonly Embedded[]) => Promise<void>;
 
 /** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
-const partTexts = 512;
+const textsPerChunk = 512;
 /** Minimum number of blocks (fixed-size batches) per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
 /** Chunks in flight per process: one is read while another is computed. */
-const partsAtOnce = 2;
+const chunksInFlight = 2;
 /** Number of activations of the largest layer that are live at once, as in a residual addition. */
-const outputsAtOnce = 3;
+const liveActivations = 3;
 
-/** Calls `take` with each chunk in order. Rethrows errors from the processes and from `take`. */
+/** Calls `onChunk` with each chunk in order. Rethrows errors from the processes and from `onChunk`. */
 export async function computeEmbeddings(
   world: World,
   samples: readonly NamedFile[],
   { network, engine: choice, processesMax = processLimit(network), isUnbatched = false, ending }: EmbeddingRunOptions,
-  take: ChunkHandler,
+  onChunk: ChunkHandler,
 ): Promise<void> {
   const engine = chosenEngine(choice, world);
   await ensureComponents(engineComponents(engine), world.env);
@@ -50,13 +50,13 @@ export async function computeEmbeddings(
   const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
   const model = { task, graph, weights, preprocessing, loss, place, engine, cacheDirectory };
   const blockSize = blockSizeOf(graph);
-  const partSize = modalityOf(task).canBeInline ? partTexts : blockSize;
-  const worthOne = Math.max(partSize, processBlocksMin * blockSize);
-  const processes = Math.max(1, Math.min(processesMax, Math.floor(samples.length / worthOne)));
-  const work = inOrder(samples, partSize, take);
+  const chunkSize = modalityOf(task).canBeInline ? textsPerChunk : blockSize;
+  const samplesPerProcessMin = Math.max(chunkSize, processBlocksMin * blockSize);
+  const processes = Math.max(1, Math.min(processesMax, Math.floor(samples.length / samplesPerProcessMin)));
+  const work = inOrder(samples, chunkSize, onChunk);
   const failing = new AbortController();
   const signal = AbortSignal.any([ending, failing.signal]);
-  const workAll = (embed: Embed) => Promise.all(Array.from({ length: partsAtOnce }, () => work(embed)));
+  const workAll = (embed: Embed) => Promise.all(Array.from({ length: chunksInFlight }, () => work(embed)));
   const running = Array.from({ length: processes }, () => withEmbedder(model, world.env, workAll, signal));
   try {
     await Promise.all(running);
@@ -67,23 +67,23 @@ export async function computeEmbeddings(
 }
 
 /**
- * Returns a worker loop that computes chunks until none is left. Any number of loops may run; `take` receives the
+ * Returns a worker loop that computes chunks until none is left. Any number of loops may run; `onChunk` receives the
  * chunks in order.
  */
 export function inOrder(
   samples: readonly NamedFile[],
-  partSize: number,
-  take: ChunkHandler,
+  chunkSize: number,
+  onChunk: ChunkHandler,
 ): (embed: Embed) => Promise<void> {
   let next = 0;
-  let taken: Promise<void> = Promise.resolve();
+  let delivered: Promise<void> = Promise.resolve();
   return async (embed) => {
     while (next < samples.length) {
-      const part = samples.slice(next, next + partSize);
-      next += partSize;
-      const computing = embed(part.map(({ file, piece }) => (piece ? { file, ...piece } : file)));
-      taken = Promise.all([computing, taken]).then(([embedded]) => take(part, embedded));
-      await taken;
+      const chunk = samples.slice(next, next + chunkSize);
+      next += chunkSize;
+      const computing = embed(chunk.map(({ file, piece }) => (piece ? { file, ...piece } : file)));
+      delivered = Promise.all([computing, delivered]).then(([embedded]) => onChunk(chunk, embedded));
+      await delivered;
     }
   };
 }
@@ -91,6 +91,6 @@ export function inOrder(
 /** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */
 function processLimit({ graph }: Embedder): number {
   const largest = graph.layers.reduce((most, layer) => Math.max(most, floatsOf(layer)), 0);
-  const blockBytes = outputsAtOnce * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;
+  const blockBytes = liveActivations * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;
   return Math.min(modelProcesses({ graph }), Math.floor(availableMemory() / blockBytes));
 }

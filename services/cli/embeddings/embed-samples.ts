@@ -45,8 +45,8 @@ export async function embedSamples(
   const samples = deduplicated(files);
   const notes = sampleNotes(world);
   for (const { name, reason } of unreadable) notes.refuse(name, reason);
-  const nothing = new ThawError('DataInvalid', `found no readable ${modality.noun}, so ${out} was not written`);
-  if (samples.length === 0) throw nothing;
+  const noSamplesError = new ThawError('DataInvalid', `found no readable ${modality.noun}, so ${out} was not written`);
+  if (samples.length === 0) throw noSamplesError;
   const file = path.resolve(world.cwd, out);
   const about: EmbeddingMetadata = {
     version: embeddingsVersion,
@@ -63,15 +63,15 @@ export async function embedSamples(
   try {
     const computing = { network: embedder, engine, processesMax: processes, ending };
     const { written, kept } = await writeAll(work, samples, { computing, writer, notes });
-    if (written === 0) throw nothing;
+    if (written === 0) throw noSamplesError;
     ending.removeEventListener('abort', writer.discard);
     await writer.finish();
     notes.end(samples.length + unreadable.length);
     const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
-    const numbers = `${plural(written, 'embedding')} of dimension ${embedder.width}`;
+    const summary = `${plural(written, 'embedding')} of dimension ${embedder.width}`;
     writeText(
       world.stdout,
-      `${numbers} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
+      `${summary} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
     );
     if (kept > 0) writeText(world.stderr, `${kept} of them ${kept === 1 ? 'was' : 'were'} in the feature cache\n`);
     const query = modality.canBeInline ? '"TEXT"' : 'FILE';

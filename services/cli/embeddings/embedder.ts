@@ -39,14 +39,23 @@ export async function openEmbedder(world: World, model: string, options: Embedde
     const expected = 'expected the output folder of a finished run, or a model such as hf:timm/resnet18.a1_in1k';
     throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
   }
-  const isResult = location !== null && [resultFiles(location).report, resultFiles(location).jobMark].some(existsSync);
-  const whole = isResult
+  const isOutputFolder =
+    location !== null && [resultFiles(location).report, resultFiles(location).jobMark].some(existsSync);
+  const fullModel = isOutputFolder
     ? await openTrainedEmbedder(world, { model, out: location, set: options.set })
     : await openPretrainedEmbedder(world, source, options);
-  const graph = upToEmbedding(whole.graph, whole.place.layer);
+  const graph = upToEmbedding(fullModel.graph, fullModel.place.layer);
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
-  const embedder = { ...whole, graph, weights: new Map([...whole.weights].filter(([name]) => names.has(name))) };
-  return { ...embedder, width: embeddingDimension(graph, whole.place), digest: await embedderDigest(embedder, world) };
+  const embedder = {
+    ...fullModel,
+    graph,
+    weights: new Map([...fullModel.weights].filter(([name]) => names.has(name))),
+  };
+  return {
+    ...embedder,
+    width: embeddingDimension(graph, fullModel.place),
+    digest: await embedderDigest(embedder, world),
+  };
 }
 
 interface NamedResult {

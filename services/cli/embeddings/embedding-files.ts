@@ -10,7 +10,7 @@ import { suggestSimilarFile } from '../arguments/similar-file.ts';
 import type { EmbeddingMetadata, EmbeddingSet, EmbeddingWriter, EntryField } from './embedding-set.ts';
 import { npySidecars, npyWriter, openNpy } from './npy-embeddings.ts';
 
-const doing = 'writing the embeddings';
+const activity = 'writing the embeddings';
 
 export function isNpy(name: string): boolean {
   return /\.npy$/i.test(name);
@@ -48,24 +48,24 @@ export async function requireOutputPath(cwd: string, name: string): Promise<void
     throw new ThawError('NotSupported', `--out: found ${name}; expected a name that ends in .npy or .parquet`);
   }
   const names = isNpy(name) ? [name, ...Object.values(npySidecars(name))] : [name];
-  const there = names.find((one) => existsSync(path.resolve(cwd, one)));
-  if (there !== undefined && !(await isEmbeddingFile(cwd, name))) {
-    const found = `${there} exists and was not written by \`thaw embed\``;
+  const existing = names.find((one) => existsSync(path.resolve(cwd, one)));
+  if (existing !== undefined && !(await isEmbeddingFile(cwd, name))) {
+    const found = `${existing} exists and was not written by \`thaw embed\``;
     throw new ThawError('OutputConflict', `--out: ${found}; choose another name, or remove the file first`);
   }
   let folder = path.dirname(path.resolve(cwd, name));
   while (!existsSync(folder)) folder = path.dirname(folder);
   await access(path.join(folder, path.sep), constants.W_OK).catch((thrown: unknown) => {
-    throw storageFailed(thrown, name, doing);
+    throw storageFailed(thrown, name, activity);
   });
 }
 
 /** Whether the path contains Thaw embeddings. Damaged files count too if their metadata sidecar exists. */
 function isEmbeddingFile(cwd: string, name: string): Promise<boolean> {
-  const asking = isNpy(name)
+  const check = isNpy(name)
     ? readFile(npySidecars(path.resolve(cwd, name)).about, 'utf8').then((text) => text.includes('"vectorsSha256"'))
     : openEmbeddingSet(cwd, name).then(() => true);
-  return asking.catch(() => false);
+  return check.catch(() => false);
 }
 
 /**
@@ -78,7 +78,7 @@ export async function embeddingWriter(
   fields: readonly EntryField[],
 ): Promise<EmbeddingWriter> {
   const fail = (thrown: unknown): never => {
-    throw storageFailed(thrown, file, doing);
+    throw storageFailed(thrown, file, activity);
   };
   const begin = async (): Promise<EmbeddingWriter> => {
     await makeFolder(path.dirname(file));

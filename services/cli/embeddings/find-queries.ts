@@ -165,8 +165,8 @@ function looksLikeFile(name: string): boolean {
 async function queryHint({ world }: EmbeddingContext, { about }: NamedSet, name: string): Promise<string> {
   const isText = about.samples !== 'text' && path.extname(name) === '' && !name.includes(path.sep);
   const folder = name.slice(0, name.lastIndexOf(path.sep) + 1);
-  const meant = await suggestSimilarFile(path.resolve(world.cwd, name), folder);
-  return meant || (isText ? `; ${modalityOfSet(about).noun} embeddings cannot be searched by text` : '');
+  const suggestion = await suggestSimilarFile(path.resolve(world.cwd, name), folder);
+  return suggestion || (isText ? `; ${modalityOfSet(about).noun} embeddings cannot be searched by text` : '');
 }
 
 function idKey(id: string): string {

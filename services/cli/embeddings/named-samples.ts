@@ -106,8 +106,8 @@ export async function areClips(work: EmbeddingContext, names: readonly string[])
 
 /** The entry of a sample, without its text. */
 export function entryWithoutText({ world, scratch }: EmbeddingContext, { name, file, piece }: NamedFile): Entry {
-  const isOwn = file.startsWith(scratch + path.sep) || (!piece && path.resolve(world.cwd, name) === file);
-  return isOwn ? { id: name } : { id: name, file: shownPath(world, file), ...piece };
+  const needsNoPath = file.startsWith(scratch + path.sep) || (!piece && path.resolve(world.cwd, name) === file);
+  return needsNoPath ? { id: name } : { id: name, file: shownPath(world, file), ...piece };
 }
 
 /** Builds the entry of a readable sample. A text without its own file is stored in the entry. */

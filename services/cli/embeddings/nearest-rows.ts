@@ -23,13 +23,13 @@ export async function nearestRows(
   const keepBest = (found: Neighbor[]): Neighbor[] => found.sort((a, b) => b.similarity - a.similarity).slice(0, top);
   let first = 0;
   for await (const part of parts) {
-    const lengths = Float64Array.from({ length: part.length / width }, (_, row) =>
+    const rowNorms = Float64Array.from({ length: part.length / width }, (_, row) =>
       normOf(part.subarray(row * width, (row + 1) * width)),
     );
     for (const search of searches) {
-      const length = normOf(search.vector);
-      for (let row = 0; row < lengths.length; row++) {
-        const scale = length * (lengths[row] as number);
+      const queryNorm = normOf(search.vector);
+      for (let row = 0; row < rowNorms.length; row++) {
+        const scale = queryNorm * (rowNorms[row] as number);
         const similarity = scale === 0 ? 0 : Math.max(-1, Math.min(1, dot(search.vector, part, row * width) / scale));
         if (!(similarity > search.least) || first + row === search.row) continue;
         if (search.found.push({ row: first + row, similarity }) < 2 * top) continue;
@@ -37,7 +37,7 @@ export async function nearestRows(
         search.least = (search.found.at(-1) as Neighbor).similarity;
       }
     }
-    first += lengths.length;
+    first += rowNorms.length;
   }
   return searches.map(({ found }) => keepBest(found));
 }

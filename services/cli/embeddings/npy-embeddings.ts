@@ -22,7 +22,7 @@ import {
 /** Header size. It fits any shape, because the row count is known only at the end. */
 const headerBytes = 128;
 /** Bytes of vectors or of entries that are read at a time. */
-const partBytes = 4 * 2 ** 20;
+const chunkBytes = 4 * 2 ** 20;
 
 const contentsSchema = z.object({ count: z.int().nonnegative(), vectorsSha256: z.string(), idsSha256: z.string() });
 
@@ -123,13 +123,13 @@ export async function openNpy(file: string, shown: string): Promise<EmbeddingSet
     count,
     entries: () => readEntries(npySidecars(file).ids, { shown: names.ids, record: names.about, sha256: idsSha256 }),
     async *vectors() {
-      const rows = Math.ceil(partBytes / rowBytes);
+      const rows = Math.ceil(chunkBytes / rowBytes);
       const [handle, hash, part] = [await open(file), createHash('sha256'), new Float32Array(rows * about.width)];
       try {
         for (let row = 0; row < count; row += rows) {
-          const some = await readRows(handle, row, part.subarray(0, Math.min(rows, count - row) * about.width));
-          hash.update(viewBytes(some));
-          yield some;
+          const chunk = await readRows(handle, row, part.subarray(0, Math.min(rows, count - row) * about.width));
+          hash.update(viewBytes(chunk));
+          yield chunk;
         }
       } finally {
         await handle.close();
@@ -154,7 +154,7 @@ async function* readEntries(file: string, { shown, record, sha256 }: ExpectedIds
   const hash = createHash('sha256');
   let rest = '';
   try {
-    for await (const text of createReadStream(file, { encoding: 'utf8', highWaterMark: partBytes })) {
+    for await (const text of createReadStream(file, { encoding: 'utf8', highWaterMark: chunkBytes })) {
       hash.update(text as string);
       const lines = (rest + text).split('\n');
       rest = lines.pop() ?? '';

@@ -17,7 +17,7 @@ import {
   parseMetadata,
 } from './embedding-set.ts';
 
-const recordKey = 'thaw';
+const metadataKey = 'thaw';
 /** Row group size, counted in floats and characters. Writers and readers hold one group at a time. */
 const groupSizeMax = 2 ** 19;
 
@@ -42,7 +42,7 @@ export function parquetWriter(file: string, about: EmbeddingMetadata, fields: re
   const writer = new ParquetWriter({
     writer: fileWriter(temporary),
     schema: [{ name: 'root', num_children: fields.length + 1 }, ...entryFields, ...vectorColumn],
-    kvMetadata: [{ key: recordKey, value: JSON.stringify(about) }],
+    kvMetadata: [{ key: metadataKey, value: JSON.stringify(about) }],
   });
   let group: { entry: Entry; vector: Float32Array }[] = [];
   let size = 0;
@@ -80,7 +80,7 @@ function stored(value: Entry[EntryField]): string | bigint | null {
 
 /** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */
 export async function openParquet(location: string, shown: string): Promise<EmbeddingSet> {
-  const reading = async <T>(work: () => Promise<T>): Promise<T> => {
+  const withReadErrors = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work();
     } catch (cause) {
@@ -92,12 +92,12 @@ export async function openParquet(location: string, shown: string): Promise<Embe
       );
     }
   };
-  const file = await reading(() => asyncBufferFromFile(location));
-  const metadata = await reading(() => parquetMetadataAsync(file));
-  const { value } = metadata.key_value_metadata?.find(({ key }) => key === recordKey) ?? {};
+  const file = await withReadErrors(() => asyncBufferFromFile(location));
+  const metadata = await withReadErrors(() => parquetMetadataAsync(file));
+  const { value } = metadata.key_value_metadata?.find(({ key }) => key === metadataKey) ?? {};
   if (value === undefined)
     throw invalidEmbeddingFile(shown, 'no metadata about the model that produced the embeddings');
-  const about = await reading(async () => parseMetadata(JSON.parse(value), shown));
+  const about = await withReadErrors(async () => parseMetadata(JSON.parse(value), shown));
   const { width } = about;
   const fields = Object.keys(entryColumns).filter((field) => metadata.schema.some(({ name }) => name === field));
   let count = 0;
@@ -106,13 +106,13 @@ export async function openParquet(location: string, shown: string): Promise<Embe
     return { rowStart: count - Number(rows), rowEnd: count };
   });
   const entriesIn = (group: (typeof groups)[number]): Promise<Entry[]> =>
-    reading(async () => {
+    withReadErrors(async () => {
       const rows = await parquetReadObjects({ file, metadata, columns: fields, ...group });
       const numberOf = (whole: unknown): unknown => (typeof whole === 'bigint' ? Number(whole) : whole);
       return rows.map((row) => entrySchema.parse({ ...row, offset: numberOf(row.offset), bytes: numberOf(row.bytes) }));
     });
   const vectorsIn = (group: (typeof groups)[number]): Promise<Float32Array> =>
-    reading(async () => {
+    withReadErrors(async () => {
       const rows = await parquetReadObjects({ file, metadata, columns: ['vector'], ...group });
       const vectors = new Float32Array(rows.length * width);
       for (const [row, { vector }] of rows.entries()) {
@@ -134,11 +134,11 @@ export async function openParquet(location: string, shown: string): Promise<Embe
     async vectorsAt(rows) {
       const found: Float32Array[] = [];
       for (const group of groups) {
-        const own = rows
+        const rowsInGroup = rows
           .filter((row) => row >= group.rowStart && row < group.rowEnd)
           .map((row) => row - group.rowStart);
-        const vectors = own.length > 0 ? await vectorsIn(group) : new Float32Array();
-        for (const row of own) found.push(vectors.slice(row * width, (row + 1) * width));
+        const vectors = rowsInGroup.length > 0 ? await vectorsIn(group) : new Float32Array();
+        for (const row of rowsInGroup) found.push(vectors.slice(row * width, (row + 1) * width));
       }
       return found;
     },

@@ -43,7 +43,7 @@ type SampleTask = 'imageClassification' | 'videoClassification' | 'textClassific
 /** Sequence length of the shortest bucket. Each further bucket doubles it. */
 const shortestBucketTokens = 16;
 /** Placeholder file name of the job built from the command line. */
-const noFile = 'command';
+const placeholderFileName = 'command';
 
 /** Opens the model. Errors name fields in the form that `--set` takes. */
 export async function openPretrainedEmbedder(
@@ -57,7 +57,7 @@ export async function openPretrainedEmbedder(
   } catch (thrown) {
     if (!(thrown instanceof ThawError)) throw thrown;
     const message = thrown.message
-      .replaceAll(new RegExp(`^${noFile}:\\d+:\\d+: `, 'gm'), '')
+      .replaceAll(new RegExp(`^${placeholderFileName}:\\d+:\\d+: `, 'gm'), '')
       .replaceAll(/^spec\.model\.source: /gm, '')
       .replaceAll(/^spec\.(?=model)/gm, '--set ')
       .replaceAll(/\bspec\.(?=model)/g, '');
@@ -69,12 +69,12 @@ async function openBackbone(world: World, name: string, request: EmbedderOptions
   const { folder, set, commit } = request;
   const { cacheDirectory, s3, hub } = world;
   const options = { baseDirectory: folder, cacheDirectory, s3, hub, commit, fetching: downloadReporter(world) };
-  const likely = likelyTask(set);
-  const { model, train } = specOf(name, likely, set);
+  const guessedTask = likelyTask(set);
+  const { model, train } = specOf(name, guessedTask, set);
   const { input = {}, weights } = model;
   const source = await openModelSource(name, {
     ...options,
-    inputShape: likely === 'textClassification' ? undefined : modalityOf(likely).wantedShape(input),
+    inputShape: guessedTask === 'textClassification' ? undefined : modalityOf(guessedTask).wantedShape(input),
     frames: (input as { readonly frames?: number }).frames,
     weights,
     seed: train.seed,
@@ -102,7 +102,7 @@ function specOf(source: string, task: SampleTask, set: readonly string[]): JobSp
     const expected = 'expected one of model.input, model.cut or model.weights, such as model.input.size=128';
     throw new ThawError('JobInvalid', `${text}: this field does not affect embeddings; ${expected}`);
   }
-  return parseJobFile(JSON.stringify({ task, model: { source }, data: 'samples' }), noFile, set).job.spec;
+  return parseJobFile(JSON.stringify({ task, model: { source }, data: 'samples' }), placeholderFileName, set).job.spec;
 }
 
 type Cut = Pick<OpenedEmbedder, 'graph' | 'weights' | 'preprocessing' | 'place'> & {
@@ -124,24 +124,28 @@ function forImages(opened: ModelSource, spec: JobSpec): Cut {
   const backbone = replaceHead(source.graph, { cut, head: [], inputShape });
   // The flatten layer takes the head's output name, so that the pooling layer has the same name as in a job.
   const head = [{ kind: 'globalAveragePooling' }, { kind: 'flatten' }] as const;
-  const isMap = outputShapeOf(backbone).length >= 3;
-  const graph = isMap ? replaceHead(source.graph, { cut, head, inputShape }) : backbone;
-  const layer = isMap ? 'head/global_average_pooling' : backbone.output;
+  const isFeatureMap = outputShapeOf(backbone).length >= 3;
+  const graph = isFeatureMap ? replaceHead(source.graph, { cut, head, inputShape }) : backbone;
+  const layer = isFeatureMap ? 'head/global_average_pooling' : backbone.output;
   const embeddingSpec = { layer, pooling: 'mean', isNormalised: false } as const;
   return { graph, weights: source.weights, preprocessing: settings, place: embeddingSpec, warnings };
 }
 
 async function forTexts(source: ModelSource, { model }: JobSpec, options: SentenceOptions): Promise<Cut> {
-  const { graph: whole, weights, tokenizer } = source;
+  const { graph: fullGraph, weights, tokenizer } = source;
   if (!tokenizer) {
-    const found = `found a model with ${inputShapeOf(whole)} numeric inputs and no tokenizer`;
+    const found = `found a model with ${inputShapeOf(fullGraph)} numeric inputs and no tokenizer`;
     throw new ThawError('NotSupported', `${model.source}: ${found}; expected an image, video or text model`);
   }
   const { tokensMax: defaultMax, ...steps } = await sentenceModules(model.source, options);
   const { tokens: wantedMax = defaultMax } = (model.input ?? {}) as { readonly tokens?: number };
-  const tokensMax = wantedMax !== undefined && wantedMax < contextLengthOf(whole) ? wantedMax : undefined;
-  const tokens = Math.min(shortestBucketTokens, tokensMax ?? contextLengthOf(whole));
-  const graph = replaceHead(whole, { cut: model.cut ?? lastTokenStates(whole), head: [], inputShape: [tokens] });
+  const tokensMax = wantedMax !== undefined && wantedMax < contextLengthOf(fullGraph) ? wantedMax : undefined;
+  const tokens = Math.min(shortestBucketTokens, tokensMax ?? contextLengthOf(fullGraph));
+  const graph = replaceHead(fullGraph, {
+    cut: model.cut ?? lastTokenStates(fullGraph),
+    head: [],
+    inputShape: [tokens],
+  });
   const preprocessing = { tokens, tokenizer, ...(tokensMax !== undefined && { tokensMax }) };
   return { graph, weights, preprocessing, place: { ...steps, layer: graph.output }, warnings: [] };
 }

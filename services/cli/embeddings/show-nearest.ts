@@ -72,8 +72,8 @@ export async function showNearest(
 async function requirePage(cwd: string, page: string): Promise<void> {
   if (!/\.html?$/i.test(page))
     throw new ThawError('NotSupported', `--page: found ${page}; expected a name that ends in .html`);
-  const there = await readFile(path.resolve(cwd, page), 'utf8').catch(() => null);
-  if (there === null || there.includes('<main class="nearest">')) return;
+  const existing = await readFile(path.resolve(cwd, page), 'utf8').catch(() => null);
+  if (existing === null || existing.includes('<main class="nearest">')) return;
   const found = `${page} exists and was not written by \`thaw nearest\``;
   throw new ThawError('OutputConflict', `--page: ${found}; choose another name, or remove the file first`);
 }
@@ -146,10 +146,13 @@ async function writePage(
   const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: results.length });
   await writeFileAtomic(path.resolve(world.cwd, page), html, 'writing the page');
   const part = queries.length < results.length ? `, with the first ${queries.length} of ${results.length} queries` : '';
-  const [lost] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
-  if (lost) {
+  const [missingEntry] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
+  if (missingEntry) {
     const remedy = `paths are relative to the folder of ${set.name}, so move that file together with its samples`;
-    writeText(world.stderr, `${plainText(`warning: the page lacks samples such as ${lost.file}; ${remedy}`)}\n`);
+    writeText(
+      world.stderr,
+      `${plainText(`warning: the page lacks samples such as ${missingEntry.file}; ${remedy}`)}\n`,
+    );
   }
   writeText(world.stderr, `wrote ${plainText(page)}${part}\n`);
 }

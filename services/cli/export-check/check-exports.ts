@@ -60,9 +60,12 @@ export async function checkExports(world: World, out: string, options: CheckOpti
   const format = { schema: storedQuestionsSchema, version: storedQuestionsVersion };
   const questions = (await readVersionedFile(files.questions, format)).questions.slice(0, options.questions);
   // llama.cpp reserves the last position of the context.
-  const most = contextLengthOf(await readGraph(files.graph)) - 1;
-  const contextLength = Math.min(most, Math.max(...questions.map(({ tokens }) => tokens.length)) + answerTokensMax);
-  const asked = questions.map(({ turns, text }) => ({ asked: turns ?? text, tokensMax: answerTokensMax }));
+  const usableContext = contextLengthOf(await readGraph(files.graph)) - 1;
+  const contextLength = Math.min(
+    usableContext,
+    Math.max(...questions.map(({ tokens }) => tokens.length)) + answerTokensMax,
+  );
+  const prompts = questions.map(({ turns, text }) => ({ asked: turns ?? text, tokensMax: answerTokensMax }));
   const stopping = watchSignals(world.env);
   const ending = new AbortController();
   void stopping.requested.then((name) => ending.abort(new ThawError('Cancelled', `${name} stopped the check`)));
@@ -72,7 +75,7 @@ export async function checkExports(world: World, out: string, options: CheckOpti
     for (const program of programs) {
       options.tell(`checking ${program.format} in ${program.name}`);
       outcomes.push(
-        await runPrompts(program, { files, questions: asked, places: contextLength, listed, env: world.env, signal }),
+        await runPrompts(program, { files, questions: prompts, places: contextLength, listed, env: world.env, signal }),
       );
     }
     if (outcomes.every((one) => 'outcome' in one)) return outcomes;
@@ -94,11 +97,11 @@ export async function checkExports(world: World, out: string, options: CheckOpti
 type RuntimeOutputs = Pick<ExportCheck, 'format' | 'program'> & { readonly answers: readonly RuntimeOutput[] };
 type RuntimeOutcome = RuntimeOutputs | ExportCheck;
 
-async function runPrompts(program: ExportRuntime, asking: Omit<RuntimeRequest, 'folder'>): Promise<RuntimeOutcome> {
+async function runPrompts(program: ExportRuntime, request: Omit<RuntimeRequest, 'folder'>): Promise<RuntimeOutcome> {
   const about = { format: program.format, program: program.name };
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
   try {
-    const outputs = await program.ask({ ...asking, folder });
+    const outputs = await program.ask({ ...request, folder });
     return outputs
       ? { ...about, answers: outputs }
       : { ...about, outcome: 'unchecked', reason: `found no ${program.needs}` };
@@ -122,18 +125,19 @@ async function compareAll(world: World, result: TrainedModel, comparing: Compari
   const { outcomes, questions, signal } = comparing;
   const engine = chosenEngine(comparing.engine ?? 'auto', world);
   await ensureComponents(engineComponents(engine), world.env);
-  const reading = await tokenDecoderOf(result.preprocessing as Required<TextSettings>);
+  const decoder = await tokenDecoderOf(result.preprocessing as Required<TextSettings>);
   signal.throwIfAborted();
   const work: Parameters<typeof withInference<ExportCheck[]>>[2] = async ({ likeliest }) => {
     // Runtimes that match Thaw generate the same tokens, so Thaw scores each sequence only once.
-    const known = new Map<string, readonly TopLogprobs[]>();
-    const own: ReferenceScorer = async ({ question, answer }) => {
+    const scoreCache = new Map<string, readonly TopLogprobs[]>();
+    const scoreWithThaw: ReferenceScorer = async ({ question, answer }) => {
       const key = `${question} ${answer}`;
-      known.set(key, known.get(key) ?? (await likeliest({ question, answer, listed })));
-      return known.get(key) ?? [];
+      scoreCache.set(key, scoreCache.get(key) ?? (await likeliest({ question, answer, listed })));
+      return scoreCache.get(key) ?? [];
     };
     const checks: ExportCheck[] = [];
-    for (const one of outcomes) checks.push('outcome' in one ? one : await compare(one, questions, own, reading));
+    for (const one of outcomes)
+      checks.push('outcome' in one ? one : await compare(one, questions, scoreWithThaw, decoder));
     return checks;
   };
   return withInference({ ...result, engine }, world.env, work, signal);
@@ -150,16 +154,16 @@ type ReferenceScorer = (output: RuntimeOutput) => Promise<readonly TopLogprobs[]
 async function compare(
   { answers, ...about }: RuntimeOutputs,
   questions: readonly HeldOutQuestion[],
-  own: ReferenceScorer,
-  reading: TokenDecoder,
+  scoreWithThaw: ReferenceScorer,
+  decoder: TokenDecoder,
 ): Promise<ExportCheck> {
   const differences: Difference[] = [];
   const counted = { questions: questions.length, tokens: 0, ties: 0, largestDifference: 0 };
   for (const [index, question] of questions.entries()) {
     const output = answers[index] as RuntimeOutput;
-    let difference = comparePrompt(question, output, reading);
+    let difference = comparePrompt(question, output, decoder);
     if (!difference) {
-      const compared = compareOutput(await own(output), output, reading);
+      const compared = compareOutput(await scoreWithThaw(output), output, decoder);
       counted.tokens += output.answer.length;
       counted.ties += compared.ties;
       counted.largestDifference = Math.max(counted.largestDifference, compared.largestDifference);

@@ -11,12 +11,12 @@ const faults: Readonly<Record<Difference['fault'], string>> = {
   ends: 'the stop tokens',
 };
 
-/** Formats one check as a line. `later` is the command that reruns the check. */
-export function checkText(check: ExportCheck, later: string): string {
+/** Formats one check as a line. `recheckCommand` is the command that reruns the check. */
+export function checkText(check: ExportCheck, recheckCommand: string): string {
   const about = `${check.format} in ${check.program}`;
   if ('reason' in check) {
     if (check.outcome === 'failed') return `${about} failed: ${check.reason}`;
-    return `${about} was not checked: ${check.reason}; check it later with \`${later}\``;
+    return `${about} was not checked: ${check.reason}; check it later with \`${recheckCommand}\``;
   }
   const { questions, tokens, ties, differences } = check;
   const [first] = differences;
@@ -24,8 +24,8 @@ export function checkText(check: ExportCheck, later: string): string {
     const count = `${differences.length} of ${plural(questions, 'prompt')}`;
     return `${about} differs from Thaw on ${count} because of ${faults[first.fault]}: prompt ${first.question}, ${first.message}`;
   }
-  const but = ties > 0 ? `, except for ${plural(ties, 'tie')} between two tokens` : '';
-  return `${about} matches Thaw on ${plural(questions, 'prompt')}, ${plural(tokens, 'token')}${but}`;
+  const tiesText = ties > 0 ? `, except for ${plural(ties, 'tie')} between two tokens` : '';
+  return `${about} matches Thaw on ${plural(questions, 'prompt')}, ${plural(tokens, 'token')}${tiesText}`;
 }
 
 export function isFault({ outcome }: ExportCheck): boolean {

@@ -22,24 +22,24 @@ export interface TokenDecoder {
 type Found = Omit<Difference, 'question'>;
 
 /** Returns the first difference in the prompt tokens, or null. */
-export function comparePrompt(own: HeldOutQuestion, other: RuntimeOutput, decoder: TokenDecoder): Found | null {
-  const position = firstDifference(own.tokens, other.question);
+export function comparePrompt(reference: HeldOutQuestion, other: RuntimeOutput, decoder: TokenDecoder): Found | null {
+  const position = firstDifference(reference.tokens, other.question);
   if (position === null) return null;
-  const [found = null, expected = null] = [other.question[position], own.tokens[position]];
+  const [found = null, expected = null] = [other.question[position], reference.tokens[position]];
   const tokens = `found ${shown(found, decoder)}; expected ${shown(expected, decoder)}`;
   const mismatch = { place: position + 1, found, expected, message: `token ${position + 1} of the prompt: ${tokens}` };
   // A runtime may omit the BOS token from the rendered text and let its tokenizer add it.
-  const begin = /^<[^<>\s]+>/.exec(own.text)?.[0] ?? '';
-  const isLeft = other.question[0] === own.tokens[0] && !other.text.startsWith(begin);
-  const text = isLeft ? begin + other.text : other.text;
-  const offset = firstDifference(own.text, text);
+  const bosText = /^<[^<>\s]+>/.exec(reference.text)?.[0] ?? '';
+  const omitsBos = other.question[0] === reference.tokens[0] && !other.text.startsWith(bosText);
+  const text = omitsBos ? bosText + other.text : other.text;
+  const offset = firstDifference(reference.text, text);
   if (offset === null)
     return { ...mismatch, fault: 'tokenizer', message: `${mismatch.message}, although the text is identical` };
-  const near = (whole: string): string => JSON.stringify(whole.slice(Math.max(0, offset - 20), offset + 20));
+  const excerpt = (whole: string): string => JSON.stringify(whole.slice(Math.max(0, offset - 20), offset + 20));
   return {
     ...mismatch,
     fault: 'template',
-    message: `${mismatch.message}; the template renders ${near(text)} instead of ${near(own.text)}`,
+    message: `${mismatch.message}; the template renders ${excerpt(text)} instead of ${excerpt(reference.text)}`,
   };
 }
 
@@ -52,17 +52,17 @@ export interface ComparedOutput {
   readonly difference: Found | null;
 }
 
-/** Compares the generated tokens. `own` contains Thaw's top tokens at each position of the runtime's output. */
+/** Compares the generated tokens. `reference` contains Thaw's top tokens at each position of the runtime's output. */
 export function compareOutput(
-  own: readonly TopLogprobs[],
+  reference: readonly TopLogprobs[],
   other: RuntimeOutput,
   decoder: TokenDecoder,
 ): ComparedOutput {
   const positions = other.answer.map((found, position) => {
-    const here = own[position] ?? [];
-    const [expected = null, best = 0] = here[0] ?? [];
-    const gap = best - (here.find(([token]) => token === found)?.[1] ?? Number.NEGATIVE_INFINITY);
-    const apart = distance(here, other.likeliest[position] ?? []);
+    const referenceTop = reference[position] ?? [];
+    const [expected = null, best = 0] = referenceTop[0] ?? [];
+    const gap = best - (referenceTop.find(([token]) => token === found)?.[1] ?? Number.NEGATIVE_INFINITY);
+    const apart = distance(referenceTop, other.likeliest[position] ?? []);
     // Each of two tokens may be off, in opposite directions.
     const isRounding = apart <= roundingMax && gap <= 2 * roundingMax;
     return { place: position + 1, found, expected, apart, isRounding };
@@ -98,9 +98,9 @@ function compareEnd({ answer, isEnded }: RuntimeOutput, decoder: TokenDecoder): 
  * likely as that list's last entry.
  */
 function distance(one: TopLogprobs, other: TopLogprobs): number {
-  const beyond = (from: TopLogprobs, to: TopLogprobs): number[] =>
+  const differences = (from: TopLogprobs, to: TopLogprobs): number[] =>
     from.map(([token, value]) => value - ((to.find(([id]) => id === token) ?? to.at(-1))?.[1] ?? value));
-  return Math.max(0, ...beyond(one, other), ...beyond(other, one));
+  return Math.max(0, ...differences(one, other), ...differences(other, one));
 }
 
 function firstDifference<T>(one: ArrayLike<T>, other: ArrayLike<T>): number | null {

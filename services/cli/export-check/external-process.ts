@@ -35,21 +35,21 @@ export async function withExternalProcess<T>(
     env: withoutSourceSecrets(env),
   });
   const stop = (): Promise<void> => child.stop(0, 'SIGKILL');
-  const late = AbortSignal.timeout(workMillisecondsMax);
-  for (const one of [signal, late]) one.addEventListener('abort', stop);
+  const timeout = AbortSignal.timeout(workMillisecondsMax);
+  for (const one of [signal, timeout]) one.addEventListener('abort', stop);
   try {
     return await work(child);
   } catch (cause) {
     const exit = await Promise.race([child.exited, new Promise<void>((done) => setTimeout(done, exitMilliseconds))]);
     signal.throwIfAborted();
-    if (late.aborted) throw new ThawError('ExportDiffers', `${name} did not finish within an hour`, { cause });
+    if (timeout.aborted) throw new ThawError('ExportDiffers', `${name} did not finish within an hour`, { cause });
     if (!exit) throw new ThawError('ExportDiffers', `${name}: ${(cause as Error).message}`, { cause });
     if (exit.code === missingCode) return null;
     if (exit.signal === 'SIGKILL') throw new ThawError('OutOfMemory', `${name} ${describeExit(exit)}`, { cause });
-    const words = loadErrorOf(child) ?? child.errorSummary();
-    throw new ThawError('ExportDiffers', `${name} ${describeExit(exit)}: ${words}`, { cause });
+    const detail = loadErrorOf(child) ?? child.errorSummary();
+    throw new ThawError('ExportDiffers', `${name} ${describeExit(exit)}: ${detail}`, { cause });
   } finally {
-    for (const one of [signal, late]) one.removeEventListener('abort', stop);
+    for (const one of [signal, timeout]) one.removeEventListener('abort', stop);
     await stop();
   }
 }

@@ -15,7 +15,7 @@ const pollMilliseconds = 50;
  * llama.cpp does not flush its logging thread on exit, so on a busy machine its reason for rejecting a file is
  * sometimes lost. The server is then restarted to capture it.
  */
-const startsMax = 4;
+const attemptsMax = 4;
 /** Use a float32 KV cache and attention on the CPU, so that differences do not come from llama.cpp's rounding. */
 const fullPrecisionFlags = [
   '--cache-type-k',
@@ -33,15 +33,23 @@ export const llamaCpp: ExportRuntime = {
   name: 'llama.cpp',
   needs: 'llama-server on PATH',
   files: ({ gguf }) => [gguf],
-  ask: (asking) => askServer(asking, 1),
+  ask: (runtimeRequest) => askServer(runtimeRequest, 1),
 };
 
-async function askServer(asking: RuntimeRequest, start: number): Promise<RuntimeOutput[] | null> {
+async function askServer(runtimeRequest: RuntimeRequest, attempt: number): Promise<RuntimeOutput[] | null> {
   // A failed server leaves a stale socket, so each attempt needs its own.
-  const socket = path.join(asking.folder, `llama${start}.sock`);
-  const model = ['--model', asking.files.gguf, '--ctx-size', `${asking.places}`, '--parallel', '1', '--jinja'];
+  const socket = path.join(runtimeRequest.folder, `llama${attempt}.sock`);
+  const model = [
+    '--model',
+    runtimeRequest.files.gguf,
+    '--ctx-size',
+    `${runtimeRequest.places}`,
+    '--parallel',
+    '1',
+    '--jinja',
+  ];
   // The user's LLAMA_* variables could select another template or model, or require an API key.
-  const env = Object.fromEntries(Object.entries(asking.env).filter(([name]) => !name.startsWith('LLAMA_')));
+  const env = Object.fromEntries(Object.entries(runtimeRequest.env).filter(([name]) => !name.startsWith('LLAMA_')));
   // Several threads wait for each other at every layer, which takes very long on a busy machine.
   const command = [
     'llama-server',
@@ -55,17 +63,17 @@ async function askServer(asking: RuntimeRequest, start: number): Promise<Runtime
   ] as const;
   let isReasonLost = false;
   try {
-    return await withExternalProcess(command, { ...asking, env }, async (child) => {
+    return await withExternalProcess(command, { ...runtimeRequest, env }, async (child) => {
       if (!(await becomesReady(child, socket))) {
         isReasonLost = child.exit?.code === 1 && !loadErrorOf(child);
         throw new Error('the server exited');
       }
       const outputs: RuntimeOutput[] = [];
-      for (const question of asking.questions) outputs.push(await generate(socket, question, asking));
+      for (const question of runtimeRequest.questions) outputs.push(await generate(socket, question, runtimeRequest));
       return outputs;
     });
   } catch (thrown) {
-    if (isReasonLost && start < startsMax) return askServer(asking, start + 1);
+    if (isReasonLost && attempt < attemptsMax) return askServer(runtimeRequest, attempt + 1);
     throw thrown;
   }
 }
@@ -82,7 +90,7 @@ async function becomesReady(child: Child, socket: string): Promise<boolean> {
 async function generate(
   socket: string,
   { asked, tokensMax }: RuntimePrompt,
-  asking: RuntimeRequest,
+  runtimeRequest: RuntimeRequest,
 ): Promise<RuntimeOutput> {
   const { prompt: text } =
     typeof asked === 'string'
@@ -91,9 +99,9 @@ async function generate(
   const tokenized = await call(socket, '/tokenize', { content: text, add_special: true, parse_special: true });
   const { tokens: question } = z.object({ tokens: z.array(z.int()) }).parse(tokenized);
   const steps: Step[] = [];
-  const most = Math.min(tokensMax, asking.places - question.length);
-  while (steps.length < most && !steps.at(-1)?.isEnd)
-    steps.push(await nextToken(socket, [...question, ...steps.map(({ token }) => token)], asking.listed));
+  const newTokensMax = Math.min(tokensMax, runtimeRequest.places - question.length);
+  while (steps.length < newTokensMax && !steps.at(-1)?.isEnd)
+    steps.push(await nextToken(socket, [...question, ...steps.map(({ token }) => token)], runtimeRequest.listed));
   const [answer, likeliest] = [steps.map(({ token }) => token), steps.map((step) => step.likeliest)];
   return { text, question, answer, likeliest, isEnded: steps.at(-1)?.isEnd ?? false };
 }

@@ -79,14 +79,14 @@ export const transformersJs: ExportRuntime = {
   needs: `${library} next to Thaw or on NODE_PATH`,
   files: ({ writerOnnx, transformersConfig }) => [writerOnnx, transformersConfig],
   async ask({ files, questions, places, listed, folder, env, signal }) {
-    const [asked, answered] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
+    const [requestFile, outputFile] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
     const packageFile = path.join(repositoryRoot, 'package.json');
-    const wanted = { folder: files.modelFolder, beside: packageFile, questions, places, listed, fixedDate };
-    await writeFile(asked, JSON.stringify(wanted));
-    const command = [process.execPath, '--input-type=commonjs', '--eval', script, asked, answered] as const;
+    const request = { folder: files.modelFolder, beside: packageFile, questions, places, listed, fixedDate };
+    await writeFile(requestFile, JSON.stringify(request));
+    const command = [process.execPath, '--input-type=commonjs', '--eval', script, requestFile, outputFile] as const;
     return withExternalProcess(command, { env, signal }, async (child) => {
       await child.exited;
-      return JSON.parse(await readFile(answered, 'utf8')) as RuntimeOutput[];
+      return JSON.parse(await readFile(outputFile, 'utf8')) as RuntimeOutput[];
     });
   },
 };

@@ -59,12 +59,12 @@ export const transformers: ExportRuntime = {
   needs: 'python3 with transformers and torch on PATH',
   files: ({ safetensors, transformersConfig }) => [safetensors, transformersConfig],
   async ask({ files, questions, places, listed, folder, env, signal }) {
-    const [asked, answered] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
-    await writeFile(asked, JSON.stringify({ folder: files.modelFolder, questions, places, listed, fixedDate }));
+    const [requestFile, outputFile] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
+    await writeFile(requestFile, JSON.stringify({ folder: files.modelFolder, questions, places, listed, fixedDate }));
     const offline = { env: { ...env, HF_HUB_OFFLINE: '1' }, signal };
-    return withExternalProcess(['python3', '-c', script, asked, answered], offline, async (child) => {
+    return withExternalProcess(['python3', '-c', script, requestFile, outputFile], offline, async (child) => {
       await child.exited;
-      return JSON.parse(await readFile(answered, 'utf8')) as RuntimeOutput[];
+      return JSON.parse(await readFile(outputFile, 'utf8')) as RuntimeOutput[];
     });
   },
 };

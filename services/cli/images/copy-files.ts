@@ -4,15 +4,15 @@ import { chmod, copyFile, link, lutimes, mkdir, readdir, stat } from 'node:fs/pr
 import path from 'node:path';
 
 /** Matches runtime files and licenses. Type declarations, native sources and docs are excluded. */
-const isLoaded = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^licen[cs]e/i;
+const runtimeFilePattern = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^licen[cs]e/i;
 /** Matches the files with which TensorFlow compiles GPU kernels at run time. */
-const isCudaCompiler = /^(ptxas|libdevice\.\d+\.bc)$/;
+const cudaCompilerPattern = /^(ptxas|libdevice\.\d+\.bc)$/;
 
 /** Copies the files of a package that programs load. */
 export async function copyRuntimeFiles(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [path.join(from, entry.name), path.join(to, entry.name)];
-    const isNeeded = isLoaded.test(entry.name) || isCudaCompiler.test(entry.name);
+    const isNeeded = runtimeFilePattern.test(entry.name) || cudaCompilerPattern.test(entry.name);
     // Nested packages are copied separately.
     if (entry.isDirectory() && entry.name !== 'node_modules') await copyRuntimeFiles(source, target);
     else if (!entry.isDirectory() && isNeeded) await copyOne(source, target);

@@ -22,26 +22,26 @@ export interface ImageContents {
 }
 
 const names = Object.keys(programSources) as ProgramName[];
-const isTrainers = (name: ProgramName): boolean => programSources[name].startsWith('@thaw/trainer/');
+const isTrainerProgram = (name: ProgramName): boolean => programSources[name].startsWith('@thaw/trainer/');
 
 /**
  * Maps command names to programs: `thaw` is the CLI, `thaw-trainer` the trainer. Only a package's main.ts becomes a
  * command.
  */
 function commandsOf(programs: readonly ProgramName[]): Map<string, ProgramName> {
-  const started = programs.filter((name) => /^@thaw\/[^/]+\/main\.ts$/.test(programSources[name]));
-  return new Map(started.map((name) => [name === 'cli' ? 'thaw' : `thaw-${name}`, name]));
+  const entryPoints = programs.filter((name) => /^@thaw\/[^/]+\/main\.ts$/.test(programSources[name]));
+  return new Map(entryPoints.map((name) => [name === 'cli' ? 'thaw' : `thaw-${name}`, name]));
 }
 
-const ownPrograms = names.filter((name) => !isTrainers(name));
-const ownCommands = commandsOf(ownPrograms);
-const trainerPrograms = names.filter((name) => isTrainers(name) || name === 'cli');
+const nonTrainerPrograms = names.filter((name) => !isTrainerProgram(name));
+const nonTrainerCommands = commandsOf(nonTrainerPrograms);
+const trainerPrograms = names.filter((name) => isTrainerProgram(name) || name === 'cli');
 
 export const thawImage: ImageContents = {
   name: 'thaw',
-  purpose: `runs everything except trainers: ${[...ownCommands.keys(), 'nats-server'].join(', ')}`,
-  programs: ownPrograms,
-  commands: ownCommands,
+  purpose: `runs everything except trainers: ${[...nonTrainerCommands.keys(), 'nats-server'].join(', ')}`,
+  programs: nonTrainerPrograms,
+  commands: nonTrainerCommands,
   packages: ['sharp'],
   hasExamples: true,
   hasNatsServer: true,

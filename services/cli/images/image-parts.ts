@@ -39,8 +39,15 @@ export async function partsKey(image: ImageContents, env: NodeJS.ProcessEnv): Pr
   const packages = packageClosure(repositoryRoot, image.packages).map(
     ({ installPath, version }) => `${installPath}@${version}`,
   );
-  const found = [layoutVersion, image.name, packages, natsServer(image, env), cachedFfmpeg(env), engineOf(image, env)];
-  const key = createHash('sha256').update(JSON.stringify(found)).update(containerfileOf(image, env));
+  const keyInputs = [
+    layoutVersion,
+    image.name,
+    packages,
+    natsServer(image, env),
+    cachedFfmpeg(env),
+    engineOf(image, env),
+  ];
+  const key = createHash('sha256').update(JSON.stringify(keyInputs)).update(containerfileOf(image, env));
   return key
     .update(await readFile(baseCheck))
     .digest('hex')
@@ -93,10 +100,10 @@ async function writeEngine(engine: string, target: string): Promise<void> {
 async function strip(library: string): Promise<string> {
   const stripped = `${library}.stripped`;
   if (existsSync(stripped)) return stripped;
-  const work = `${stripped}.${process.pid}`;
+  const temporary = `${stripped}.${process.pid}`;
   const missing = 'strip was not found; it makes images 200 MB smaller. Debian: apt-get install binutils';
-  await run('strip', ['--strip-unneeded', '-o', work, library], { missing });
-  await rename(work, stripped);
+  await run('strip', ['--strip-unneeded', '-o', temporary, library], { missing });
+  await rename(temporary, stripped);
   return stripped;
 }
 

@@ -51,12 +51,12 @@ export function evaluationText(evaluation: Evaluation, noun = 'sample', views?: 
   const { badSamples, tables = [] } = evaluation;
   const test = definedTest(evaluation);
   const unreadable = badSamples.length > 0 ? `, ${badSamples.length} unreadable skipped` : '';
-  const seen = views ? `, each in ${testViewsText(views)}` : '';
+  const viewsText = views ? `, each in ${testViewsText(views)}` : '';
   const classifier = classifierTest(evaluation);
   const metrics = namedMetricsIn(test).map(({ name, title, value }) => [title, metricText(name, value)] as const);
   const cells = Math.max('samples'.length, widest(metrics.map(([title]) => title))) + 2;
   return [
-    `${`${noun}s`.padEnd(cells)}${test.count}${seen}${unreadable}`,
+    `${`${noun}s`.padEnd(cells)}${test.count}${viewsText}${unreadable}`,
     ...metrics.map(([title, text]) => `${title.padEnd(cells)}${text}`),
     '',
     ...(classifier ? [...classTable(classifier.perClass), '', ...confusionText(classifier), ''] : []),

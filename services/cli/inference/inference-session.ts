@@ -37,7 +37,7 @@ const fewRowsMax = 4;
 export async function withInferenceSession(
   world: World,
   { result, engine: choice, files, unreadable, folder }: InferenceInputs,
-  work: (asked: InferenceSession) => Promise<void>,
+  work: (session: InferenceSession) => Promise<void>,
 ): Promise<void> {
   let refused = 0;
   const refuse = (name: string, reason: string): void => {
@@ -45,8 +45,8 @@ export async function withInferenceSession(
     writeText(world.stderr, `${plainText(name)} ${plainText(reason)}\n`);
   };
   for (const { name, reason } of unreadable) refuse(name, reason);
-  const { samples, preprocessing, unreadable: uncut } = await prepareInputs(files, result, folder);
-  for (const { name, reason } of uncut) refuse(name, reason);
+  const { samples, preprocessing, unreadable: untokenizable } = await prepareInputs(files, result, folder);
+  for (const { name, reason } of untokenizable) refuse(name, reason);
   if (samples.length > 0) {
     const { task, graph, weights, temperature, testViews, loss } = result;
     const engine = chosenEngine(choice, world);

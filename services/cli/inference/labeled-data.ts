@@ -57,8 +57,8 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
   const reading = { columns, endMark, hasPairs: hasPairs === true, cacheDirectory };
   const sampleOptions = { labels: kind, of: modalityOf(options.task), ...reading };
   const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
-  const left = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
-  for (const warning of [...warnings, ...left]) warn?.(warning);
+  const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
+  for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
   if (kind === 'classes') requireKnownClasses(new Set(column.labels), labels, location);
   if (column.skeleton && options.skeleton)
     requireSameKeypoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });

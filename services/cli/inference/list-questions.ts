@@ -38,10 +38,10 @@ interface QuestionListing {
 /** Lists the questions. `given`: files that were named, and stdin. Throws DataInvalid. */
 export async function listQuestions(
   given: readonly NamedFile[],
-  asking: QuestionOptions,
+  options: QuestionOptions,
   listing: QuestionListing,
 ): Promise<ListedFiles> {
-  const { question, context } = asking;
+  const { question, context } = options;
   if (context !== undefined && question === undefined)
     throw new ThawError('DataInvalid', '--context: found a context without a question; add --question');
   return question === undefined
@@ -59,8 +59,8 @@ async function questionsInTables(
     if (!existsSync(file)) unreadable.push({ name, reason: 'does not exist' });
     else {
       await requireTable(file, name);
-      const asked = await samplesIn(file, name, { labels: 'answers', isAsked: true, of, cacheDirectory });
-      for (const one of asked) files.push(one);
+      const questions = await samplesIn(file, name, { labels: 'answers', isAsked: true, of, cacheDirectory });
+      for (const one of questions) files.push(one);
     }
   }
   return { files, unreadable };
@@ -69,8 +69,8 @@ async function questionsInTables(
 /** Throws DataInvalid for a plain text file, which contains no question. */
 async function requireTable(location: string, name: string): Promise<void> {
   if (tableExtensions.has(path.extname(location).toLowerCase())) return;
-  const isList = await readFile(location, 'utf8').then((text) => /^\s*[[{]/.test(text), () => true); // biome-ignore format: one question
-  if (isList) return;
+  const mayBeJson = await readFile(location, 'utf8').then((text) => /^\s*[[{]/.test(text), () => true); // biome-ignore format: one question
+  if (mayBeJson) return;
   const expected = 'expected --question "…", or a file of questions with their contexts';
   throw new ThawError('DataInvalid', `${name}: found a text without a question; ${expected}`);
 }

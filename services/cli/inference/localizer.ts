@@ -54,13 +54,13 @@ export async function createLocalizer(
   }
   if (!predictions.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
   const { sizeOf } = modality;
-  const placing = modality.coordinateTransformer({ settings: result.preprocessing, augment: [] });
+  const placementOf = modality.coordinateTransformer({ settings: result.preprocessing, augment: [] });
   const model = modelOutput(result.graph);
   const nameOf = uniqueNames();
   return {
     async seen({ file }) {
       const size = (await sizeOf(file)) ?? { width: 1, height: 1 };
-      return { ...model, size, placement: placing(size, null), scoreMin: options.score };
+      return { ...model, size, placement: placementOf(size, null), scoreMin: options.score };
     },
     async write(sample, outputs, seen) {
       if (!folders.draw && !folders.masks) return;

@@ -55,14 +55,14 @@ export async function prepareInputs(
   for (const [row, id] of cut.ids.entries()) {
     const region = unpackAnnotations(cut.regions?.[row] as Uint8Array);
     const [sample = ''] = id.split('#');
-    const own = found.get(sample) ?? { rows: [], windows: [] };
-    found.set(sample, own);
-    own.rows.push({ file: cut.files[row] as string, ...(cut.pieces?.[row] ?? { offset: 0, bytes: 0 }) });
-    if (region.kind === 'answer' && region.window) own.windows.push(region.window);
+    const sampleInputs = found.get(sample) ?? { rows: [], windows: [] };
+    found.set(sample, sampleInputs);
+    sampleInputs.rows.push({ file: cut.files[row] as string, ...(cut.pieces?.[row] ?? { offset: 0, bytes: 0 }) });
+    if (region.kind === 'answer' && region.window) sampleInputs.windows.push(region.window);
   }
   const nameOf = (id: string): string => (files[Number(id)] as NamedFile).name;
   return {
-    samples: Array.from(found, ([id, own]) => ({ ...(files[Number(id)] as NamedFile), ...own })),
+    samples: Array.from(found, ([id, sampleInputs]) => ({ ...(files[Number(id)] as NamedFile), ...sampleInputs })),
     preprocessing,
     unreadable: badSamples.map(({ id, reason }) => ({ name: nameOf(id), reason: `cannot be read: ${reason}` })),
   };
@@ -78,29 +78,33 @@ export interface SampleOutputs {
   readonly cut?: CutText | undefined;
 }
 
-/** Yields model outputs in sample order. `atOnce` is the number of inputs per request, one block by default. */
+/** Yields model outputs in sample order. `inputsPerRequest` is the number of inputs per request, one block by default. */
 export async function* computeOutputs(
   samples: readonly InputSample[],
   inference: Pick<Inference, 'predict'>,
   onProgress: (done: number, total: number) => void,
-  atOnce = blockSize,
+  inputsPerRequest = blockSize,
 ): AsyncGenerator<SampleOutputs> {
   const rows = samples.flatMap((one) => one.rows);
   const outputs: Float32Array[] = [];
-  let [asked, reason] = [0, ''];
+  let [inputIndex, reason] = [0, ''];
   let predictions: Awaited<ReturnType<Inference['predict']>> = [];
   for (const sample of samples) {
     outputs.length = 0;
     reason = '';
     let cut: CutText | undefined;
     for (const _ of sample.rows) {
-      if (asked % atOnce === 0) {
-        if (asked > 0) onProgress(asked, rows.length);
-        predictions = await inference.predict(rows.slice(asked, asked + atOnce), false, (notice) => {
-          if (notice.kind === 'progress') onProgress(notice.done, notice.total);
-        });
+      if (inputIndex % inputsPerRequest === 0) {
+        if (inputIndex > 0) onProgress(inputIndex, rows.length);
+        predictions = await inference.predict(
+          rows.slice(inputIndex, inputIndex + inputsPerRequest),
+          false,
+          (notice) => {
+            if (notice.kind === 'progress') onProgress(notice.done, notice.total);
+          },
+        );
       }
-      const prediction = predictions[asked++ % atOnce];
+      const prediction = predictions[inputIndex++ % inputsPerRequest];
       if (prediction?.kind === 'predicted') {
         outputs.push(prediction.outputs);
         cut = prediction.cut;

@@ -18,12 +18,12 @@ const floatBytes = 4;
 export function modelText(summary: ModelSummary, { columns, layers }: ModelTextLayout): string {
   const { blocks, cut } = summary;
   const sections = [
-    facts(summary, columns),
+    overviewLines(summary, columns),
     [
       ...wrapped(`blocks up to ${cut}; \`last(n)\` selects the last n of them, \`block(NAME)\` one`, columns),
       ...table(blockRows(blocks), { columns, elided: [1, 2] }),
     ],
-    after(summary),
+    replacedLayerLines(summary),
     ...(layers ? [table(layerRows(summary.layers), { columns, elided: [1] }), [layerLegend]] : []),
   ];
   const text = sections.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
@@ -31,7 +31,7 @@ export function modelText(summary: ModelSummary, { columns, layers }: ModelTextL
   return `${text.join('\n\n')}\n${hint}`;
 }
 
-function facts(summary: ModelSummary, columns: number): string[] {
+function overviewLines(summary: ModelSummary, columns: number): string[] {
   const { source, origin, inputShape, parameters, parametersToCut } = summary;
   const row = (name: string, value: string): string[] => wrapped(value, columns - nameWidth).map(
     (line, i) => `${(i === 0 ? name : '').padEnd(nameWidth)}${line}`,
@@ -64,7 +64,7 @@ function blockRows(blocks: readonly BlockSummary[]): Row[] {
 }
 
 /** Lines about the layers that a new head replaces. */
-function after({ layers, cut }: ModelSummary): string[] {
+function replacedLayerLines({ layers, cut }: ModelSummary): string[] {
   const replaced = layers.filter(({ kept }) => !kept);
   if (replaced.length === 0) return [`no layers follow ${cut}: a job attaches its head there`];
   const parameters = replaced.reduce((sum, layer) => sum + layer.parameters, 0);

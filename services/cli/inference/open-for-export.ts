@@ -13,9 +13,9 @@ import { openTrainedModel } from './open-trained-model.ts';
 export async function openForExport(out: string): Promise<ExportableModel> {
   const { task, graph, weights, labels, preprocessing, temperature } = await openTrainedModel(out);
   const files = resultFiles(out);
-  const isThere = (file: string): Promise<boolean> => access(file).then(() => true, () => false); // biome-ignore format: one question
+  const exists = (file: string): Promise<boolean> => access(file).then(() => true, () => false); // biome-ignore format: one question
   const { tokenizer, ...settings } = preprocessing as { readonly tokenizer?: ExportableModel['tokenizer'] };
-  const transformersConfig = (await isThere(files.transformersConfig))
+  const transformersConfig = (await exists(files.transformersConfig))
     ? await readJsonFile(files.transformersConfig, z.looseObject({}))
     : undefined;
   return {

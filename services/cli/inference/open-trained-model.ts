@@ -115,11 +115,11 @@ function storedLoss({ task, loss: { kind, ...settings } }: z.infer<typeof report
 }
 
 async function readTemperature(file: string): Promise<number> {
-  const isThere = await access(file).then(
+  const exists = await access(file).then(
     () => true,
     () => false,
   );
-  if (!isThere) return 1;
+  if (!exists) return 1;
   const { temperature } = await readVersionedFile(file, {
     schema: storedCalibrationSchema,
     version: storedCalibrationVersion,
@@ -146,8 +146,8 @@ async function requireFinished(out: string, files: ResultFiles): Promise<void> {
   const entries = await readdir(out).catch(async (cause: NodeJS.ErrnoException) => {
     const what =
       cause.code === 'ENOTDIR' ? 'is not a folder' : cause.code === 'ENOENT' ? 'does not exist' : cause.message;
-    const meant = cause.code === 'ENOENT' ? await suggestSimilarFile(out) : '';
-    const expected = `expected the output folder of a finished \`thaw run\`${meant}`;
+    const suggestion = cause.code === 'ENOENT' ? await suggestSimilarFile(out) : '';
+    const expected = `expected the output folder of a finished \`thaw run\`${suggestion}`;
     throw new ThawError('SourceNotFound', `${out}: ${what}; ${expected}`, { cause });
   });
   if (entries.includes('report.json')) return;
@@ -171,8 +171,8 @@ interface Fit {
 
 function requireMatchingShapes({ files, graph, labels, task, inputShape }: Fit): void {
   const shapeOf = (path: string): string => `[${graph.layers.find((layer) => layer.path === path)?.outputShape}]`;
-  const hasOneOfEach = ['classes', 'tags'].includes(objectiveOf(task).labels);
-  if (hasOneOfEach && shapeOf(graph.output) !== `[${labels.length}]`) {
+  const hasOutputPerClass = ['classes', 'tags'].includes(objectiveOf(task).labels);
+  if (hasOutputPerClass && shapeOf(graph.output) !== `[${labels.length}]`) {
     throw mismatch(
       files.labels,
       `${labels.length} classes`,

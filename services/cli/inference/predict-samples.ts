@@ -43,8 +43,13 @@ export async function* predictSamples(
 ): AsyncGenerator<SamplePrediction> {
   const { predictions: rule } = objectiveOf(result.task);
   // Yield each long video's prediction as soon as it is ready.
-  const atOnce = modalityOf(result.task).windows ? 1 : undefined;
-  for await (const { sample, outputs, reason, cut } of computeOutputs(samples, inference, onProgress, atOnce)) {
+  const inputsPerRequest = modalityOf(result.task).windows ? 1 : undefined;
+  for await (const { sample, outputs, reason, cut } of computeOutputs(
+    samples,
+    inference,
+    onProgress,
+    inputsPerRequest,
+  )) {
     const { name, windows } = sample;
     if (!outputs) {
       yield { sample, answer: null, reason };

@@ -47,10 +47,10 @@ export function predictionTable(
   const pairs = Math.max(0, ...shown.map(({ ranked }) => ranked.length));
   const names = ['file', ...shown.map(({ name }) => name)];
   const labels = [headings[0]?.[0] ?? '', ...shown.flatMap(({ ranked }) => ranked.map(([label]) => plainText(label)))];
-  const around = pairs * (2 * gap.length + percentWidth);
-  const forLabels = columns - Math.min(widest(names), fileWidthMin) - around;
+  const fixedWidth = pairs * (2 * gap.length + percentWidth);
+  const forLabels = columns - Math.min(widest(names), fileWidthMin) - fixedWidth;
   const labelWidth = Math.min(widest(labels), Math.max(labelWidthMin, Math.floor(forLabels / Math.max(1, pairs))));
-  const nameWidth = Math.min(widest(names), Math.max(fileWidthMin, columns - around - pairs * labelWidth));
+  const nameWidth = Math.min(widest(names), Math.max(fileWidthMin, columns - fixedWidth - pairs * labelWidth));
   const line = (name: string, cells: readonly (readonly [string, string])[]): string =>
     [
       padToWidth(elideStart(name, nameWidth), nameWidth),

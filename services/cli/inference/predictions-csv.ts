@@ -23,8 +23,8 @@ export function predictionsCsv(predictions: readonly NamedPrediction[], folder: 
   const videos = predictions.flatMap(({ video }) => video ?? []);
   if (videos.length > 0) return segmentsCsv(videos, folder);
   const rows = predictions.flatMap(({ name, text, fields }) => {
-    const own: [string, Cell][] = text === undefined ? [] : [['text', text]];
-    return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...own, ...row]));
+    const sampleCells: [string, Cell][] = text === undefined ? [] : [['text', text]];
+    return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...sampleCells, ...row]));
   });
   const columns = [...new Set(rows.flatMap((row) => [...row.keys()]))];
   return csvText(
@@ -36,9 +36,9 @@ export function predictionsCsv(predictions: readonly NamedPrediction[], folder: 
 /** Returns the rows of one prediction. A sample without detections still gets a row. */
 function rowsOf(fields: Fields): (readonly (readonly [string, Cell])[])[] {
   const { objects, ...others } = fields;
-  const own = cellsOf(others);
-  if (!Array.isArray(objects)) return [own];
-  return objects.length === 0 ? [own] : objects.map((one) => [...own, ...cellsOf(one as Fields)]);
+  const sampleCells = cellsOf(others);
+  if (!Array.isArray(objects)) return [sampleCells];
+  return objects.length === 0 ? [sampleCells] : objects.map((one) => [...sampleCells, ...cellsOf(one as Fields)]);
 }
 
 function cellsOf(fields: Fields): (readonly [string, Cell])[] {

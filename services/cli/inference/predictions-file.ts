@@ -7,7 +7,7 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
 
-const doing = 'writing the predictions';
+const activity = 'writing the predictions';
 
 /**
  * Creates the parent folder and returns a function that writes the file. Throws StorageFailed if the path is not
@@ -18,16 +18,16 @@ export async function predictionsFile(
 ): Promise<(predictions: readonly NamedPrediction[]) => Promise<void>> {
   try {
     await makeFolder(path.dirname(file));
-    const there = await lstat(file).catch(() => null);
-    if (there?.isDirectory()) throw Object.assign(new Error('found a folder'), { code: 'EISDIR' });
-    await access(there ? file : path.dirname(file), constants.W_OK);
+    const existing = await lstat(file).catch(() => null);
+    if (existing?.isDirectory()) throw Object.assign(new Error('found a folder'), { code: 'EISDIR' });
+    await access(existing ? file : path.dirname(file), constants.W_OK);
     // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
-    const isReplaced = there === null || there.isFile();
+    const isReplaced = existing === null || existing.isFile();
     return async (predictions) => {
       const text = predictionsCsv(predictions, path.dirname(file));
-      await (isReplaced ? writeFileAtomic(file, text, doing) : writeFile(file, text));
+      await (isReplaced ? writeFileAtomic(file, text, activity) : writeFile(file, text));
     };
   } catch (thrown) {
-    throw storageFailed(thrown, file, doing);
+    throw storageFailed(thrown, file, activity);
   }
 }

@@ -105,10 +105,10 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: Ch
 
 /** Selects evenly spaced samples from a split. */
 function refsOf(set: keyof typeof shown, { samples, views }: { samples: number; views: number }): SampleRef[] {
-  const versions = set === 'train' ? Math.min(viewsShown, views) : 1;
-  const count = Math.min(samples, Math.floor(shown[set] / versions));
+  const viewCount = set === 'train' ? Math.min(viewsShown, views) : 1;
+  const count = Math.min(samples, Math.floor(shown[set] / viewCount));
   return Array.from({ length: count }, (_, i) => Math.floor((i * samples) / count)).flatMap((index) =>
-    Array.from({ length: versions }, (_, view) => ({ set: set as SetName, index, view })),
+    Array.from({ length: viewCount }, (_, view) => ({ set: set as SetName, index, view })),
   );
 }
 
@@ -127,8 +127,8 @@ async function inputMarkup(
   if (modality.quote) return markup`<blockquote>${await modality.quote(row, settings)}</blockquote>`;
   const image = await modality.preview?.(row, settings);
   if (!image) return markup`<div class="picture"><span>no image</span></div>`;
-  const marked = markedBy(label);
-  const drawn = marked ? await modality.drawOverlays?.(image, [{ ...marked, skeleton }], names) : image;
+  const overlay = overlayOf(label);
+  const drawn = overlay ? await modality.drawOverlays?.(image, [{ ...overlay, skeleton }], names) : image;
   const { data, info } = await sharp(drawn ?? image)
     .jpeg({ quality: 80 })
     .toBuffer({ resolveWithObject: true });
@@ -136,7 +136,7 @@ async function inputMarkup(
   return markup`<div class="picture"><img src="data:image/jpeg;base64,${data.toString('base64')}" ${size} alt=""></div>`;
 }
 
-function markedBy(label: Label): Overlay | null {
+function overlayOf(label: Label): Overlay | null {
   if (typeof label === 'number') return null;
   const { width, height } = label;
   if (label.kind === 'answer' || label.kind === 'tags') return null;

@@ -40,15 +40,15 @@ export interface ReadWeights {
 
 /** Reads the weights. Throws SourceNotFound or ModelInvalid. */
 export async function readWeights(files: ResultFiles, graph: Graph): Promise<ReadWeights> {
-  const facts = (await isThere(files.safetensors)) ? await originOf(files) : null;
+  const facts = (await exists(files.safetensors)) ? await originOf(files) : null;
   if (facts) return { weights: readOriginWeights(files, graph, facts), file: files.safetensors };
-  if (await isThere(files.safetensors)) {
+  if (await exists(files.safetensors)) {
     const tensors = openSafetensors(files.safetensors, files.safetensors);
     return { weights: inGraphOrder(graph, tensors, (name) => name, files.safetensors), file: files.safetensors };
   }
-  if (await isThere(files.modelJson)) return readLayersModelWeights(files, graph);
+  if (await exists(files.modelJson)) return readLayersModelWeights(files, graph);
   for (const file of [files.kerasArchive, files.kerasH5]) {
-    if (await isThere(file)) return readKerasFile(file, graph);
+    if (await exists(file)) return readKerasFile(file, graph);
   }
   const formats = [files.safetensors, files.modelJson, files.kerasArchive, files.kerasH5];
   throw new ThawError(
@@ -60,7 +60,7 @@ export async function readWeights(files: ResultFiles, graph: Graph): Promise<Rea
 
 /** Reads the transformers config. Returns null if the weights use Thaw's own names. */
 async function originOf({ transformersConfig: file }: ResultFiles): Promise<TransformerFacts | null> {
-  return (await isThere(file)) ? transformerFacts(await readJsonFile(file, z.looseObject({})), file) : null;
+  return (await exists(file)) ? transformerFacts(await readJsonFile(file, z.looseObject({})), file) : null;
 }
 
 /** Reads weights stored under their transformers names. */
@@ -116,6 +116,6 @@ function inGraphOrder(graph: Graph, stored: Weights, keyOf: (name: string) => st
   throw new ThawError('ModelInvalid', `${file}: ${problems.slice(0, problemsShownMax).join('; ')}${more}`);
 }
 
-async function isThere(file: string): Promise<boolean> {
+async function exists(file: string): Promise<boolean> {
   return (await stat(file).catch(() => null)) !== null;
 }

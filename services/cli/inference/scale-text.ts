@@ -94,13 +94,14 @@ export function scaleLines({ readSeconds, computingShare, peakBytes, stages }: S
     `estimates assume machines like this one, connected at ${bytesText(linkBytes)}/s`,
     ...table,
     ...passes.map(
-      (stage) => `the first pass of ${stage.name} is limited by ${limitOf({ readSeconds, computingShare, stage })}`,
+      (stage) =>
+        `the first pass of ${stage.name} is limited by ${bottleneckText({ readSeconds, computingShare, stage })}`,
     ),
     ...stages.map(({ name, bestTrainers: best }) => `an epoch of ${name} is fastest with ${plural(best, 'trainer')}`),
   ];
 }
 
-function limitOf(measured: MeasuredPass): string {
+function bottleneckText(measured: MeasuredPass): string {
   const [{ readSeconds }, { frozenSeconds }] = [measured, measured.stage];
   const share = Math.round((100 * Math.max(readSeconds, frozenSeconds)) / passSeconds(measured));
   return `${readSeconds > frozenSeconds ? 'reading and decoding' : 'the frozen layers'}: ${share} % of its time`;

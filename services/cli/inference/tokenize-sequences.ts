@@ -60,7 +60,7 @@ export async function tokenizeSequences(
     tokenizer !== undefined && openChunker !== undefined,
     'a text model has a tokenizer and splits texts into sequences',
   );
-  const cutter = await openChunker({
+  const chunker = await openChunker({
     settings: preprocessing,
     input: preprocessing,
     graph: result.graph,
@@ -72,7 +72,7 @@ export async function tokenizeSequences(
     some: async function* () {},
   });
   const file = path.join(folder, 'rows');
-  const cut = cutter.begin('test');
+  const toSequences = chunker.begin('test');
   const ids: string[] = [];
   const regions: Uint8Array[] = [];
   const badSamples: SkippedSample[] = [];
@@ -82,7 +82,7 @@ export async function tokenizeSequences(
       tell(index, data.ids.length);
       try {
         const text = await readSampleFile({ ...pieceAt(data, index), content: undefined });
-        const rows = cut(id, text, data.regions?.[index]);
+        const rows = toSequences(id, text, data.regions?.[index]);
         for (const row of rows) {
           ids.push(row.id);
           if (row.regions) regions.push(row.regions);

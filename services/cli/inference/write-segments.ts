@@ -7,7 +7,7 @@ import { segmentsPage } from '@thaw/pages/actions/segments-page.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 import { pathFrom, segmentsCsv, type VideoPrediction } from './segments-csv.ts';
 
-const doing = 'writing the action segments';
+const activity = 'writing the action segments';
 
 /** Writes both files, and returns the page's path. Throws StorageFailed. */
 export async function writeSegments(
@@ -23,7 +23,7 @@ export async function writeSegments(
     }),
   );
   const page = path.join(folder, 'moments.html');
-  await writeFileAtomic(path.join(folder, 'moments.csv'), segmentsCsv(videos, folder), doing);
-  await writeFileAtomic(page, segmentsPage(name, shown), doing);
+  await writeFileAtomic(path.join(folder, 'moments.csv'), segmentsCsv(videos, folder), activity);
+  await writeFileAtomic(page, segmentsPage(name, shown), activity);
   return page;
 }

@@ -25,10 +25,10 @@ import { unlessStopped } from './unless-stopped.ts';
 /** `found` is the resource, or null if the job does not exist. */
 export function clusterRun(world: World, named: ObjectRef, found: ClusterObject | null): RunHandle {
   const { name, kubectl, resource } = named;
-  const known = async (): Promise<ClusterObject> => found ?? refuseMissing(named);
+  const requireObject = async (): Promise<ClusterObject> => found ?? refuseMissing(named);
   /** Throws NotRunning if the run has ended. */
-  const unfinished = async (): Promise<ClusterObject> => {
-    const object = await known();
+  const requireUnfinished = async (): Promise<ClusterObject> => {
+    const object = await requireObject();
     const end = terminalCondition(object);
     if (end === null) return object;
     const how = end.type === 'Complete' ? 'has succeeded' : `ended as ${end.reason}`;
@@ -43,7 +43,8 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
     const patched = JSON.parse(await kubectl.run(args)) as ClusterObject;
     return unlessStopped(world, () => wait(patched), kubectl.close);
   };
-  const until = (is: (now: ClusterObject) => boolean) => (patched: ClusterObject) => untilObject(named, patched, is);
+  const until = (predicate: (now: ClusterObject) => boolean) => (patched: ClusterObject) =>
+    untilObject(named, patched, predicate);
   /**
    * Returns the command that downloads the output of the job, or of a sweep's best trial. Null if there is no best
    * trial.
@@ -71,7 +72,7 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
     out: found && !isSweep(found) ? jobFacts(found).out : null,
     typed: `${name} --kube${kubectl.flags}`,
     async status() {
-      const object = await known();
+      const object = await requireObject();
       // A suspended job has no coordinator, and therefore no live page.
       if (isSweep(object) || object.spec.suspend || terminalCondition(object) !== null) return statusOf(object);
       const training = isRepeating(object) ? (await lastRunOf(named, object))?.found : object;
@@ -80,7 +81,7 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
       return statusOf(object, [`${url} while this command runs:`, command]);
     },
     async watch(show) {
-      const object = await known();
+      const object = await requireObject();
       const isOver = (now: ClusterObject): boolean => {
         const isEnded = terminalCondition(now) !== null;
         if (!isEnded) show(statusOf(now));
@@ -89,12 +90,12 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
       const last = await unlessStopped(world, () => untilObject(named, object, isOver), kubectl.close);
       return last && statusOf(last);
     },
-    async logs(wanted, print) {
+    async logs(selection, print) {
       const run = found && !isSweep(found) && isRepeating(found) ? await lastRunOf(named, found) : null;
-      await printPodLogs(world, run ?? { named, found }, wanted, print);
+      await printPodLogs(world, run ?? { named, found }, selection, print);
     },
     async scale(to) {
-      const object = await unfinished();
+      const object = await requireUnfinished();
       if (isSweep(object)) throw sweepHasNoTrainers(name);
       const { replicas: from, min, max = object.spec.data.shards } = object.spec.trainers;
       if (to < min || to > max)
@@ -103,23 +104,23 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
       return { from, isSuspended: object.spec.suspend === true };
     },
     async suspend() {
-      await unfinished();
-      const isGone = (now: ClusterObject): boolean =>
+      await requireUnfinished();
+      const isSuspendedOrEnded = (now: ClusterObject): boolean =>
         conditionOf(now, 'Suspended')?.status === 'True' || terminalCondition(now) !== null;
-      const now = await patchAndWait({ spec: { suspend: true } }, until(isGone));
+      const now = await patchAndWait({ spec: { suspend: true } }, until(isSuspendedOrEnded));
       const end = now && terminalCondition(now);
       if (end) throw new ThawError('JobInvalid', `not suspended, because the job ended first: ${end.reason}`);
       return now && resumePointOf(now);
     },
     async resume() {
-      const { spec } = await unfinished();
+      const { spec } = await requireUnfinished();
       if (!spec.suspend) throw new ThawError('JobInvalid', `${name} is not suspended`);
-      const isSeen = (now: ClusterObject): boolean => conditionOf(now, 'Suspended')?.status === 'False';
-      const now = await patchAndWait({ spec: { suspend: false } }, until(isSeen));
+      const isResumed = (now: ClusterObject): boolean => conditionOf(now, 'Suspended')?.status === 'False';
+      const now = await patchAndWait({ spec: { suspend: false } }, until(isResumed));
       return now && { ...resumePointOf(now), ...(!isSweep(now) && { trainersWanted: now.spec.trainers.replicas }) };
     },
     async cancel(reason) {
-      await unfinished();
+      await requireUnfinished();
       const metadata = { annotations: { [annotations.cancelled]: reason } };
       const now = await patchAndWait({ metadata, spec: { suspend: true } }, (patched) => untilEnded(named, patched));
       return now && { facts: statusOf(now).facts, next: downloadHint(now, 'its logs and events') };

@@ -30,9 +30,9 @@ const decisionMilliseconds = 600_000;
 
 export function localRun(world: World, run: FoundRun): RunHandle {
   const { out, mark } = run;
-  const stopped = (how: StoppedRun): RunStatus => {
-    const facts = { out, running: false, ...how };
-    const next = how.state === 'Succeeded' ? [] : [resumeHint(world, out)];
+  const stopped = (outcome: StoppedRun): RunStatus => {
+    const facts = { out, running: false, ...outcome };
+    const next = outcome.state === 'Succeeded' ? [] : [resumeHint(world, out)];
     return { facts, lines: statusLines(facts, { output: run.shown, next }), line: null };
   };
   return {
@@ -40,9 +40,9 @@ export function localRun(world: World, run: FoundRun): RunHandle {
     out,
     typed: typedPath(world, out),
     async status() {
-      const reached = await connectToRun(run);
-      reached?.jobs.close();
-      if (reached) return runningStatus(run, reached.status, reached.page);
+      const connection = await connectToRun(run);
+      connection?.jobs.close();
+      if (connection) return runningStatus(run, connection.status, connection.page);
       const liveness = await readLiveness(run);
       return liveness.isUnderWay ? unreachableStatus(run) : stopped(await readStoppedRun(out, liveness.mark));
     },
@@ -51,7 +51,7 @@ export function localRun(world: World, run: FoundRun): RunHandle {
         await showUntilEnded(run, (now) => show(runningStatus(run, now, null)), stopping);
         return stopping.asked ? null : stopped(await readStoppedRun(out, await untilOver(run)));
       }),
-    logs: (wanted, print) => printLogs(world, run, wanted, print),
+    logs: (selection, print) => printLogs(world, run, selection, print),
     scale: (replicas) =>
       withRun(world, run, async ({ jobs, status: { state, trainersWanted: from, trainersMax: most } }) => {
         await callCoordinator<JobStatus__Output>((options, done) => jobs.scale({ replicas }, options, done));
@@ -104,11 +104,11 @@ async function showUntilEnded(
   stopping: Stopping,
 ): Promise<void> {
   for (;;) {
-    const reached = await connectToRun(run);
-    const subscription = reached && subscribeToJob(reached.jobs, ({ status }) => void (status && show(status)));
+    const connection = await connectToRun(run);
+    const subscription = connection && subscribeToJob(connection.jobs, ({ status }) => void (status && show(status)));
     void stopping.requested.then(() => subscription?.cancel());
     const streamEnd = await subscription?.ended;
-    reached?.jobs.close();
+    connection?.jobs.close();
     if (streamEnd === 'whole' || stopping.asked || !(await readLiveness(run)).isUnderWay) return;
     await delay(reopenMilliseconds);
   }
@@ -151,16 +151,16 @@ function isSuspended({ state }: JobStatus__Output): boolean {
   throw new ThawError('JobInvalid', `not suspended, because the job ended first: ${state}`);
 }
 
-/** Polls the job's status until `is` returns true. `done` names the action in the timeout error. */
+/** Polls the job's status until `predicate` returns true. `done` names the action in the timeout error. */
 async function until(
   jobs: JobsClient,
-  is: (status: JobStatus__Output) => boolean,
+  predicate: (status: JobStatus__Output) => boolean,
   done: 'suspended' | 'resumed',
 ): Promise<JobStatus__Output> {
   const end = performance.now() + decisionMilliseconds;
   while (performance.now() < end) {
     const status = await callCoordinator<JobStatus__Output>((options, reply) => jobs.get({}, options, reply));
-    if (is(status)) return status;
+    if (predicate(status)) return status;
     await delay(pollMilliseconds);
   }
   const minutes = decisionMilliseconds / 60_000;

@@ -42,10 +42,10 @@ export function localSweep(world: World, run: FoundRun): RunHandle {
   };
   const status = async (): Promise<RunStatus> => {
     const facts = await factsAt(await readLiveness(run));
-    const isOpen = !facts.running && facts.state !== 'Succeeded';
+    const isResumable = !facts.running && facts.state !== 'Succeeded';
     return {
       facts,
-      lines: statusLines(facts, { output: shown, next: isOpen ? [next] : [] }),
+      lines: statusLines(facts, { output: shown, next: isResumable ? [next] : [] }),
       line: oneLineStatus(facts),
     };
   };
@@ -68,7 +68,7 @@ export function localSweep(world: World, run: FoundRun): RunHandle {
           last = text;
         }
       }),
-    logs: (wanted, print) => printTrials(run, wanted, print),
+    logs: (selection, print) => printTrials(run, selection, print),
     scale: () => Promise.reject(sweepHasNoTrainers(name)),
     suspend: () => notSuspended(`\`${world.command} cancel ${typed}\` saves checkpoints, and then ${next}`),
     resume: () => notSuspended(next),

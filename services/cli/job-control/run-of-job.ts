@@ -13,19 +13,21 @@ interface RunOfJob {
 }
 
 /**
- * Returns the output folder of the job's active run, or else of its newest run. `own` is the job's configured folder:
+ * Returns the output folder of the job's active run, or else of its newest run. `configuredFolder` is the job's configured folder:
  * it is preferred among active runs, and returned if there is no run.
  */
-export async function runOfJob(own: string, name: string): Promise<string> {
-  const parent = path.dirname(own);
+export async function runOfJob(configuredFolder: string, name: string): Promise<string> {
+  const parent = path.dirname(configuredFolder);
   const folders = await readdir(parent).catch(() => []);
   const found = await Promise.all(
-    folders.map((folder) => path.join(parent, folder)).map((out) => readRunOf(out, out === own ? null : name)),
+    folders
+      .map((folder) => path.join(parent, folder))
+      .map((out) => readRunOf(out, out === configuredFolder ? null : name)),
   );
   const runs = found.filter((run) => run !== null).toSorted((a, b) => b.begunAt - a.begunAt);
   const active = runs.filter((run) => run.isUnderWay);
-  const chosen = active.find(({ out }) => out === own) ?? active[0] ?? runs[0];
-  return chosen?.out ?? own;
+  const chosen = active.find(({ out }) => out === configuredFolder) ?? active[0] ?? runs[0];
+  return chosen?.out ?? configuredFolder;
 }
 
 /** Returns the run in a folder, or null if it is missing or unreadable. A null `name` matches any job. */

@@ -50,8 +50,8 @@ export async function findRun(world: World, job: string): Promise<FoundRun> {
   const shown = shownPath(world, out);
   const mark = await readJobMarker(resultFiles(out).jobMark);
   if (mark) return { out, shown, mark };
-  const other = found.isDirectory() ? '' : '; if the run was started with --out, pass that folder';
-  throw new ThawError('NotRunning', `found no run in ${shown}; expected the output folder of \`thaw run\`${other}`);
+  const outHint = found.isDirectory() ? '' : '; if the run was started with --out, pass that folder';
+  throw new ThawError('NotRunning', `found no run in ${shown}; expected the output folder of \`thaw run\`${outHint}`);
 }
 
 /** `file` is the resolved path of the job file, and `job` is the path as typed. */
@@ -70,14 +70,14 @@ async function folderOfJob(world: World, file: string, job: string): Promise<str
  * coordinator does not respond.
  */
 export async function connectToRun({ out, mark }: FoundRun): Promise<RunningJob | null> {
-  const where = await readRunAddress(out);
-  if (!where) return null;
-  const jobs = connectJobs(where.address, await operatorAccess(out, where.certificates ?? null));
+  const runAddress = await readRunAddress(out);
+  if (!runAddress) return null;
+  const jobs = connectJobs(runAddress.address, await operatorAccess(out, runAddress.certificates ?? null));
   try {
     const status = await callCoordinator<JobStatus__Output>((options, done) => jobs.get({}, options, done));
     // The process at that address may belong to another run.
     if (status.uid === mark.uid)
-      return { jobs, status, page: where.page === undefined ? null : `http://${where.page}/` };
+      return { jobs, status, page: runAddress.page === undefined ? null : `http://${runAddress.page}/` };
   } catch (thrown) {
     jobs.close();
     if (thrown instanceof ThawError && thrown.code === 'NotRunning') return null;

@@ -6,12 +6,12 @@ import type { World } from '../world.ts';
 const stoppedByUser = 130;
 
 /**
- * Returns the result of `work`. After Ctrl-C, it sets exit status 130, calls `giveUp` to clean up, and returns null.
+ * Returns the result of `work`. After Ctrl-C, it sets exit status 130, calls `cleanUp` to clean up, and returns null.
  */
 export async function unlessStopped<T>(
   world: World,
   work: (stopping: Stopping) => Promise<T>,
-  giveUp: () => void = () => undefined,
+  cleanUp: () => void = () => undefined,
 ): Promise<T | null> {
   const stopping = watchSignals(world.env);
   try {
@@ -19,7 +19,7 @@ export async function unlessStopped<T>(
     if (stopping.asked) world.exitWith(stoppedByUser);
     return stopping.asked ? null : result;
   } finally {
-    if (stopping.asked) giveUp();
+    if (stopping.asked) cleanUp();
     stopping.release();
   }
 }

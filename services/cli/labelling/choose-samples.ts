@@ -30,30 +30,33 @@ export async function chooseSamples<T extends NamedFile & Suggestion>(
   const ordered = samples.toSorted((a, b) => b.doubt - a.doubt);
   if (limit === undefined) return { chosen: ordered, copies: 0 };
   const modality = modalityOf(task);
-  const { of: printOf, likeness } = await modality.openFingerprints();
+  const { of: fingerprintOf, likeness } = await modality.openFingerprints();
   const chosen: T[] = [];
-  const prints: unknown[] = [];
+  const fingerprints: unknown[] = [];
   const digests = new Set<string>();
   let copies = 0;
   for (const sample of ordered) {
     if (chosen.length === limit) break;
-    const bytes = await viewedBytes(sample);
+    const bytes = await readForFingerprint(sample);
     const digest = bytes && digestOf(bytes);
-    const looked = bytes && modality.canBeInline ? hashedWords(readText(bytes)) : bytes;
-    const print = looked && (await printOf(looked).catch(() => null));
-    if ((digest && digests.has(digest)) || (print && prints.some((other) => likeness(print, other) !== null))) {
+    const fingerprintInput = bytes && modality.canBeInline ? hashedWords(readText(bytes)) : bytes;
+    const fingerprint = fingerprintInput && (await fingerprintOf(fingerprintInput).catch(() => null));
+    if (
+      (digest && digests.has(digest)) ||
+      (fingerprint && fingerprints.some((other) => likeness(fingerprint, other) !== null))
+    ) {
       copies += 1;
       continue;
     }
     chosen.push(sample);
     if (digest) digests.add(digest);
-    if (print) prints.push(print);
+    if (fingerprint) fingerprints.push(fingerprint);
   }
   return { chosen, copies };
 }
 
 /** Reads a sample, or returns null if the file is too large to fingerprint. */
-async function viewedBytes({ file, piece }: NamedFile): Promise<Buffer | null> {
+async function readForFingerprint({ file, piece }: NamedFile): Promise<Buffer | null> {
   if (!piece && (await stat(file)).size > viewedBytesMax) return null;
   return readSampleFile({ file, content: undefined, bytes: undefined, ...piece });
 }

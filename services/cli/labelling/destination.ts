@@ -23,17 +23,17 @@ export function destinationPath(to: string, { extension = '' }: LabelWriter): st
  * created. `shown` is the path as the user typed it.
  */
 export async function requireNew(destination: string, shown: string, { extension }: LabelWriter): Promise<void> {
-  const above = path.dirname(destination);
+  const parentFolder = path.dirname(destination);
   try {
-    const there = await lstat(destination).catch(() => null);
-    const isEmpty = extension === undefined && there?.isDirectory() && (await readdir(destination)).length === 0;
-    if (there && !isEmpty) {
+    const existing = await lstat(destination).catch(() => null);
+    const isEmpty = extension === undefined && existing?.isDirectory() && (await readdir(destination)).length === 0;
+    if (existing && !isEmpty) {
       const expected = `expected a new ${extension === undefined ? 'folder' : 'file'}: corrected labels are never overwritten`;
       throw new ThawError('OutputConflict', `--to ${shown}: already exists; ${expected}`);
     }
-    await makeFolder(above);
-    await access(above, constants.W_OK);
+    await makeFolder(parentFolder);
+    await access(parentFolder, constants.W_OK);
   } catch (thrown) {
-    throw storageFailed(thrown, above, doing);
+    throw storageFailed(thrown, parentFolder, doing);
   }
 }

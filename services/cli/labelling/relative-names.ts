@@ -10,18 +10,18 @@ import type { NamedFile } from '../inference/list-files.ts';
  * named after its id.
  */
 export function relativeNames(files: readonly NamedFile[]): string[] {
-  const whole = files.map(({ file, name, piece }) =>
+  const fullPaths = files.map(({ file, name, piece }) =>
     piece ? path.join(path.dirname(file), `${name.replace(/[/\\:]/g, '-')}.txt`) : file,
   );
-  const common = commonFolder(whole);
-  const taken = new Set<string>();
-  return whole.map((file) => {
+  const common = commonFolder(fullPaths);
+  const usedStems = new Set<string>();
+  return fullPaths.map((file) => {
     const { dir, name, ext } = path.parse(path.relative(common, file));
     for (let number = 1; ; number++) {
       const stem = path.join(dir, number === 1 ? name : `${name}-${number}`);
       const key = nameKey(stem).toLowerCase();
-      if (taken.has(key)) continue;
-      taken.add(key);
+      if (usedStems.has(key)) continue;
+      usedStems.add(key);
       return stem + ext;
     }
   });

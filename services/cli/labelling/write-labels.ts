@@ -46,14 +46,14 @@ export async function writeLabels(
     for (const { content } of written) await writeFileAtomic(destination, await content, doing);
     return;
   }
-  const part = temporaryName(destination);
+  const temporaryFolder = temporaryName(destination);
   const pathOf = async (name: string): Promise<string> => {
-    const file = path.join(part, name);
+    const file = path.join(temporaryFolder, name);
     await mkdir(path.dirname(file), { recursive: true });
     return file;
   };
   try {
-    await mkdir(part);
+    await mkdir(temporaryFolder);
     for (const [i, { file, piece }] of files.entries()) {
       const name = writer.copyTo?.(samples[i] as SuggestedSample);
       if (name === undefined) break;
@@ -61,9 +61,9 @@ export async function writeLabels(
       else await copyFile(file, await pathOf(name), constants.COPYFILE_FICLONE);
     }
     for (const { path: name, content } of written) await writeFile(await pathOf(name), await content);
-    await rename(part, destination);
+    await rename(temporaryFolder, destination);
   } catch (thrown) {
-    await rm(part, { recursive: true, force: true });
+    await rm(temporaryFolder, { recursive: true, force: true });
     throw storageFailed(thrown, destination, doing);
   }
 }

@@ -13,7 +13,7 @@ export interface LogFiles {
   read(): Promise<TimedLine[]>;
 }
 
-const endings = ['.stderr.log', '.jsonl', '.log'] as const;
+const extensions = ['.stderr.log', '.jsonl', '.log'] as const;
 
 /** Opens the logs in a folder: those of the named process, or all if `process` is null. */
 export function openLogFiles(folder: string, process: string | null): LogFiles {
@@ -43,8 +43,8 @@ export async function processesIn(folder: string): Promise<readonly string[]> {
  */
 export function requireLog(processes: readonly string[], wanted: string, where = ''): void {
   if (processes.some((process) => matchesProcess(process, wanted))) return;
-  const there = processes.length > 0 ? processes.join(', ') : 'none';
-  throw new ThawError('SourceNotFound', `found no log for ${wanted}${where}; available: ${there}`);
+  const availableNames = processes.length > 0 ? processes.join(', ') : 'none';
+  throw new ThawError('SourceNotFound', `found no log for ${wanted}${where}; available: ${availableNames}`);
 }
 
 /** Whether a process is the wanted one, or belongs to the wanted trial of a sweep: `3/trainer-0` to `3`. */
@@ -61,8 +61,8 @@ interface LogFile {
 async function logFiles(folder: string): Promise<readonly LogFile[]> {
   const names = await readdir(folder).catch(() => []);
   return names.sort().flatMap((file) => {
-    const ending = endings.find((one) => file.endsWith(one));
-    return ending ? [{ file, process: file.slice(0, -ending.length) }] : [];
+    const extension = extensions.find((one) => file.endsWith(one));
+    return extension ? [{ file, process: file.slice(0, -extension.length) }] : [];
   });
 }
 

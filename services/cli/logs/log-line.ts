@@ -16,7 +16,7 @@ export type Level = (typeof levels)[number] | 'stderr';
 /** Distance between levels in pino's numbers: 10 is trace, 60 is fatal. */
 const levelStep = 10;
 
-const natsForm = /^\[\d+\] (\d{4})\/(\d\d)\/(\d\d) (\d\d:\d\d:\d\d\.\d{3})\d* \[(\w{3})\] (.*)$/;
+const natsPattern = /^\[\d+\] (\d{4})\/(\d\d)\/(\d\d) (\d\d:\d\d:\d\d\.\d{3})\d* \[(\w{3})\] (.*)$/;
 const natsLevels: Readonly<Record<string, Level>> = {
   TRC: 'trace',
   DBG: 'debug',
@@ -28,16 +28,16 @@ const natsLevels: Readonly<Record<string, Level>> = {
 
 /** Parses a line from the log file of `process`. */
 export function readLogLine(text: string, process: string): LogLine {
-  const nats = natsForm.exec(text);
+  const nats = natsPattern.exec(text);
   if (nats) {
     const [, year, month, day, time, level = '', message = ''] = nats;
     const at = new Date(`${year}-${month}-${day}T${time}`).getTime();
     return { at, process, level: natsLevels[level] ?? 'info', message };
   }
-  return ownLine(text, process) ?? { at: null, process, level: 'stderr', message: text };
+  return parseJsonLine(text, process) ?? { at: null, process, level: 'stderr', message: text };
 }
 
-function ownLine(text: string, process: string): LogLine | null {
+function parseJsonLine(text: string, process: string): LogLine | null {
   if (!text.startsWith('{')) return null;
   try {
     const { time, level, name, msg } = JSON.parse(text) as Record<string, unknown>;

@@ -22,16 +22,16 @@ export function createAutoscaler(
   scale: (replicas: number) => void,
   { isAutoscaled, usual }: AutoscaleOptions,
 ): (status: AdvisedStatus) => void {
-  let asked = 0;
+  let pendingCount = 0;
   let wasFollowed = false;
   return ({ advice, progress, trainersAsked }) => {
-    if (trainersAsked === asked) asked = 0;
+    if (trainersAsked === pendingCount) pendingCount = 0;
     const isFollowed = isAutoscaled(progress?.stage ?? 0);
-    const wanted = isFollowed ? advice?.trainers : wasFollowed ? usual : undefined;
+    const targetCount = isFollowed ? advice?.trainers : wasFollowed ? usual : undefined;
     // Once the count is restored and no request is pending, only `thaw scale` changes it.
-    wasFollowed = isFollowed || (wasFollowed && (trainersAsked !== usual || asked !== 0));
-    if (wanted === undefined || wanted === trainersAsked || wanted === asked) return;
-    asked = wanted;
-    scale(asked);
+    wasFollowed = isFollowed || (wasFollowed && (trainersAsked !== usual || pendingCount !== 0));
+    if (targetCount === undefined || targetCount === trainersAsked || targetCount === pendingCount) return;
+    pendingCount = targetCount;
+    scale(pendingCount);
   };
 }

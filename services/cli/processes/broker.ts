@@ -109,8 +109,8 @@ const secretMode = 0o600;
  * clients.
  */
 async function openPasswords(file: string): Promise<JobAccount['passwords']> {
-  const held = await readFile(file, 'utf8').catch(() => null);
-  if (held !== null) return JSON.parse(held) as JobAccount['passwords'];
+  const stored = await readFile(file, 'utf8').catch(() => null);
+  if (stored !== null) return JSON.parse(stored) as JobAccount['passwords'];
   const password = (): string => randomBytes(passwordBytes).toString('base64url');
   const passwords = { coordinator: password(), trainer: password() };
   await writeFile(file, JSON.stringify(passwords), { mode: secretMode });

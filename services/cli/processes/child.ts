@@ -52,13 +52,13 @@ export function startChild(options: ChildOptions): Child {
     stdio: ['pipe', 'pipe', 'pipe'],
     detached: true,
   });
-  const memoryWasShort = watchOomKills();
+  const describeOomKill = watchOomKills();
   let isKilled = false;
   let exit: Exit | null = null;
   const exited = new Promise<Exit>((resolve) => {
     const ended = (code: number | null, signal: NodeJS.Signals | null): void => {
-      const mayBeKernel = !isKilled && signalOf({ code, signal }) === 'SIGKILL';
-      exit ??= { code, signal, shortMemory: mayBeKernel ? memoryWasShort() : null };
+      const mayBeOomKill = !isKilled && signalOf({ code, signal }) === 'SIGKILL';
+      exit ??= { code, signal, shortMemory: mayBeOomKill ? describeOomKill() : null };
       process.stdin.destroy();
       resolve(exit);
     };

@@ -64,12 +64,12 @@ export function startCoordinator(
     if (received.fetching !== undefined) busy(`downloading ${received.fetching}`);
     if (received.cutting !== undefined) busy(`tokenizing ${received.cutting}`);
     if (received.warning !== undefined) warn(received.warning);
-    end = received.ended ?? (received.ready === false ? { phase: 'Failed', failure: refusalOf(received) } : end);
+    end = received.ended ?? (received.ready === false ? { phase: 'Failed', failure: startupErrorOf(received) } : end);
   });
   const waitForMessage = <T>(pick: (received: CoordinatorMessage) => T | undefined): Promise<T> => {
     const promise = new Promise<T>((resolve, reject) => {
       onMessage((received) => {
-        if (received.ready === false) return reject(refusalOf(received));
+        if (received.ready === false) return reject(startupErrorOf(received));
         const picked = pick(received);
         if (picked !== undefined) resolve(picked);
       });
@@ -92,6 +92,6 @@ export function startCoordinator(
   };
 }
 
-function refusalOf({ code = '', message = '' }: CoordinatorMessage): ThawError {
+function startupErrorOf({ code = '', message = '' }: CoordinatorMessage): ThawError {
   return new ThawError(errorCodeOf(code), message);
 }

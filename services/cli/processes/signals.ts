@@ -10,18 +10,18 @@ export interface Stopping {
   release(): void;
 }
 
-const requests: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM'];
+const stopSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM'];
 
-/** Watches signals, calling `again` for each one after the first. SIGHUP is not watched under nohup. */
-export function watchSignals(env: NodeJS.ProcessEnv, again: () => void = () => undefined): Stopping {
-  const signals = env.THAW_NOHUP === '1' ? requests : [...requests, 'SIGHUP' as const];
+/** Watches signals, calling `onRepeat` for each one after the first. SIGHUP is not watched under nohup. */
+export function watchSignals(env: NodeJS.ProcessEnv, onRepeat: () => void = () => undefined): Stopping {
+  const signals = env.THAW_NOHUP === '1' ? stopSignals : [...stopSignals, 'SIGHUP' as const];
   let asked = false;
   let request = (_signal: NodeJS.Signals): void => undefined;
   const requested = new Promise<NodeJS.Signals>((resolve) => {
     request = resolve;
   });
   const onSignal = (signal: NodeJS.Signals): void => {
-    if (asked) again();
+    if (asked) onRepeat();
     asked = true;
     request(signal);
   };

@@ -16,38 +16,38 @@ export interface ProcessWorld {
 }
 
 /** Exits if the working directory no longer exists. `env` is the process environment, which only main.ts reads. */
-export function processWorld(own: NodeJS.Process, env: NodeJS.ProcessEnv): ProcessWorld {
+export function processWorld(nodeProcess: NodeJS.Process, env: NodeJS.ProcessEnv): ProcessWorld {
   let status = 0;
   const world: World = {
     env,
-    cwd: workingFolder(own),
+    cwd: workingFolder(nodeProcess),
     command: env.THAW_COMMAND ?? 'thaw',
     cacheDirectory: cacheDirectory(env),
     s3: s3Environment(env),
     hub: hubEnvironment(env),
     get stdin() {
-      return own.stdin; // opened lazily, so that commands that do not read stdin never wait for it
+      return nodeProcess.stdin; // opened lazily, so that commands that do not read stdin never wait for it
     },
-    stdout: own.stdout,
-    stderr: own.stderr,
-    argv: [...own.execArgv, ...own.argv.slice(1)],
+    stdout: nodeProcess.stdout,
+    stderr: nodeProcess.stderr,
+    argv: [...nodeProcess.execArgv, ...nodeProcess.argv.slice(1)],
     notifyStarted() {
-      if (own.connected) own.send?.('underWay', () => own.disconnect());
+      if (nodeProcess.connected) nodeProcess.send?.('underWay', () => nodeProcess.disconnect());
     },
-    exitWith(wanted) {
-      status ||= wanted;
+    exitWith(requestedStatus) {
+      status ||= requestedStatus;
     },
   };
   return { world, status: () => status };
 }
 
 /** Returns the working directory, which may have been deleted since the shell entered it. */
-function workingFolder(own: NodeJS.Process): string {
+function workingFolder(nodeProcess: NodeJS.Process): string {
   try {
-    return own.cwd();
+    return nodeProcess.cwd();
   } catch {
     const message = 'the working directory no longer exists; `cd` to an existing one and try again';
-    writeText(own.stderr, errorText(new ThawError('SourceNotFound', message)));
-    own.exit(failed);
+    writeText(nodeProcess.stderr, errorText(new ThawError('SourceNotFound', message)));
+    nodeProcess.exit(failed);
   }
 }

@@ -6,16 +6,16 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { failed } from './exit-status.ts';
 
-export function watchProcess(own: NodeJS.Process, { env, command }: Pick<World, 'env' | 'command'>): void {
+export function watchProcess(nodeProcess: NodeJS.Process, { env, command }: Pick<World, 'env' | 'command'>): void {
   const endWithError = (thrown: unknown): void => {
-    writeText(own.stderr, errorText(thrown, command));
-    own.exit(failed);
+    writeText(nodeProcess.stderr, errorText(thrown, command));
+    nodeProcess.exit(failed);
   };
-  for (const output of [own.stdout, own.stderr]) ignoreBrokenPipe(output, endWithError);
-  own.on('uncaughtException', endWithError);
+  for (const output of [nodeProcess.stdout, nodeProcess.stderr]) ignoreBrokenPipe(output, endWithError);
+  nodeProcess.on('uncaughtException', endWithError);
   if (env.THAW_ENDS_WITH_STDIN === '1') {
     // stdin closes when the parent program exits.
-    own.stdin.resume().once('close', () => own.kill(own.pid, 'SIGINT'));
-    (own.stdin as typeof own.stdin & { unref?(): void }).unref?.();
+    nodeProcess.stdin.resume().once('close', () => nodeProcess.kill(nodeProcess.pid, 'SIGINT'));
+    (nodeProcess.stdin as typeof nodeProcess.stdin & { unref?(): void }).unref?.();
   }
 }

@@ -56,8 +56,8 @@ function flattened(value: unknown, name = ''): Settings {
   const isObject = value !== null && typeof value === 'object' && (isList || !Array.isArray(value));
   if (!isObject) return { [name]: value };
   const inner = Object.entries(value as object).map(([key, one]) => {
-    const own = isList ? `[${key}]` : name === '' ? key : `.${key}`;
-    return flattened(one, `${name}${own}`);
+    const segment = isList ? `[${key}]` : name === '' ? key : `.${key}`;
+    return flattened(one, `${name}${segment}`);
   });
   return Object.assign({}, ...inner) as Settings;
 }

@@ -28,8 +28,8 @@ export function runsLines(runs: readonly ListedRun[], { columns, shown }: RunsTe
     settings: settingLines(run, columns - gap.length),
   }));
   const widths = [0, 1, 2].map((column) => widest(rows.map(({ facts }) => facts[column] ?? '')));
-  const taken = widths.reduce((sum, width) => sum + gap.length + width, 0);
-  const room = Math.max(folderWidthMin, columns - taken);
+  const usedWidth = widths.reduce((sum, width) => sum + gap.length + width, 0);
+  const room = Math.max(folderWidthMin, columns - usedWidth);
   const folderWidth = Math.min(room, widest(rows.map(({ folder }) => folder)));
   return rows.flatMap(({ folder, facts, settings }) => {
     const cells = facts.map((text, column) => padToWidth(text, widths[column] ?? 0));
@@ -56,13 +56,13 @@ function settingLines(run: ListedRun, width: number): string[] {
 
 /** Describes the settings that distinguish a run, or a sweep's trial count and best settings. */
 function differenceText({ settings, trials }: ListedRun): string {
-  if (trials === null) return ownSettings(settings);
+  if (trials === null) return runSettingsText(settings);
   const values = settingsText(settings);
   return values === '' ? plural(trials, 'trial') : `the best of ${plural(trials, 'trial')}: ${values}`;
 }
 
 /** Formats the fields that the run sets. Short names are the same across runs, even if some runs lack a field. */
-function ownSettings(settings: ListedRun['settings']): string {
+function runSettingsText(settings: ListedRun['settings']): string {
   const names = shortNames(Object.keys(settings));
   return Object.entries(settings)
     .filter(([, value]) => value !== null)

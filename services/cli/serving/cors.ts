@@ -5,26 +5,30 @@ import { type HttpResponse, headers, sendJson } from './http-responses.ts';
 
 /** Sets the CORS headers if the request's origin is in `allowed`; "*" allows all. */
 export function setCorsHeaders(
-  { headers: asked }: IncomingMessage,
+  { headers: requestHeaders }: IncomingMessage,
   response: ServerResponse,
   allowed: readonly string[],
 ) {
   if (allowed.length === 0) return;
   response.setHeader('vary', 'Origin');
-  if (!isAllowed(asked.origin, allowed)) return;
-  response.setHeader('access-control-allow-origin', asked.origin ?? '*');
+  if (!isAllowed(requestHeaders.origin, allowed)) return;
+  response.setHeader('access-control-allow-origin', requestHeaders.origin ?? '*');
   response.setHeader('access-control-expose-headers', 'Retry-After');
 }
 
-export function isPreflight({ method, headers: asked }: IncomingMessage): boolean {
-  return method === 'OPTIONS' && asked.origin !== undefined && asked['access-control-request-method'] !== undefined;
+export function isPreflight({ method, headers: requestHeaders }: IncomingMessage): boolean {
+  return (
+    method === 'OPTIONS' &&
+    requestHeaders.origin !== undefined &&
+    requestHeaders['access-control-request-method'] !== undefined
+  );
 }
 
 /** How long browsers may cache a preflight response. */
 const maxAgeSeconds = 600;
 
 export function answerPreflight(request: IncomingMessage, response: ServerResponse, allowed: readonly string[]): void {
-  const { origin = '', 'access-control-request-headers': wanted } = request.headers;
+  const { origin = '', 'access-control-request-headers': requestedHeaders } = request.headers;
   if (!isAllowed(origin, allowed)) {
     sendJson(response, forbiddenOrigin(origin));
     return;
@@ -32,7 +36,7 @@ export function answerPreflight(request: IncomingMessage, response: ServerRespon
   response.writeHead(204, {
     ...headers,
     'access-control-allow-methods': 'GET, POST',
-    ...(wanted !== undefined && { 'access-control-allow-headers': wanted }),
+    ...(requestedHeaders !== undefined && { 'access-control-allow-headers': requestedHeaders }),
     'access-control-max-age': String(maxAgeSeconds),
   });
   response.end();

@@ -38,8 +38,8 @@ export async function openGenerationQueue(options: ModelQueueOptions): Promise<G
     {
       atOnce: 1,
       warmUp: ({ generate }) => generate(warmUpRequest, () => undefined),
-      async answer(asked, { generate }) {
-        const next = asked.shift();
+      async answer(pending, { generate }) {
+        const next = pending.shift();
         if (!next) return;
         const { text, listener } = next.request;
         const { signal } = listener;

@@ -18,8 +18,8 @@ export const headers = {
 };
 
 export function sendJson(response: ServerResponse, { status, body }: HttpResponse): void {
-  const after = status === 503 ? { 'retry-after': '1' } : {};
-  response.writeHead(status, { ...headers, ...after, 'content-type': 'application/json' });
+  const retryHeader = status === 503 ? { 'retry-after': '1' } : {};
+  response.writeHead(status, { ...headers, ...retryHeader, 'content-type': 'application/json' });
   response.end(`${JSON.stringify(body)}\n`);
 }
 
@@ -64,16 +64,16 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
     async read(request, work) {
       requireUncompressed(request);
       const announced = Number(request.headers['content-length'] ?? bytesMax);
-      const own = Math.min(announced, bytesMax);
-      if (heldBytes + own > bodiesMax * bytesMax) throw tooBusy();
-      heldBytes += own;
+      const reservedBytes = Math.min(announced, bytesMax);
+      if (heldBytes + reservedBytes > bodiesMax * bytesMax) throw tooBusy();
+      heldBytes += reservedBytes;
       try {
         return await work(await bodyOf(request, { bytesMax, remedy }));
       } catch (thrown) {
         if (thrown instanceof TooLarge) request.resume(); // drain the body, so that the client receives the error
         throw thrown;
       } finally {
-        heldBytes -= own;
+        heldBytes -= reservedBytes;
       }
     },
   };

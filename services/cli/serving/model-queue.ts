@@ -117,8 +117,8 @@ export async function openModelQueue<Request, Answer>(
 
 /** Wakes the least busy worker. Ties go to the lowest index. */
 function wakeOne(idle: Idle[]): void {
-  const canTake = (worker: number): number => idle.filter((one) => one.worker === worker).length;
-  const [next] = idle.toSorted(({ worker: a }, { worker: b }) => canTake(b) - canTake(a) || a - b);
+  const freeSlotsOf = (worker: number): number => idle.filter((one) => one.worker === worker).length;
+  const [next] = idle.toSorted(({ worker: a }, { worker: b }) => freeSlotsOf(b) - freeSlotsOf(a) || a - b);
   if (!next) return;
   idle.splice(idle.indexOf(next), 1);
   next.wake();
@@ -188,13 +188,13 @@ async function serveRequests<Request, Answer>(
 
 /** Throws if the worker process dies while idle. */
 async function waitForRequest(idle: Idle[], { worker, inference }: LoadedWorker): Promise<void> {
-  let own: Idle = { worker, wake: () => undefined };
+  let slot: Idle = { worker, wake: () => undefined };
   const asked = new Promise<void>((wake) => {
-    own = { worker, wake };
-    idle.push(own);
+    slot = { worker, wake };
+    idle.push(slot);
   });
   await Promise.race([asked, inference.ended]).finally(() => {
-    const at = idle.indexOf(own);
+    const at = idle.indexOf(slot);
     if (at >= 0) idle.splice(at, 1);
   });
 }

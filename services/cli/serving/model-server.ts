@@ -117,9 +117,9 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
       const closed = new Promise((resolve) => server.close(resolve));
       await current.route.close();
       server.closeIdleConnections();
-      const cut = setTimeout(() => server.closeAllConnections(), 1000);
+      const forceCloseTimer = setTimeout(() => server.closeAllConnections(), 1000);
       await closed;
-      clearTimeout(cut);
+      clearTimeout(forceCloseTimer);
     },
   };
 }

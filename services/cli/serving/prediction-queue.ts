@@ -78,10 +78,10 @@ export function nextBatch<One extends { readonly request: readonly SentSample[] 
   const waiting = asked.reduce((sum, { request }) => sum + request.length, 0);
   const samplesMax = Math.min(samplesAtOnce, Math.ceil(waiting / processes));
   let [requests, samples] = [0, 0];
-  for (const { request: own } of asked) {
-    if (requests > 0 && samples + own.length > samplesMax) break;
+  for (const { request: requestSamples } of asked) {
+    if (requests > 0 && samples + requestSamples.length > samplesMax) break;
     requests++;
-    samples += own.length;
+    samples += requestSamples.length;
   }
   return asked.splice(0, requests);
 }
@@ -108,12 +108,12 @@ async function predictBatch(unnamed: readonly SentSample[], work: Work): Promise
   const { result } = work;
   if (isReadOnce(result)) {
     const samples = Array.from(sent, ([name, { bytes }]) => ({ name, file: '', rows: [bytes] }));
-    return inOrder(sent, { samples, regions: null, unreadable: [] }, work);
+    return predictInOrder(sent, { samples, regions: null, unreadable: [] }, work);
   }
   return withTemporaryFiles(sent, async (files, scratch) => {
     const { preprocessing, ...asked } = await prepareInputs(files, result, scratch);
     const regions = await createLocalizer({ ...result, preprocessing }, {}, scratch);
-    return inOrder(sent, { ...asked, regions: regions && withScores(regions, sent) }, work);
+    return predictInOrder(sent, { ...asked, regions: regions && withScores(regions, sent) }, work);
   });
 }
 
@@ -141,7 +141,7 @@ interface PreparedBatch extends Omit<ModelInputs, 'preprocessing'> {
   readonly regions: Localizer | null;
 }
 
-async function inOrder(
+async function predictInOrder(
   sent: NamedSamples,
   { samples, regions, unreadable }: PreparedBatch,
   { inference, result }: Work,
@@ -149,8 +149,8 @@ async function inOrder(
   const predictions = new Map<string, ServedPrediction>(
     unreadable.map(({ name, reason }) => [name, { error: reason }]),
   );
-  const soon = { predict: (rows: Parameters<Inference['predict']>[0]) => inference.predict(rows, true) };
-  for await (const found of predictSamples(samples, { result, inference: soon, regions })) {
+  const unbatchedInference = { predict: (rows: Parameters<Inference['predict']>[0]) => inference.predict(rows, true) };
+  for await (const found of predictSamples(samples, { result, inference: unbatchedInference, regions })) {
     const prediction = found.answer === null ? { error: found.reason } : found.answer.fields;
     predictions.set(found.sample.name, prediction);
   }

@@ -24,8 +24,8 @@ export type RequestBody =
 const formType = 'application/x-www-form-urlencoded';
 const typesByDefault: ReadonlySet<string> = new Set(['', 'text/plain', formType]);
 
-/** Throws DataInvalid. `wanted` describes the expected body. */
-export async function readBody(body: Uint8Array, contentType: string, wanted: string): Promise<RequestBody> {
+/** Throws DataInvalid. `expectedBody` describes the expected body. */
+export async function readBody(body: Uint8Array, contentType: string, expectedBody: string): Promise<RequestBody> {
   const [type = ''] = contentType
     .toLowerCase()
     .split(';', 1)
@@ -48,7 +48,7 @@ export async function readBody(body: Uint8Array, contentType: string, wanted: st
   } catch (thrown) {
     if (!(thrown instanceof AmbiguousBody || thrown instanceof SyntaxError)) throw thrown;
     const found = thrown instanceof AmbiguousBody ? thrown.message : `invalid JSON (${thrown.message})`;
-    throw new ThawError('DataInvalid', `found ${found}; expected ${wanted}`, { cause: thrown });
+    throw new ThawError('DataInvalid', `found ${found}; expected ${expectedBody}`, { cause: thrown });
   }
 }
 

@@ -24,10 +24,10 @@ export interface ServeOnCluster extends ClusterTarget {
   readonly pvc?: string | undefined;
 }
 
-/** `asked` is a job name, a job file or a folder downloaded by `thaw results`. */
-export async function serveOnCluster(world: World, asked: string, options: ServeOnCluster): Promise<void> {
-  const mark = await readJobMarker(resultFiles(path.resolve(world.cwd, asked)).jobMark);
-  const named = await nameOnCluster(world, mark?.name ?? asked, options);
+/** `jobArgument` is a job name, a job file or a folder downloaded by `thaw results`. */
+export async function serveOnCluster(world: World, jobArgument: string, options: ServeOnCluster): Promise<void> {
+  const mark = await readJobMarker(resultFiles(path.resolve(world.cwd, jobArgument)).jobMark);
+  const named = await nameOnCluster(world, mark?.name ?? jobArgument, options);
   const { name, kubectl } = named;
   const job = await readJob(named).catch(() => null);
   const isFollowed = job !== null && isRepeating(job);

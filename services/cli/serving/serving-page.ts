@@ -9,7 +9,7 @@ import { readsPairs, type TrainedModel } from '../inference/open-trained-model.t
 import { generationPage, type PageParts } from './generation-page.ts';
 import { objectsScript, objectsStyle } from './objects-script.ts';
 
-const more = ["connect-src 'self'"];
+const extraPolicyDirectives = ["connect-src 'self'"];
 
 /** Predictions are inserted as text, never as HTML. */
 const script = `${objectsScript}
@@ -85,7 +85,7 @@ export type ServedModel = Pick<TrainedModel, 'name' | 'task'> & Partial<Pick<Tra
 export function servingPage(result: ServedModel): ServedPage {
   const isGenerative = objectiveOf(result.task).predictions.isGenerative;
   const parts = isGenerative ? generationPage(result) : predictionPage(result);
-  const shown = { ...parts, title: result.name, style: objectsStyle, more };
+  const shown = { ...parts, title: result.name, style: objectsStyle, more: extraPolicyDirectives };
   return { html: standalonePage(shown), policy: contentPolicy({ ...shown, style: pageStyle + shown.style }) };
 }
 

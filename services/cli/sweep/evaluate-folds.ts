@@ -13,8 +13,9 @@ import type { SweepRecord } from './sweep-folder.ts';
 export async function evaluateFolds(out: string, record: SweepRecord): Promise<PooledTest | null> {
   const { parameters, testAll } = parseSweep(record).sweep.spec;
   const tested = record.trials.filter(({ test }) => test !== undefined);
-  const isOfFolds = testAll && Object.keys(parameters).join() === foldField && tested.length === record.trials.length;
-  if (!isOfFolds) return null;
+  const isCrossValidation =
+    testAll && Object.keys(parameters).join() === foldField && tested.length === record.trials.length;
+  if (!isCrossValidation) return null;
   const reading = tested.map(({ number }) => {
     const { testedFold } = resultFiles(sweepFiles(out).trial(number));
     return readVersionedFile(testedFold, { schema: z.custom<TestedFold>(), version: testedFoldVersion });

@@ -37,13 +37,13 @@ export async function planSweep(
   const shape = await prepareSweep(world, given, parsed, (prepared) => {
     first ??= prepared;
   });
-  const pace = (first && (await paceOf?.(first))) ?? 1;
-  const price = sweepCost(spec, shape);
-  const seconds = sweepSeconds(spec, shape, price, spec.atOnce ?? trialConcurrency(shape));
+  const relativeSpeed = (first && (await paceOf?.(first))) ?? 1;
+  const cost = sweepCost(spec, shape);
+  const seconds = sweepSeconds(spec, shape, cost, spec.atOnce ?? trialConcurrency(shape));
   const plan = {
-    ...{ name: metadata.name, search: searchOf(spec), seconds: seconds && seconds / pace },
+    ...{ name: metadata.name, search: searchOf(spec), seconds: seconds && seconds / relativeSpeed },
     ...shape,
-    ...price,
+    ...cost,
   };
   return { ...plan, text: planText(parsed, plan) };
 }

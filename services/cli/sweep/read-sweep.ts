@@ -37,21 +37,21 @@ export async function readSweepFile(world: World, file: string, { set, folds }: 
 }
 
 /**
- * Determines which stages the trials share. Throws if a trial cannot be prepared. `seen` receives every prepared job,
+ * Determines which stages the trials share. Throws if a trial cannot be prepared. `onPrepared` receives every prepared job,
  * starting with the first trial's.
  */
 export function prepareSweep(
   world: World,
   given: ReadSweep,
   parsed: ParsedSweep,
-  seen: (prepared: PreparedJob) => void = () => undefined,
+  onPrepared: (prepared: PreparedJob) => void = () => undefined,
 ): Promise<SweepShape> {
   const shape = sweepShape(parsed, async ({ given: job }) => {
     const prepared = await prepareJob({
       ...{ jobText: JSON.stringify(job), fileName: given.fileName, baseDir: given.baseDir },
       ...{ cacheDirectory: world.cacheDirectory, s3: world.s3, hub: world.hub, fetching: downloadReporter(world) },
     });
-    seen(prepared);
+    onPrepared(prepared);
     const { stages, replicas } = prepared.plan;
     const times = trialTimes(prepared);
     const { processors, memoryBytes } = trainerNeeds(prepared);

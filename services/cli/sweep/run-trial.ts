@@ -46,7 +46,7 @@ export interface TrialOutcome extends TrialProgress {
 
 export async function runTrial(trial: TrialRun): Promise<TrialOutcome> {
   const { out, shape } = trial;
-  const ending = await started(trial).catch((thrown: unknown): RunEnding => {
+  const ending = await startOrResume(trial).catch((thrown: unknown): RunEnding => {
     const { code, message } = toThawError(thrown);
     return { kind: 'failed', code, message, kept: '', logLines: [] };
   });
@@ -55,7 +55,7 @@ export async function runTrial(trial: TrialRun): Promise<TrialOutcome> {
   return { ending, ...trialProgress(events, shape) };
 }
 
-async function started({
+async function startOrResume({
   world,
   jobFile,
   out,
@@ -74,7 +74,7 @@ async function started({
   const jobText = await readJobText(jobFile);
   const parsed = parseJobFile(jobText, jobFile);
   const { trainers: jobTrainers } = parsed.job.spec;
-  const isFree = options.trainers === undefined && !hasExplicitReplicas(parsed);
+  const isTrainerCountUnset = options.trainers === undefined && !hasExplicitReplicas(parsed);
   let isOver = false;
   const run: Run = {
     world,
@@ -88,7 +88,7 @@ async function started({
       ...(hasStarted && { resume: out }),
     },
     trainers: options.trainers ?? jobTrainers.replicas,
-    isAutoscaled: (stage) => jobTrainers.autoscale !== undefined || (isFree && isAlone(stage)),
+    isAutoscaled: (stage) => jobTrainers.autoscale !== undefined || (isTrainerCountUnset && isAlone(stage)),
     ofJob: jobTrainers,
     view: {
       ...{ starting: () => undefined, page: () => undefined, end: () => undefined },

@@ -88,7 +88,7 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
     if (isLive) area.draw(above.map(plainText), block.length > 0 ? block : ['']);
     else for (const text of above) writeText(stderr, `${plainText(text)}\n`);
   };
-  const takeGuardOff = isLive ? guardTerminal({ release: () => area.clear(), resume: draw }) : () => undefined;
+  const removeGuard = isLive ? guardTerminal({ release: () => area.clear(), resume: draw }) : () => undefined;
   return {
     begin({ name, rules, shape, trials }) {
       metric = shape.metric;
@@ -117,7 +117,7 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
     finishing: ({ number, test }) => (test ? undefined : draw([`trial ${number} is the best: testing it`])),
     end(ending, commands) {
       area.clear();
-      takeGuardOff();
+      removeGuard();
       if (ending.kind === 'succeeded') writeText(stdout, succeededText(ending, commands));
       else if (ending.kind === 'stopped') writeText(stderr, `stopped; resume with \`${commands.resume}\`\n`);
       else {

@@ -7,7 +7,7 @@ import { progressOf, type TrialProgress } from '@thaw/common/sweep/trial-progres
 
 export function trialProgress(events: readonly JobEvent[], { sharedStages, metric }: SweepShape): TrialProgress {
   // A resumed run reevaluates its last epoch, with the same metrics.
-  const judgedEpochs = new Map<number, ValidatedEpoch>();
+  const validatedEpochs = new Map<number, ValidatedEpoch>();
   const ended = new Set<number>();
   /** Maps each completed epoch to its stage, including epochs reused from another run. */
   const done = new Map<number, number>();
@@ -18,13 +18,13 @@ export function trialProgress(events: readonly JobEvent[], { sharedStages, metri
     if (event.kind === 'stageReused' || event.kind === 'stageContinued') {
       for (let back = 0; back < event.epochs; back++) done.set(event.lastEpoch - back, event.stage);
     }
-    const judged = validatedEpoch(event);
-    if (judged) {
-      judgedEpochs.set(judged.epoch, judged);
-      done.set(judged.epoch, judged.stage);
+    const validated = validatedEpoch(event);
+    if (validated) {
+      validatedEpochs.set(validated.epoch, validated);
+      done.set(validated.epoch, validated.stage);
     }
   }
-  const counted = [...judgedEpochs.values()].filter(({ stage }) => stage >= sharedStages);
+  const counted = [...validatedEpochs.values()].filter(({ stage }) => stage >= sharedStages);
   const epochs = [...done.values()].filter((stage) => stage >= sharedStages).length;
   return progressOf({ judged: counted, epochs, isTrained: ended.size === stages, metric });
 }

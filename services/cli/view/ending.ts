@@ -129,7 +129,7 @@ function succeededLines(
   elapsed: number,
 ): Line[] {
   const { seconds, name, testViews } = report;
-  const seen = testViews ? `, each with ${testViewsText(testViews)}` : '';
+  const viewsSuffix = testViews ? `, each with ${testViewsText(testViews)}` : '';
   const test = definedTest(report.test);
   return [
     [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(seconds.total, elapsed))}`)],
@@ -138,7 +138,7 @@ function succeededLines(
     labeledLine('report', resultFiles(out).page),
     labeledLine(
       'test',
-      `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${seen}`,
+      `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${viewsSuffix}`,
     ),
     ...(report.serving ? [labeledLine(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
     ...completionFacts(report),
@@ -197,12 +197,14 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
   const sumOf = (counts: Readonly<Record<string, number>>): number =>
     splitNames.reduce((sum, split) => sum + (counts[split] ?? 0), 0);
   const [compared, all] = [sumOf(nearDuplicates.compared), sumOf(samples)];
-  const part = compared < comparedMin * all ? `${compared} of ${plural(all, noun)} compared` : '';
+  const coverage = compared < comparedMin * all ? `${compared} of ${plural(all, noun)} compared` : '';
   if (validation + test === 0)
-    return part === '' ? [] : [labeledLine('duplicates', `no near-duplicates found, ${part}`)];
+    return coverage === '' ? [] : [labeledLine('duplicates', `no near-duplicates found, ${coverage}`)];
   const { report } = resultFiles(out);
   const found = `${test} test and ${validation} validation ${noun}s have a near-duplicate in another split`;
-  return [labeledLine('duplicates', `${found}${part && `, ${part}`}, listed in ${report} under nearDuplicates`)];
+  return [
+    labeledLine('duplicates', `${found}${coverage && `, ${coverage}`}, listed in ${report} under nearDuplicates`),
+  ];
 }
 
 function featureFacts({ featureCache }: Report): Line[] {

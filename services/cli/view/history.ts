@@ -110,9 +110,9 @@ function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, st
   const monitored = stageOf(state, epoch)?.metric;
   const validated = metricCells(validation, monitored);
   const { trained } = state;
-  const of = trained?.epoch === epoch ? trained : null;
-  const train = (of ? metricCells(of, monitored) : '').padStart(14);
-  const took = of ? secondsText(of.seconds).padStart(8) : '';
+  const trainMetrics = trained?.epoch === epoch ? trained : null;
+  const train = (trainMetrics ? metricCells(trainMetrics, monitored) : '').padStart(14);
+  const took = trainMetrics ? secondsText(trainMetrics.seconds).padStart(8) : '';
   const columns = [
     `  train ${train}  validation ${validated} ${took}`,
     `  train ${train}  val ${validated} ${took}`,

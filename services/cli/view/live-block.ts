@@ -28,10 +28,10 @@ export function liveBlock(state: ViewState, width: number, now: number): Line[] 
 function blockLines(state: ViewState, width: number, now: number): (readonly Line[])[] {
   const { status, starting, stopping, stages } = state;
   const elapsed = durationText(elapsedSeconds(state, now));
-  const alone = (message: string) => [...wrappedLines(message, width), [line(`elapsed ${elapsed}`, 'dim')]];
+  const messageOnly = (message: string) => [...wrappedLines(message, width), [line(`elapsed ${elapsed}`, 'dim')]];
   // Steps and remaining time do not apply to a run that is stopping.
-  if (stopping !== null) return alone(stopping);
-  if (!status) return alone(starting || 'starting');
+  if (stopping !== null) return messageOnly(stopping);
+  if (!status) return messageOnly(starting || 'starting');
   const { progress } = status;
   const trainers = trainersLine(status, elapsed);
   if (!progress || stages.length === 0 || isWaiting(status.state)) return [[line(describePhase(status))], trainers];
@@ -52,14 +52,14 @@ function wrappedLines(message: string, width: number): (readonly Line[])[] {
 
 function stageLine(status: JobStatus__Output, progress: JobProgress__Output): Line[] {
   const { stage, stages, stageName, epochInStage: epoch, epochsInStage } = progress;
-  const words = describePhase(status);
+  const phase = describePhase(status);
   return [
     [
       span(`stage ${stage + 1} of ${stages} "${stageName}"`, 'bold'),
-      span(`  epoch ${epoch + 1} of at most ${epochsInStage}  ${words}`),
+      span(`  epoch ${epoch + 1} of at most ${epochsInStage}  ${phase}`),
     ],
-    [span(`${stage + 1}/${stages} ${stageName}`, 'bold'), span(`  epoch ${epoch + 1}/${epochsInStage}  ${words}`)],
-    [span(`${stage + 1}/${stages} `, 'bold'), span(`${epoch + 1}/${epochsInStage} ${words}`)],
+    [span(`${stage + 1}/${stages} ${stageName}`, 'bold'), span(`  epoch ${epoch + 1}/${epochsInStage}  ${phase}`)],
+    [span(`${stage + 1}/${stages} `, 'bold'), span(`${epoch + 1}/${epochsInStage} ${phase}`)],
   ];
 }
 

@@ -30,15 +30,15 @@ export function createPlainView({ stdout, stderr, clock }: PlainViewOptions): Ru
     stderr.write(lines.map((spans) => `${paint(spans, false)}\n`).join(''));
     writtenAt = clock.monotonic();
   };
-  const now = (text: string): Line[] => {
+  const timestamped = (text: string): Line[] => {
     const seconds = elapsedSeconds(state, clock.monotonic());
     const content = { kind: 'line', variants: [line(text)] } as const;
     return historyLines({ seconds, minor: false, content }, Number.POSITIVE_INFINITY);
   };
 
   return {
-    starting: (activity) => print(now(activity)),
-    page: (link) => print(pageLines(link).flatMap(now)),
+    starting: (activity) => print(timestamped(activity)),
+    page: (link) => print(pageLines(link).flatMap(timestamped)),
     update(update) {
       const folded = foldUpdate(state, update);
       state = folded.state;
@@ -46,12 +46,12 @@ export function createPlainView({ stdout, stderr, clock }: PlainViewOptions): Ru
       const { status } = state;
       const silent = clock.monotonic() - writtenAt >= progressMilliseconds;
       if (status && silent && state.stopping === null && !endedStates.has(status.state))
-        print(now(progressText(status)));
+        print(timestamped(progressText(status)));
     },
     warn: (message) => print(message.split('\n').map((text, i) => line(i === 0 ? `warning: ${text}` : text))),
     stopping(how) {
       state = { ...state, stopping: how };
-      print(now(how));
+      print(timestamped(how));
     },
     end(ending) {
       if (ended) return;

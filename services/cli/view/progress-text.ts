@@ -8,16 +8,16 @@ import { plainText } from './display-width.ts';
 
 export function progressText(status: JobStatus__Output): string {
   const { progress, trainersReady } = status;
-  const words = describePhase(status);
+  const phase = describePhase(status);
   const trainers = `${trainersReady}/${trainersExpected(status)} trainers`;
-  if (!progress || isWaiting(status.state)) return plainText(words);
+  if (!progress || isWaiting(status.state)) return plainText(phase);
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;
   const { loss, metrics, pace, paceUnit, remainingSeconds } = progress;
   return [
     `stage ${stage + 1} of ${stages} "${stageName}"`,
     `epoch ${epochInStage + 1} of at most ${epochsInStage}`,
     `step ${stepInEpoch}/${stepsInEpoch}`,
-    words,
+    phase,
     ...(loss > 0 ? [lossSummary({ ...metrics, loss })] : []),
     ...(pace > 0 ? [`${rateText(pace)} ${paceUnit}/s`] : []),
     trainers,

@@ -41,9 +41,9 @@ interface StatusDisplay {
   readonly next?: readonly string[];
 }
 
-export function statusLines(facts: StatusFacts, words: StatusDisplay): Line[] {
+export function statusLines(facts: StatusFacts, display: StatusDisplay): Line[] {
   const { name, running, state, generation, trainersReady, progress, test, tested, weightsDigest } = facts;
-  const { doing, advice = progress?.advice ?? null, output = facts.out, page = [], next = [] } = words;
+  const { doing, advice = progress?.advice ?? null, output = facts.out, page = [], next = [] } = display;
   const style = running ? 'plain' : state === 'Succeeded' ? 'good' : 'warning';
   const hasStarted = progress && generation !== 0;
   return [

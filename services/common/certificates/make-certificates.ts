@@ -38,7 +38,7 @@ export async function makeAuthority(
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serial(),
     name: `CN=Thaw authority ${name}`,
-    ...between(validity),
+    ...validityDates(validity),
     keys,
     signingAlgorithm: algorithm,
     extensions: [
@@ -59,7 +59,7 @@ export async function makeCertificate(authority: KeyPair, identity: Identity, va
     serialNumber: serial(),
     subject: `CN=thaw ${identity.role}`,
     issuer: issuer.subject,
-    ...between(validity),
+    ...validityDates(validity),
     publicKey: keys.publicKey,
     signingKey: await signingKey(authority.key),
     signingAlgorithm: algorithm,
@@ -84,12 +84,12 @@ async function keysOf(seed: Buffer): Promise<{ readonly keys: webcrypto.CryptoKe
   const point = curve.getPublicKey();
   const publicKey = await webcrypto.subtle.importKey('raw', point, algorithm, true, ['verify']);
   const fields = { ...(await webcrypto.subtle.exportKey('jwk', publicKey)), key_ops: ['sign'] };
-  const whole = { ...fields, d: secret.toString('base64url') };
-  const privateKey = await webcrypto.subtle.importKey('jwk', whole, algorithm, true, ['sign']);
+  const privateJwk = { ...fields, d: secret.toString('base64url') };
+  const privateKey = await webcrypto.subtle.importKey('jwk', privateJwk, algorithm, true, ['sign']);
   return { keys: { publicKey, privateKey }, name: createHash('sha256').update(point).digest('hex').slice(0, 8) };
 }
 
-function between({ from, days }: Validity) {
+function validityDates({ from, days }: Validity) {
   return {
     notBefore: new Date(from.getTime() - clockToleranceMilliseconds),
     notAfter: new Date(from.getTime() + days * dayMilliseconds),

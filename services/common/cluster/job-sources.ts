@@ -32,7 +32,7 @@ export function fileSources(parsed: ParsedJob): JobSource[] {
 export function uncheckedFileSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
   const { model, data, retention } = job.spec;
   const { folders } = data.split;
-  const inFolders = (['train', 'validation', 'test'] as const).map(
+  const splitSources = (['train', 'validation', 'test'] as const).map(
     (set): Named => [['spec', 'data', 'split', 'folders', set], 'data', folders?.[set]],
   );
   const named: readonly Named[] = [
@@ -41,7 +41,7 @@ export function uncheckedFileSources({ job }: Pick<ParsedJob, 'job'>): JobSource
     [['spec', 'model', 'adapters', 'source'], 'adapters', model.adapters?.source],
     // If each split has its own folder, the source is only their base path.
     [['spec', 'data', 'source'], folders ? 'place' : 'data', data.source],
-    ...inFolders,
+    ...splitSources,
     [['spec', 'retention', 'source'], 'data', retention?.source],
   ];
   return named.flatMap(([field, kind, source]) => {

@@ -38,12 +38,12 @@ export function countsByClass({ classes, sets }: Counted): Readonly<Record<Split
 
 export function classCounts(manifest: Counted): ClassCounts[] {
   const counts = countsByClass(manifest);
-  const of = (set: SplitName, label: number): number => counts[set][label] ?? 0;
+  const countOf = (set: SplitName, label: number): number => counts[set][label] ?? 0;
   return manifest.classes.map((name, label) => ({
     class: name,
-    train: of('train', label),
-    validation: of('validation', label),
-    test: of('test', label),
+    train: countOf('train', label),
+    validation: countOf('validation', label),
+    test: countOf('test', label),
   }));
 }
 

@@ -33,17 +33,21 @@ export async function rememberDigestOf(file: string, digest: Digest, cache: Dige
   await digestByStamp(file, cache, async () => digest);
 }
 
-async function digestByStamp(file: string, cache: DigestCache | null, find: () => Promise<Digest>): Promise<Digest> {
+async function digestByStamp(
+  file: string,
+  cache: DigestCache | null,
+  computeDigest: () => Promise<Digest>,
+): Promise<Digest> {
   const handle = await open(file);
   try {
     const stamp = cache && (await handle.stat()).size > smallBytesMax ? settledStamp(handle.fd) : null;
-    if (!cache || stamp === null) return await find();
+    if (!cache || stamp === null) return await computeDigest();
     const key = cache.keyOf({ file, look: stamp });
     const known = cache.find(key);
     if (known !== undefined) return known as Digest;
     // A power failure can lose unsynced data but keep the file stamp. Some file systems do not support fsync.
     const isSynced = handle.sync().then(() => true, () => false); // biome-ignore format: one question
-    const found = await find();
+    const found = await computeDigest();
     if (await isSynced) cache.keep(key, found);
     return found;
   } finally {

@@ -20,16 +20,16 @@ export class DurationCache {
     this.#lines = new LineCache(path.join(cacheDirectory, durationFolder, fileName));
   }
 
-  /** A file's duration. `content` identifies its bytes, if known. `ask` probes the file and never throws. */
-  async of(content: string | undefined, ask: () => Promise<FileSeconds>): Promise<FileSeconds> {
-    if (content === undefined) return ask();
+  /** A file's duration. `content` identifies its bytes, if known. `probe` probes the file and never throws. */
+  async of(content: string | undefined, probe: () => Promise<FileSeconds>): Promise<FileSeconds> {
+    if (content === undefined) return probe();
     this.#known ??= readDurations(this.#lines);
     const known = await this.#known;
     const found = known.get(content);
     if (found !== undefined) return found;
-    const asked = ask();
-    known.set(content, asked);
-    const seconds = await asked;
+    const probing = probe();
+    known.set(content, probing);
+    const seconds = await probing;
     if (seconds === 'unreadable') {
       // It may be readable the next time.
       known.delete(content);

@@ -40,9 +40,9 @@ function shardByFile({ ids, paths }: Pick<SampleColumns, 'ids' | 'paths'>, shard
   let start = 0;
   return Array.from({ length: shards }, (_, shard) => {
     const end = start + shardSize(ids.length, shards, shard);
-    const own = rows.subarray(start, end);
+    const shardRows = rows.subarray(start, end);
     start = end;
-    return own;
+    return shardRows;
   });
 }
 

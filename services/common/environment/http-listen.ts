@@ -10,14 +10,14 @@ import { listenWithRetries } from './listen-with-retries.ts';
 /** The default: a free port that only programs on the same machine reach. */
 const anyPort = '127.0.0.1:0';
 const portMax = 65_535;
-const form = /^(?:\[[\da-f:.]+\]|[^\s:[\]/]*):(\d{1,5})$/i;
+const addressPattern = /^(?:\[[\da-f:.]+\]|[^\s:[\]/]*):(\d{1,5})$/i;
 
 /**
  * Validates a variable's host:port; port 0 picks a free port. `example` appears in the error. Throws SettingInvalid.
  */
 export function listenAddress(name: string, text: string | undefined, example: string): string {
   if (!text) return anyPort;
-  const [, port] = form.exec(text) ?? [];
+  const [, port] = addressPattern.exec(text) ?? [];
   if (port !== undefined && Number(port) <= portMax) return withIpv4Fallback(text);
   const expected = `host:port, such as ${example}, port 0 to ${portMax}`;
   throw new ThawError('SettingInvalid', `${name}: found "${text}"; expected ${expected}`);

@@ -14,10 +14,10 @@ export function partsProblem(
   { parts }: Evaluated__Output,
   { member, partOwners }: { readonly member: number; readonly partOwners: readonly number[] },
 ): string | null {
-  const wanted = partOwners.filter((owner) => owner === member).length;
+  const expectedCount = partOwners.filter((owner) => owner === member).length;
   const found = new Set(parts.map(({ part }) => part));
-  if (parts.length !== wanted || found.size !== wanted) {
-    return `reported ${parts.length} parts (${found.size} distinct); expected ${wanted}`;
+  if (parts.length !== expectedCount || found.size !== expectedCount) {
+    return `reported ${parts.length} parts (${found.size} distinct); expected ${expectedCount}`;
   }
   const foreign = parts.find(({ part }) => partOwners[part] !== member);
   return foreign

@@ -26,9 +26,11 @@ function merged(a: SparseCounts, b: SparseCounts): MutableCounts {
   const end = Number.POSITIVE_INFINITY;
   let [i, j] = [0, 0];
   while (i < a.cells.length || j < b.cells.length) {
-    const [ofA, ofB] = [a.cells[i] ?? end, b.cells[j] ?? end];
-    sum.cells.push(Math.min(ofA, ofB));
-    sum.counts.push((ofA <= ofB ? (a.counts[i++] as number) : 0) + (ofB <= ofA ? (b.counts[j++] as number) : 0));
+    const [cellA, cellB] = [a.cells[i] ?? end, b.cells[j] ?? end];
+    sum.cells.push(Math.min(cellA, cellB));
+    sum.counts.push(
+      (cellA <= cellB ? (a.counts[i++] as number) : 0) + (cellB <= cellA ? (b.counts[j++] as number) : 0),
+    );
   }
   return sum;
 }

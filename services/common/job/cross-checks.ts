@@ -192,9 +192,9 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
     }
     problems.push(...rankedProblems(stage, index, stagePath));
     const { metric, mode } = stage.advanceOn ?? {};
-    const right = metric !== undefined && isLowerBetter(metric) ? 'min' : 'max';
-    if (metric && mode && mode !== right) {
-      const message = `found ${mode} for ${metric}; expected ${right}, because a ${right === 'min' ? 'smaller' : 'larger'} ${metric} is better`;
+    const expectedMode = metric !== undefined && isLowerBetter(metric) ? 'min' : 'max';
+    if (metric && mode && mode !== expectedMode) {
+      const message = `found ${mode} for ${metric}; expected ${expectedMode}, because a ${expectedMode === 'min' ? 'smaller' : 'larger'} ${metric} is better`;
       problems.push({ path: [...stagePath, 'advanceOn', 'mode'], message });
     }
     if (names.has(stage.name))

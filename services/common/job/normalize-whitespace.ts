@@ -6,8 +6,8 @@ const unicodeSpace = /[\u00A0\u2000-\u200A\u202F\u205F\u3000]/;
 
 /** Converts lone CRs to LF, and Unicode spaces to ASCII spaces except inside a value. */
 export function normalizeWhitespace(text: string): string {
-  const lined = text.replace(/\r(?!\n)/g, '\n');
-  return unicodeSpace.test(lined) ? lined.split('\n').map(normalizeLine).join('\n') : lined;
+  const withLf = text.replace(/\r(?!\n)/g, '\n');
+  return unicodeSpace.test(withLf) ? withLf.split('\n').map(normalizeLine).join('\n') : withLf;
 }
 
 function normalizeLine(line: string): string {
@@ -16,10 +16,10 @@ function normalizeLine(line: string): string {
   let quote: string | null = null;
   let before = ' ';
   for (const [at, character] of characters.entries()) {
-    const isBetween = /[\s:,[\]{}-]/.test(before);
+    const followsSeparator = /[\s:,[\]{}-]/.test(before);
     if (quote !== null) quote = character === quote ? null : quote;
-    else if (isBetween && /['"]/.test(character)) quote = character;
-    else if (isBetween && unicodeSpace.test(character)) characters[at] = ' ';
+    else if (followsSeparator && /['"]/.test(character)) quote = character;
+    else if (followsSeparator && unicodeSpace.test(character)) characters[at] = ' ';
     before = characters[at] as string;
   }
   return characters.join('');

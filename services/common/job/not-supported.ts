@@ -9,17 +9,21 @@ export function notSupported({ spec }: JobFile): Problem[] {
   const refuse = (condition: boolean, path: string, what: string): void => {
     if (condition) problems.push({ path: ['spec', ...path.split('.')], message: `${what} is not supported yet` });
   };
-  const isElsewhere = (source: string): boolean => /^(builtin|hf|s3|https?):/.test(source);
+  const isRemoteOrBuiltin = (source: string): boolean => /^(builtin|hf|s3|https?):/.test(source);
   refuse(/^(builtin|hf):/.test(data.source), 'data.source', `source ${data.source}`);
   const { folders } = data.split;
-  const isBoth = folders !== undefined && isElsewhere(data.source);
-  refuse(isBoth, 'data.split.folders', `folders with source ${data.source}`);
+  const hasFoldersWithRemoteSource = folders !== undefined && isRemoteOrBuiltin(data.source);
+  refuse(hasFoldersWithRemoteSource, 'data.split.folders', `folders with source ${data.source}`);
   for (const [set, source] of Object.entries(folders ?? {}))
-    refuse(isElsewhere(source), `data.split.folders.${set}`, `source ${source}`);
+    refuse(isRemoteOrBuiltin(source), `data.split.folders.${set}`, `source ${source}`);
   const { format } = data;
   refuse(format === 'kinetics', 'data.format', `format ${format}`);
   refuse(output.uri !== undefined && !output.uri.startsWith('file:'), 'output.uri', `output ${output.uri}`);
   const { retention } = spec;
-  refuse(retention !== undefined && isElsewhere(retention.source), 'retention.source', `source ${retention?.source}`);
+  refuse(
+    retention !== undefined && isRemoteOrBuiltin(retention.source),
+    'retention.source',
+    `source ${retention?.source}`,
+  );
   return problems;
 }

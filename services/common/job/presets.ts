@@ -89,13 +89,13 @@ const languageModelPlateau = { metric: 'loss', patience: 1, minDelta: 0.01 } as 
  */
 function withoutHead(stage: StageInput, options: PresetOptions): StageInput {
   const { epochs, learningRate, textEpochs = languageModelEpochsMax } = options;
-  const usual = stage.epochs ?? languageModelEpochsMax;
+  const presetEpochs = stage.epochs ?? languageModelEpochsMax;
   const trainable = stage.trainable.filter((pattern) => pattern !== head);
   return {
     ...stage,
     ...(trainable.length > 0 ? { trainable } : { name: 'last-two-blocks', trainable: ['last(2)'] }),
     learningRate: (trainable.includes(allAdapters) ? 1 : 0.3) * (stage.learningRate ?? learningRate),
-    epochs: epochs === undefined ? Math.min(usual, textEpochs) : usual,
+    epochs: epochs === undefined ? Math.min(presetEpochs, textEpochs) : presetEpochs,
     ...(stage.advanceOn && { advanceOn: languageModelPlateau }),
   };
 }

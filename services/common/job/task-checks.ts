@@ -10,44 +10,48 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
   const { losses, metrics: all, labels, grid } = objectiveOf(task);
   const metrics = Object.fromEntries(Object.entries(all).filter(([, { isOptional }]) => !isOptional));
   const problems: Problem[] = [];
-  const at = (path: Problem['path'], message: string): void =>
+  const addProblem = (path: Problem['path'], message: string): void =>
     void problems.push({ path: ['spec', ...path], message: `${message}, because the task is ${task}` });
-  for (const { path, message } of inapplicableFields({ model, data }, modalityOf(task).fields)) at(path, message);
+  for (const { path, message } of inapplicableFields({ model, data }, modalityOf(task).fields))
+    addProblem(path, message);
   for (const [index, layer] of (model.head ?? []).entries()) {
     const [kind = ''] = Object.keys(layer);
     if (!grid || grid.layers.includes(kind)) continue;
-    at(
+    addProblem(
       ['model', 'head', index],
       `found ${kind}; expected layers that keep height and width: ${grid.layers.join(', ')}`,
     );
   }
   const [loss] = Object.keys(train.loss ?? {});
   if (loss !== undefined && !(loss in losses))
-    at(['train', 'loss', loss], `found ${standardName(loss)}; expected ${listed(losses)}`);
-  const metricAt = (path: Problem['path'], metric: string | undefined): void => {
+    addProblem(['train', 'loss', loss], `found ${standardName(loss)}; expected ${listed(losses)}`);
+  const checkMetric = (path: Problem['path'], metric: string | undefined): void => {
     if (metric === undefined || metric === 'loss' || metric in metrics) return;
-    at(path, `found ${standardName(metric)}; expected ${listed(metrics, ['loss'])}`);
+    addProblem(path, `found ${standardName(metric)}; expected ${listed(metrics, ['loss'])}`);
   };
-  metricAt(['output', 'metric'], output.metric);
+  checkMetric(['output', 'metric'], output.metric);
   for (const [index, { advanceOn }] of (train.schedule?.stages ?? []).entries()) {
-    metricAt(['train', 'schedule', 'stages', index, 'advanceOn', 'metric'], advanceOn?.metric);
+    checkMetric(['train', 'schedule', 'stages', index, 'advanceOn', 'metric'], advanceOn?.metric);
   }
   for (const key of ['labels', 'separator'] as const) {
     if (data.columns?.[key] !== undefined && labels !== 'tags')
-      at(['data', 'columns', key], `found ${key}; expected none`);
+      addProblem(['data', 'columns', key], `found ${key}; expected none`);
   }
-  for (const { path, message } of inapplicableViews({ task, data })) at(path, message);
+  for (const { path, message } of inapplicableViews({ task, data })) addProblem(path, message);
   // Spatial and per-token targets (masks, boxes, words, answer spans) cannot be mixed by area.
   const isMixable = ['classes', 'tags', 'numbers', 'none'].includes(labels);
   for (const kind of ['mixup', 'cutmix'] as const) {
     if (isMixable && train[kind]?.at === 'pixels' && modalityOf(task).canBeInline)
-      at(['train', kind], `found ${kind} at pixels, which does not apply to text; expected mixup: {at: boundary}`);
+      addProblem(
+        ['train', kind],
+        `found ${kind} at pixels, which does not apply to text; expected mixup: {at: boundary}`,
+      );
   }
   if (labels === 'classes') return problems;
-  if (train.cutmix && !isMixable) at(['train', 'cutmix'], 'found cutmix; expected none');
-  if (train.mixup && !isMixable && labels !== 'masks') at(['train', 'mixup'], 'found mixup; expected none');
-  if (train.classWeights) at(['train', 'classWeights'], 'found class weights; expected none');
-  if (output.calibrate !== 'none') at(['output', 'calibrate'], `found ${output.calibrate}; expected none`);
+  if (train.cutmix && !isMixable) addProblem(['train', 'cutmix'], 'found cutmix; expected none');
+  if (train.mixup && !isMixable && labels !== 'masks') addProblem(['train', 'mixup'], 'found mixup; expected none');
+  if (train.classWeights) addProblem(['train', 'classWeights'], 'found class weights; expected none');
+  if (output.calibrate !== 'none') addProblem(['output', 'calibrate'], `found ${output.calibrate}; expected none`);
   return problems;
 }
 

@@ -40,12 +40,12 @@ export function readYamlFile(text: string, fileName: string, expected: string): 
     const { line, col } = lines.linePos(offset);
     return `${fileName}:${line}:${col}`;
   };
-  const wrong = yamlProblem(document);
-  if (wrong) throw invalid(`${locate(wrong.offset)}: ${wrong.message}`);
+  const syntaxProblem = yamlProblem(document);
+  if (syntaxProblem) throw invalid(`${locate(syntaxProblem.offset)}: ${syntaxProblem.message}`);
   const [second] = others;
   if (second) throw invalid(`${locate(second.range[0])}: found a second document; expected one job per file`);
-  const misplaced = nodeProblem(document);
-  if (misplaced) throw invalid(`${locate(misplaced.offset)}: ${misplaced.message}`);
+  const structureProblem = nodeProblem(document);
+  if (structureProblem) throw invalid(`${locate(structureProblem.offset)}: ${structureProblem.message}`);
   const root = document.contents;
   const value = plainValue(document, { fileName, expected });
   return { value, locate: (path, atKey) => locate(offsetOf(root, path, atKey)) };

@@ -172,14 +172,17 @@ function paddingMask(ops: Ops, tokenIds: tf.Tensor): tf.Tensor {
  */
 function packedSequenceMask(ops: Ops, tokenIds: tf.Tensor): tf.Tensor {
   const [samples = 0, positions = 0] = tokenIds.shape;
-  const ones = Float32Array.from({ length: positions * positions }, (_, i) =>
+  const upperTriangle = Float32Array.from({ length: positions * positions }, (_, i) =>
     Number(Math.floor(i / positions) <= i % positions),
   );
-  const isEmpty = ops.minimum(ops.relu(ops.neg(tokenIds)), 1) as tf.Tensor2D;
-  const numbers = ops.sub(ops.mul(ops.matMul(isEmpty, ops.tensor2d(ones, [positions, positions])), 2), isEmpty);
-  const between = ops.sub(
-    ops.reshape(numbers, [samples, 1, positions, 1]),
-    ops.reshape(numbers, [samples, 1, 1, positions]),
+  const isPadding = ops.minimum(ops.relu(ops.neg(tokenIds)), 1) as tf.Tensor2D;
+  const sequenceIds = ops.sub(
+    ops.mul(ops.matMul(isPadding, ops.tensor2d(upperTriangle, [positions, positions])), 2),
+    isPadding,
   );
-  return ops.mul(ops.minimum(ops.square(between), 1), maskPenalty);
+  const idDifferences = ops.sub(
+    ops.reshape(sequenceIds, [samples, 1, positions, 1]),
+    ops.reshape(sequenceIds, [samples, 1, 1, positions]),
+  );
+  return ops.mul(ops.minimum(ops.square(idDifferences), 1), maskPenalty);
 }

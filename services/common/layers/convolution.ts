@@ -101,13 +101,14 @@ function spatialConvolution(
   { layer, isTaped, hasGroups }: AffineOperands,
 ): (x: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor {
   const groups = groupsOf(layer);
-  const how = { strides: stridesOf(layer), dilations: dilationsOf(layer), padding: paddingOf(layer), isTaped };
-  const whole = (x: tf.Tensor4D, kernel: tf.Tensor4D): tf.Tensor => convolve(ops, x, { kernel, ...how });
-  if (groups === 1) return whole;
+  const options = { strides: stridesOf(layer), dilations: dilationsOf(layer), padding: paddingOf(layer), isTaped };
+  const convolveDirectly = (x: tf.Tensor4D, kernel: tf.Tensor4D): tf.Tensor => convolve(ops, x, { kernel, ...options });
+  if (groups === 1) return convolveDirectly;
   return (x, kernel) => {
     const [height, width, , filters] = kernel.shape;
     const channels = x.shape[3];
-    if (groups < channels) return hasGroups ? whole(x, kernel) : convolveGroups(ops, { x, kernel }, whole);
+    if (groups < channels)
+      return hasGroups ? convolveDirectly(x, kernel) : convolveGroups(ops, { x, kernel }, convolveDirectly);
     return depthwise(ops, x, { layer, kernel: ops.reshape(kernel, [height, width, channels, filters / channels]) });
   };
 }
@@ -168,8 +169,8 @@ export const separableConv2d: LayerKind = {
     const { layer, weight } = call;
     const deep = depthwise(ops, spatial(call), { layer, kernel: weight('depthwise_kernel') });
     const kernel = weight('pointwise_kernel') as tf.Tensor4D;
-    const once = { strides: [1, 1], dilations: [1, 1], padding: 'valid', isTaped: true } as const;
-    const product = convolve(ops, deep, { kernel, ...once });
+    const pointwiseOptions = { strides: [1, 1], dilations: [1, 1], padding: 'valid', isTaped: true } as const;
+    const product = convolve(ops, deep, { kernel, ...pointwiseOptions });
     const biased = layer.config.use_bias === false ? product : ops.add(product, weight('bias'));
     return activate(ops, biased, activationOf(layer));
   },

@@ -18,8 +18,8 @@ export function eachFrame(ops: Ops, clips: tf.Tensor, compute: (images: tf.Tenso
 /** Applies a 2D operation along time: `compute` receives [clips, frames, 1, values per frame]. */
 export function alongTime(ops: Ops, clips: tf.Tensor, compute: (columns: tf.Tensor4D) => tf.Tensor): tf.Tensor {
   const [count = 0, frames = 0, ...frame] = clips.shape;
-  const numbers = frame.reduce((product, size) => product * size, 1);
-  const computed = compute(ops.reshape(clips, [count, frames, 1, numbers]) as tf.Tensor4D);
+  const frameSize = frame.reduce((product, size) => product * size, 1);
+  const computed = compute(ops.reshape(clips, [count, frames, 1, frameSize]) as tf.Tensor4D);
   return ops.reshape(computed, [count, computed.shape[1] as number, ...frame]);
 }
 
@@ -48,17 +48,19 @@ export function convolveFrames(
   { clips, kernel, along }: { readonly clips: tf.Tensor; readonly kernel: tf.Tensor; readonly along: TimeWindow },
   convolve: Convolve,
 ): tf.Tensor {
-  const seen = framesPerOffset(ops, clips, along);
+  const offsetFrames = framesPerOffset(ops, clips, along);
   const sum = (parts: readonly tf.Tensor[]): tf.Tensor => parts.reduce((total, part) => ops.add(total, part));
   if (kernel.rank === 4) {
-    return eachFrame(ops, sum(seen), (images) => convolve(images, kernel as tf.Tensor4D));
+    return eachFrame(ops, sum(offsetFrames), (images) => convolve(images, kernel as tf.Tensor4D));
   }
   const shape = kernel.shape.slice(1) as [number, ...ImageShape];
   // tfjs cannot differentiate a split into a single part.
   const slices = along.window === 1 ? [kernel] : ops.split(kernel, along.window, 0);
   const kernels = slices.map((one) => ops.reshape<tf.Rank.R4>(one, shape));
   return sum(
-    seen.map((frames, offset) => eachFrame(ops, frames, (images) => convolve(images, kernels[offset] as tf.Tensor4D))),
+    offsetFrames.map((frames, offset) =>
+      eachFrame(ops, frames, (images) => convolve(images, kernels[offset] as tf.Tensor4D)),
+    ),
   );
 }
 
@@ -67,26 +69,26 @@ function framesPerOffset(ops: Ops, clips: tf.Tensor, along: TimeWindow): tf.Tens
   const { window, stride, dilation, frames } = along;
   const [count = 0, length = 0, ...frame] = clips.shape;
   if (window === 1 && stride === 1) return [clips];
-  const numbers = frame.reduce((product, size) => product * size, 1);
-  const padded = padFrames(ops, ops.reshape(clips, [count, length, numbers]), along);
+  const frameSize = frame.reduce((product, size) => product * size, 1);
+  const padded = padFrames(ops, ops.reshape(clips, [count, length, frameSize]), along);
   return Array.from({ length: window }, (_, offset) => {
-    const passing = ops.slice3d(padded, [0, offset * dilation, 0], [count, frames * stride, numbers]);
-    if (stride === 1) return ops.reshape(passing, [count, frames, ...frame]);
-    const steps = ops.reshape<tf.Rank.R3>(passing, [count, frames, stride * numbers]);
-    return ops.reshape(ops.slice3d(steps, [0, 0, 0], [count, frames, numbers]), [count, frames, ...frame]);
+    const shifted = ops.slice3d(padded, [0, offset * dilation, 0], [count, frames * stride, frameSize]);
+    if (stride === 1) return ops.reshape(shifted, [count, frames, ...frame]);
+    const steps = ops.reshape<tf.Rank.R3>(shifted, [count, frames, stride * frameSize]);
+    return ops.reshape(ops.slice3d(steps, [0, 0, 0], [count, frames, frameSize]), [count, frames, ...frame]);
   });
 }
 
 /** Pads clips of shape [clips, frames, values] along time. */
 function padFrames(ops: Ops, clips: tf.Tensor3D, along: TimeWindow): tf.Tensor3D {
   const { window, stride, dilation, frames, pad, repeatsEdges } = along;
-  const [count, length, numbers] = clips.shape;
+  const [count, length, frameSize] = clips.shape;
   const [before, after] = pad;
   // Pad to a whole stride after the last window. The extra frames are sliced off later.
   const trailing = Math.max(after, (window - 1) * dilation + frames * stride - before - length);
   if (before + trailing === 0) return clips;
   if (!repeatsEdges) return ops.pad3d(clips, [[0, 0], [before, trailing], [0, 0]]); // biome-ignore format: one pair an axis
-  const frameAt = (offset: number): tf.Tensor3D => ops.slice3d(clips, [0, offset, 0], [count, 1, numbers]);
+  const frameAt = (offset: number): tf.Tensor3D => ops.slice3d(clips, [0, offset, 0], [count, 1, frameSize]);
   const first = Array<tf.Tensor3D>(before).fill(frameAt(0));
   const last = Array<tf.Tensor3D>(trailing).fill(frameAt(length - 1));
   return ops.concat3d([...first, clips, ...last], 1);
@@ -100,7 +102,7 @@ export function collapseTimeAxis(kernel: Tensor): Tensor {
   const [frames = 1, ...shape] = kernel.shape;
   if (shape.length !== 4) return kernel;
   const { data } = kernel;
-  const numbers = data.length / frames;
-  for (let i = numbers; i < data.length; i++) if (data[i] !== data[i - numbers]) return kernel;
-  return { shape, data: data.slice(0, numbers) };
+  const frameSize = data.length / frames;
+  for (let i = frameSize; i < data.length; i++) if (data[i] !== data[i - frameSize]) return kernel;
+  return { shape, data: data.slice(0, frameSize) };
 }

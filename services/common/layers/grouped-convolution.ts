@@ -17,9 +17,11 @@ export function convolveGroups(
   const groups = x.shape[3] / inputs;
   let bundled = Math.max(1, Math.floor(bundleChannelsMax / inputs));
   while (groups % bundled !== 0) bundled--;
-  const spread = bundled === 1 ? kernel : blockDiagonalKernel(ops, kernel, { groups, bundled });
-  if (bundled === groups) return convolve(x, spread);
-  const [parts = [], kernels = []] = [x, spread].map((whole) => ops.split<tf.Tensor4D>(whole, groups / bundled, 3));
+  const bundleKernel = bundled === 1 ? kernel : blockDiagonalKernel(ops, kernel, { groups, bundled });
+  if (bundled === groups) return convolve(x, bundleKernel);
+  const [parts = [], kernels = []] = [x, bundleKernel].map((whole) =>
+    ops.split<tf.Tensor4D>(whole, groups / bundled, 3),
+  );
   const convolved = parts.map((part, bundle) => convolve(part, kernels[bundle] as tf.Tensor4D));
   return ops.concat(convolved, 3);
 }
@@ -31,11 +33,11 @@ function blockDiagonalKernel(
   { groups, bundled }: { readonly groups: number; readonly bundled: number },
 ): tf.Tensor4D {
   const [height, width, inputs, filters] = kernel.shape;
-  const isOwn = Float32Array.from({ length: bundled * filters }, (_, i) => {
+  const groupMask = Float32Array.from({ length: bundled * filters }, (_, i) => {
     const group = Math.floor(((i % filters) * groups) / filters);
     return Number(group % bundled === Math.floor(i / filters));
   });
-  const once = ops.reshape(kernel, [height * width, 1, inputs, filters]);
-  const repeated = ops.mul(once, ops.tensor(isOwn, [1, bundled, 1, filters]));
+  const reshaped = ops.reshape(kernel, [height * width, 1, inputs, filters]);
+  const repeated = ops.mul(reshaped, ops.tensor(groupMask, [1, bundled, 1, filters]));
   return ops.reshape(repeated, [height, width, bundled * inputs, filters]);
 }

@@ -49,8 +49,8 @@ function poolWindows(
   const poolImages = (images: tf.Tensor4D) => pool(ops, images, { window: window2, strides: strides2, padding });
   if (window.length === 2) return poolImages(x as tf.Tensor4D);
   const [frames, stride] = [window[0] as number, strides[0] as number];
-  const isOne = Math.max(...window2, ...strides2) === 1;
-  const pooled = isOne ? x : eachFrame(ops, x, poolImages);
+  const isSpatialIdentity = Math.max(...window2, ...strides2) === 1;
+  const pooled = isSpatialIdentity ? x : eachFrame(ops, x, poolImages);
   if (frames === 1 && stride === 1) return pooled;
   return alongTime(ops, pooled, (columns) =>
     pool(ops, columns, { window: [frames, 1], strides: [stride, 1], padding }),
@@ -92,7 +92,7 @@ function averagePool(ops: Ops, x: tf.Tensor4D, { window, strides, padding }: Poo
   const columns = sameSliding(x.shape[2], window[1], strides[1]);
   const pads = [[0, 0], [...rows.pad], [...columns.pad], [0, 0]] as Parameters<Ops['pad4d']>[1];
   const pooled = ops.avgPool(ops.pad4d(x, pads), window, strides, 'valid');
-  const whole = window[0] * window[1];
-  const factors = rows.inside.flatMap((r) => columns.inside.map((c) => whole / (r * c)));
+  const windowArea = window[0] * window[1];
+  const factors = rows.inside.flatMap((r) => columns.inside.map((c) => windowArea / (r * c)));
   return ops.mul(pooled, ops.tensor4d(factors, [1, rows.inside.length, columns.inside.length, 1]));
 }

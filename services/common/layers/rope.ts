@@ -72,12 +72,13 @@ export interface PositionRange {
 /** Returns the cosine and sine tables for a range of positions. */
 export function anglesAt(ops: Ops, layer: ConfiguredLayer, { before = 0, count, width }: PositionRange): AngleTables {
   const half = width / countOf(layer, 'heads') / 2;
-  const steps = inverseFrequencies(ropeConfigOf(layer), half);
+  const frequencies = inverseFrequencies(ropeConfigOf(layer), half);
   const angles = Float32Array.from(
     { length: count * half },
-    (_, i) => (before + Math.floor(i / half)) * (steps[i % half] as number),
+    (_, i) => (before + Math.floor(i / half)) * (frequencies[i % half] as number),
   );
-  const table = (of: (angle: number) => number): tf.Tensor => ops.tensor2d(angles.map(of), [count, half]);
+  const table = (trigFunction: (angle: number) => number): tf.Tensor =>
+    ops.tensor2d(angles.map(trigFunction), [count, half]);
   return { cosines: table(Math.cos), sines: table(Math.sin) };
 }
 
@@ -87,16 +88,18 @@ export function ropeConfigOf(layer: ConfiguredLayer): RopeConfig {
 
 /** Returns the inverse frequencies (each pair's angle per position), rounded to float32 as in PyTorch. */
 export function inverseFrequencies({ base, scaling }: RopeConfig, half: number): number[] {
-  const steps = Array.from({ length: half }, (_, i) => Math.fround(1 / Math.fround(base ** Math.fround(i / half))));
-  if (!scaling) return steps;
+  const frequencies = Array.from({ length: half }, (_, i) =>
+    Math.fround(1 / Math.fround(base ** Math.fround(i / half))),
+  );
+  if (!scaling) return frequencies;
   const { factor } = scaling;
-  if (scaling.kind === 'linear') return steps.map((step) => Math.fround(step / factor));
+  if (scaling.kind === 'linear') return frequencies.map((frequency) => Math.fround(frequency / factor));
   const { low, high, places: positions } = scaling;
-  return steps.map((step) => {
-    const turns = (positions * step) / (2 * Math.PI);
+  return frequencies.map((frequency) => {
+    const turns = (positions * frequency) / (2 * Math.PI);
     // High frequencies are unchanged, low frequencies are divided by the factor, and the rest are interpolated.
     const smooth = Math.min(Math.max((turns - low) / (high - low), 0), 1);
-    return Math.fround((1 - smooth) * (step / factor) + smooth * step);
+    return Math.fround((1 - smooth) * (frequency / factor) + smooth * frequency);
   });
 }
 
@@ -112,8 +115,8 @@ export function applyRope(
     const perHead = ops.reshape(x, [samples, positions, heads, 2 * half]);
     const part = (start: number): tf.Tensor => ops.slice(perHead, [0, 0, 0, start], [samples, positions, heads, half]);
     const [a, b] = [part(0), part(half)];
-    const by = (one: tf.Tensor, angles: tf.Tensor | undefined): tf.Tensor => ops.mul(one, angles as tf.Tensor);
-    const [ac, as, bc, bs] = [by(a, c), by(a, s), by(b, c), by(b, s)];
+    const multiply = (one: tf.Tensor, angles: tf.Tensor | undefined): tf.Tensor => ops.mul(one, angles as tf.Tensor);
+    const [ac, as, bc, bs] = [multiply(a, c), multiply(a, s), multiply(b, c), multiply(b, s)];
     const parts = isInverse ? [ops.add(ac, bs), ops.sub(bc, as)] : [ops.sub(ac, bs), ops.add(bc, as)];
     return ops.reshape(ops.concat(parts, 3), [samples, positions, width]);
   };

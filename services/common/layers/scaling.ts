@@ -32,8 +32,8 @@ export const responseNormalization: LayerKind = {
     const positions = call.layer.outputShape.reduce((product, size) => product * size, 1) / channels;
     const rows = ops.reshape(x, [samples, positions, channels]);
     // sqrt is not differentiable at 0, and a channel may be all zeros.
-    const length = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), positions), 1e-30));
-    const relative = ops.div(length, ops.add(ops.mean(length, -1, true), numberOf(call.layer, 'epsilon', 1e-6)));
+    const norm = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), positions), 1e-30));
+    const relative = ops.div(norm, ops.add(ops.mean(norm, -1, true), numberOf(call.layer, 'epsilon', 1e-6)));
     const factor = ops.add(ops.mul(relative, call.weight('gamma')), 1);
     return ops.reshape(ops.add(ops.mul(rows, factor), call.weight('beta')), x.shape);
   },

@@ -16,10 +16,10 @@ export const windowAttention: LayerKind = {
   outputShape(layer, inputs) {
     const { window, windows } = layoutOf(layer);
     const [queries = []] = inputs;
-    const wanted = [windows[0] * windows[1], window[0] * window[1], queries[2] as number];
-    const fits = inputs.length === 3 && inputs.every((shape) => shape.join() === wanted.join());
+    const expectedShape = [windows[0] * windows[1], window[0] * window[1], queries[2] as number];
+    const fits = inputs.length === 3 && inputs.every((shape) => shape.join() === expectedShape.join());
     if (fits && (queries[2] as number) % countOf(layer, 'heads') === 0) return queries;
-    const expected = `three of shape [${wanted.slice(0, 2)},width], with width divisible by ${layer.config.heads} heads`;
+    const expected = `three of shape [${expectedShape.slice(0, 2)},width], with width divisible by ${layer.config.heads} heads`;
     throw new ThawError('ModelInvalid', `${layer.path}: found inputs [${inputs.join('], [')}]; expected ${expected}`);
   },
   weights(layer) {
@@ -37,8 +37,11 @@ export const windowAttention: LayerKind = {
     const byWindow = ops.reshape(products, [samples, windows, heads, positions * positions]);
     const biased = ops.add(byWindow, relativePositionBias(ops, weight('distances'), layout.window));
     const scores = Math.max(...layout.wrapped) > 0 ? ops.sub(biased, shiftMask(ops, layout)) : biased;
-    const mixed = ops.matMul(ops.softmax(ops.reshape(scores, [-1, heads, positions, positions])), splitHeads(values));
-    return ops.reshape(ops.transpose(mixed, [0, 2, 1, 3]), queries.shape);
+    const attended = ops.matMul(
+      ops.softmax(ops.reshape(scores, [-1, heads, positions, positions])),
+      splitHeads(values),
+    );
+    return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), queries.shape);
   },
   keras: (layer) => ({ heads: countOf(layer, 'heads'), ...layoutOf(layer) }),
 };
@@ -55,8 +58,8 @@ function relativePositionBias(ops: Ops, distances: tf.Tensor, [rows, columns]: P
   const positions = rows * columns;
   const distanceOf = Float32Array.from({ length: positions * positions }, (_, pair) => {
     const [from, to] = [Math.floor(pair / positions), pair % positions];
-    const down = Math.floor(from / columns) - Math.floor(to / columns) + rows - 1;
-    return down * (2 * columns - 1) + (from % columns) - (to % columns) + columns - 1;
+    const rowOffset = Math.floor(from / columns) - Math.floor(to / columns) + rows - 1;
+    return rowOffset * (2 * columns - 1) + (from % columns) - (to % columns) + columns - 1;
   });
   return ops.transpose(ops.gather(distances, ops.cast(ops.tensor1d(distanceOf), 'int32')), [1, 0]);
 }
@@ -69,14 +72,16 @@ const maskPenalty = 100;
  */
 function shiftMask(ops: Ops, { window, windows, wrapped }: Layout): tf.Tensor {
   const [count, positions] = [windows[0] * windows[1], window[0] * window[1]];
-  const isWrapped = (axis: 0 | 1, which: number, position: number): number =>
-    Number(which === windows[axis] - 1 && position >= window[axis] - wrapped[axis]);
-  const partOf = (which: number, position: number): number =>
-    2 * isWrapped(0, Math.floor(which / windows[1]), Math.floor(position / window[1])) +
-    isWrapped(1, which % windows[1], position % window[1]);
-  const marks = Float32Array.from({ length: count * positions * positions }, (_, i) => {
-    const which = Math.floor(i / positions / positions);
-    return partOf(which, Math.floor(i / positions) % positions) === partOf(which, i % positions) ? 0 : maskPenalty;
+  const isWrapped = (axis: 0 | 1, windowIndex: number, position: number): number =>
+    Number(windowIndex === windows[axis] - 1 && position >= window[axis] - wrapped[axis]);
+  const regionOf = (windowIndex: number, position: number): number =>
+    2 * isWrapped(0, Math.floor(windowIndex / windows[1]), Math.floor(position / window[1])) +
+    isWrapped(1, windowIndex % windows[1], position % window[1]);
+  const penalties = Float32Array.from({ length: count * positions * positions }, (_, i) => {
+    const windowIndex = Math.floor(i / positions / positions);
+    return regionOf(windowIndex, Math.floor(i / positions) % positions) === regionOf(windowIndex, i % positions)
+      ? 0
+      : maskPenalty;
   });
-  return ops.tensor(marks, [1, count, 1, positions * positions]);
+  return ops.tensor(penalties, [1, count, 1, positions * positions]);
 }

@@ -24,12 +24,12 @@ interface InspectedSample {
 type LevelsOf = (bytes: Uint8Array, sample: UnreadSample) => Promise<Uint8Array>;
 
 export async function spotCheckWarnings(
-  words: SplitLabels,
+  labels: SplitLabels,
   samples: readonly UnreadSample[],
   levelsOf: LevelsOf,
 ): Promise<string[]> {
   const inspected = await Promise.all(samples.map((sample) => inspect(sample, levelsOf)));
-  return [...unreadable(words, inspected), ...solidColor(words, inspected)];
+  return [...unreadable(labels, inspected), ...solidColor(labels, inspected)];
 }
 
 async function inspect(sample: UnreadSample, levelsOf: LevelsOf): Promise<InspectedSample> {

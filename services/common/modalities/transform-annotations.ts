@@ -18,12 +18,12 @@ export function transformBoxes(boxes: readonly LabeledBox[], placement: InputTra
     const corners = [left, right].flatMap((x) => [top, bottom].map((y) => transformPoint(map, x, y)));
     const [xs, ys] = [corners.map(([x]) => x), corners.map(([, y]) => y)];
     const whole = [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)] as const;
-    const within = (value: number, size: number): number => Math.min(size, Math.max(0, value));
+    const clamp = (value: number, size: number): number => Math.min(size, Math.max(0, value));
     const edges = [
-      within(whole[0], width),
-      within(whole[1], height),
-      within(whole[2], width),
-      within(whole[3], height),
+      clamp(whole[0], width),
+      clamp(whole[1], height),
+      clamp(whole[2], width),
+      clamp(whole[3], height),
     ] as const;
     if (!(areaOf(edges) >= visibleFractionMin * areaOf(whole) && areaOf(edges) > 0)) return [];
     if (pose) return [{ ...box, edges, pose: transformPose(pose, placement, skeleton) }];
@@ -67,8 +67,8 @@ function transformInstanceMask(
 
 /** Maps a box from model input coordinates back to the original image. */
 export function boxToOriginal(edges: LabeledBox['edges'], { map }: InputTransform): LabeledBox['edges'] {
-  const back = inverse(map);
-  const [one, other] = [transformPoint(back, edges[0], edges[1]), transformPoint(back, edges[2], edges[3])];
+  const inverseMap = inverse(map);
+  const [one, other] = [transformPoint(inverseMap, edges[0], edges[1]), transformPoint(inverseMap, edges[2], edges[3])];
   return [
     Math.min(one[0], other[0]),
     Math.min(one[1], other[1]),
@@ -83,11 +83,11 @@ export function transformMask(
   { map, width, height }: InputTransform,
   fill = ignoreIndex,
 ): Mask {
-  const back = inverse(map);
+  const inverseMap = inverse(map);
   const moved = new Uint8Array(width * height).fill(fill);
   for (let y = 0; y < height; y++) {
     for (let x = 0; x < width; x++) {
-      const [sourceX, sourceY] = transformPoint(back, x + 0.5, y + 0.5);
+      const [sourceX, sourceY] = transformPoint(inverseMap, x + 0.5, y + 0.5);
       const [column, row] = [Math.floor(sourceX), Math.floor(sourceY)];
       if (column < 0 || row < 0 || column >= from.width || row >= from.height) continue;
       moved[y * width + x] = classes[row * from.width + column] as number;

@@ -20,12 +20,12 @@ export interface DropoutRates {
 
 /** Returns the model's own dropout rates, or `choice.rate` at every site with stochastic depth disabled. */
 export function chosenRates(
-  own: DropoutRates,
+  modelRates: DropoutRates,
   choice: { readonly source?: object | undefined; readonly rate?: number | undefined },
 ): DropoutRates {
-  const { branches: _branches, ...values } = own;
+  const { branches: _branches, ...values } = modelRates;
   const { rate } = choice;
-  return rate === undefined ? own : Object.fromEntries(Object.keys(values).map((site) => [site, rate]));
+  return rate === undefined ? modelRates : Object.fromEntries(Object.keys(values).map((site) => [site, rate]));
 }
 
 /** Sets the `dropout` attribute of the affected layers, which are found by Thaw's naming scheme for transformers. */

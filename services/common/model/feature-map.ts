@@ -55,8 +55,8 @@ function tokenGrid(graph: Graph): FeatureMapCut | null {
   const add = (name: string, kind: string, from: string, config: object): string =>
     addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
   const column = add('grid_column', 'Reshape', last.path, { target_shape: [positions, 1, width] });
-  const only = add('grid_patches', 'Cropping2D', column, { cropping: [[positions - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
-  const grid = add('patch_grid', 'Reshape', only, { target_shape: [rows, columns, width] });
+  const patchTokens = add('grid_patches', 'Cropping2D', column, { cropping: [[positions - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
+  const grid = add('patch_grid', 'Reshape', patchTokens, { target_shape: [rows, columns, width] });
   return { graph: { ...graph, layers: [...layers.values()] }, cut: nameOf(grid), isOfTokens: true };
 }
 

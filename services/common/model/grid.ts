@@ -52,6 +52,6 @@ function gridsIn(shape: readonly number[], offset: number): Grid[] {
   });
 }
 
-function shapeOf({ layers }: Graph, wanted: string): Layer['outputShape'] {
-  return layers.find(({ path }) => path === wanted)?.outputShape ?? [];
+function shapeOf({ layers }: Graph, layerPath: string): Layer['outputShape'] {
+  return layers.find(({ path }) => path === layerPath)?.outputShape ?? [];
 }

@@ -25,14 +25,14 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
   const layers = new Map<string, Layer>();
   const inflated = new Map<string, Tensor>();
   const halvings = new Map<string, number>();
-  const images = new Map(graph.layers.map((layer) => [layer.path, layer]));
+  const layers2d = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const attends = graph.layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
   for (const layer of graph.layers) {
     const before = Math.max(0, ...layer.inputs.map((input) => halvings.get(input) ?? 0));
     const after = before + halvingsIn(layer);
     halvings.set(layer.path, after);
     const inputs = layer.inputs.map((input) => ({
-      picture: images.get(input)?.outputShape ?? [],
+      picture: layers2d.get(input)?.outputShape ?? [],
       clip: layers.get(input)?.outputShape ?? [],
     }));
     for (const { kernel, ...newLayer } of inflateLayer(layer, {
@@ -161,10 +161,14 @@ function inflatePooling({ path, kind, config, inputs }: Layer, timeStride: numbe
   const settings = { ...config, pool_size: [1, ...window], strides: [1, ...strides] };
   if (timeStride === 1) return [{ path, kind: kind3d, config: settings, inputs }];
   const steps = [timeStride, 1, 1];
-  const along = { path: `${path}_time`, kind: kind3d, config: { pool_size: steps, strides: steps, padding: 'same' } };
+  const temporalPooling = {
+    path: `${path}_time`,
+    kind: kind3d,
+    config: { pool_size: steps, strides: steps, padding: 'same' },
+  };
   return [
-    { ...along, inputs },
-    { path, kind: kind3d, config: settings, inputs: [along.path] },
+    { ...temporalPooling, inputs },
+    { path, kind: kind3d, config: settings, inputs: [temporalPooling.path] },
   ];
 }
 

@@ -54,9 +54,11 @@ export function previousTaskClasses(graph: Graph): number {
  */
 export function previousTaskSuffix(graph: Graph, job: Graph, changing: readonly string[]): string[] {
   const shared = new Set(job.layers.map(({ path }) => path));
-  const wanted = new Set(changing);
+  const changingNames = new Set(changing);
   const weights = graph.layers.flatMap((layer) => layer.weights.map(({ name }) => ({ name, path: layer.path })));
-  const found = weights.filter(({ name, path }) => wanted.has(name) || !shared.has(path)).map(({ name }) => name);
+  const found = weights
+    .filter(({ name, path }) => changingNames.has(name) || !shared.has(path))
+    .map(({ name }) => name);
   return found.length > 0 ? found : weights.slice(-1).map(({ name }) => name);
 }
 

@@ -17,9 +17,9 @@ export function contextLengthOf({ layers }: Graph): number {
 export function withSequenceLength(graph: Graph, tokens: number): Graph | null {
   const layers = new Map<string, Layer>();
   for (const { path, kind, config, inputs, weights } of graph.layers) {
-    const own = kind === 'InputLayer' ? { ...config, batch_input_shape: [null, tokens] } : config;
+    const resizedConfig = kind === 'InputLayer' ? { ...config, batch_input_shape: [null, tokens] } : config;
     try {
-      const added = addLayer(layers, { path, kind, config: own, inputs });
+      const added = addLayer(layers, { path, kind, config: resizedConfig, inputs });
       if (added.weights.some(({ shape }, i) => shape.join() !== weights[i]?.shape.join())) return null;
     } catch (thrown) {
       if (thrown instanceof ThawError) return null;

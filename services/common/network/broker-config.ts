@@ -40,14 +40,14 @@ export function brokerConfig(options: BrokerConfig): string {
   return `${escapedForNats(JSON.stringify(config, null, 2))}\n`;
 }
 
-const bytes: Readonly<Record<string, string>> = { b: '08', f: '0c' };
+const escapeCodes: Readonly<Record<string, string>> = { b: '08', f: '0c' };
 
 /**
  * Rewrites JSON escapes of control characters (possible in folder names) as `\x07`, the form that nats-server accepts.
  */
 function escapedForNats(json: string): string {
   return json.replaceAll(/\\(?:u00([0-9a-f]{2})|(.))/g, (whole: string, byte?: string, letter = '') => {
-    const found = byte ?? bytes[letter];
+    const found = byte ?? escapeCodes[letter];
     return found === undefined ? whole : `\\x${found}`;
   });
 }

@@ -24,8 +24,8 @@ export function decideServing({ serve, metric, served }: RepeatPlan, test: Metri
   // The loss breaks ties.
   const shown = test[main] === servedTest[main] && main !== 'loss' ? [main, 'loss'] : [main];
   const comparisons = shown.map((name) => {
-    const [own, other] = [test, servedTest].map((of) => metricText(name, of[name] ?? Number.NaN));
-    return `${metricTitle(name)} ${own} vs. ${other}`;
+    const [newText, servedText] = [test, servedTest].map((of) => metricText(name, of[name] ?? Number.NaN));
+    return `${metricTitle(name)} ${newText} vs. ${servedText}`;
   });
   const compared = `${isBetter ? 'better' : 'no better'} than ${run} on the same test set: ${comparisons.join(', ')}`;
   return {

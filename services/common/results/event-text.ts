@@ -58,8 +58,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
     case 'oldTaskMeasured':
       return oneLine(`previous task before training: ${previousTaskText(event.oldTask)}`);
     case 'stageStarted': {
-      const most = `${plural(event.epochsMax, 'epoch')}, ${plural(event.stepsMax, 'step')}`;
-      return oneLine(`${stageText(event, run)}: at most ${most}`, 'bold');
+      const limits = `${plural(event.epochsMax, 'epoch')}, ${plural(event.stepsMax, 'step')}`;
+      return oneLine(`${stageText(event, run)}: at most ${limits}`, 'bold');
     }
     case 'stageReused':
       return reusedText(event, run);
@@ -127,8 +127,8 @@ function membershipText(event: MembershipEvent): EventText {
     case 'trainerReady': {
       const { engine, version, device } = event.engineClass;
       // The version names every library, most often the engine's own first.
-      const [own = ''] = version.split(',');
-      const text = `${event.trainer} ready: ${own.startsWith(engine) ? own : `${engine} ${own}`} on ${device}`;
+      const [library = ''] = version.split(',');
+      const text = `${event.trainer} ready: ${library.startsWith(engine) ? library : `${engine} ${library}`} on ${device}`;
       return event.computesApart ? prose(`${text}. It ${unsharedFeaturesText}`, 'plain') : oneLine(text);
     }
     case 'trainerLost':

@@ -42,11 +42,11 @@ export function metricsOfSplit(
   metrics: Readonly<Record<string, number>>,
   set: 'validation' | 'test',
 ): MetricValues | null {
-  const own = Object.entries(metrics).flatMap(([name, value]) => {
+  const splitEntries = Object.entries(metrics).flatMap(([name, value]) => {
     const rest = name.startsWith(set) ? name.slice(set.length) : '';
     return rest === '' ? [] : [[`${rest.charAt(0).toLowerCase()}${rest.slice(1)}`, value] as const];
   });
-  const values = Object.fromEntries(own);
+  const values = Object.fromEntries(splitEntries);
   return values.loss === undefined ? null : { ...values, loss: values.loss };
 }
 
@@ -79,8 +79,8 @@ export function metricChangesText(before: Readonly<Record<string, number>>, afte
   const others = namedMetricsIn(after).filter(({ name }) => name !== 'loss');
   return others
     .map(({ name, title, value }) => {
-      const was = before[name];
-      return `${title} ${was === undefined ? '' : `${metricText(name, was)} → `}${metricText(name, value)}`;
+      const previous = before[name];
+      return `${title} ${previous === undefined ? '' : `${metricText(name, previous)} → `}${metricText(name, value)}`;
     })
     .join(', ');
 }

@@ -56,14 +56,20 @@ export function observeEvent<Run extends ObservedRun>(run: Run, event: JobEvent)
     case 'stageContinued': {
       const { stage, bestEpoch, validation, lastEpoch } = event;
       const best = validation && { epoch: bestEpoch, validation };
-      return { ...run, stages: run.stages.map((seen) => (seen.index === stage ? { ...seen, best } : seen)), lastEpoch };
+      return {
+        ...run,
+        stages: run.stages.map((observed) => (observed.index === stage ? { ...observed, best } : observed)),
+        lastEpoch,
+      };
     }
     case 'epochTrained':
       return { ...run, trained: event, lastEpoch: event.epoch };
     case 'epochEvaluated': {
       const { epoch, validation, stage } = event;
       if (!event.best) return run;
-      const stages = run.stages.map((seen) => (seen.index === stage ? { ...seen, best: { epoch, validation } } : seen));
+      const stages = run.stages.map((observed) =>
+        observed.index === stage ? { ...observed, best: { epoch, validation } } : observed,
+      );
       return { ...run, stages };
     }
     case 'badSamples':

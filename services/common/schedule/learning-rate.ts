@@ -24,16 +24,16 @@ export function includesWarmup(curve: LearningRateSchedule): boolean {
 
 /** Returns the multiplier of the peak learning rate at zero-based step `t` of `total`. */
 export function scheduleFactor(curve: LearningRateSchedule, t: number, total: number): number {
-  const done = Math.min(1, t / total);
+  const progress = Math.min(1, t / total);
   switch (curve) {
     case 'constant':
       return 1;
     case 'linear':
-      return 1 - done;
+      return 1 - progress;
     case 'cosine':
-      return cosineBetween(1, 0, done);
+      return cosineBetween(1, 0, progress);
     case 'oneCycle':
-      return oneCycle(done);
+      return oneCycle(progress);
     case 'slantedTriangular':
       return slantedTriangular(t, total);
     default:
@@ -41,18 +41,20 @@ export function scheduleFactor(curve: LearningRateSchedule, t: number, total: nu
   }
 }
 
-function cosineBetween(from: number, to: number, done: number): number {
-  return to + ((from - to) * (1 + Math.cos(Math.PI * done))) / 2;
+function cosineBetween(from: number, to: number, progress: number): number {
+  return to + ((from - to) * (1 + Math.cos(Math.PI * progress))) / 2;
 }
 
 /**
  * One-cycle curve (Smith & Topin 2019), with the constants of PyTorch's OneCycleLR: rise for 30 %, from 1/25, down to
  * 1/250,000.
  */
-function oneCycle(done: number): number {
+function oneCycle(progress: number): number {
   const rise = 0.3;
   const start = 1 / 25;
-  return done < rise ? cosineBetween(start, 1, done / rise) : cosineBetween(1, start / 1e4, (done - rise) / (1 - rise));
+  return progress < rise
+    ? cosineBetween(start, 1, progress / rise)
+    : cosineBetween(1, start / 1e4, (progress - rise) / (1 - rise));
 }
 
 /** Slanted triangular curve (Howard & Ruder, ACL 2018, equation 3): cut_frac 0.1, ratio 32. */

@@ -45,11 +45,11 @@ export function exchangeSeconds(trainers: number, gradientBytes: number): number
 }
 
 /** Total copy bandwidth between the trainers of one machine, in bytes per second. */
-const copiedBytes = 1.5e9;
+const copyBytesPerSecond = 1.5e9;
 
 /** Seconds for one step's all-reduce among trainers on the same machine. */
 export function localExchangeSeconds(trainers: number, gradientBytes: number): number {
-  return trainers === 1 ? 0 : latencySeconds + (trainers * gradientBytes) / copiedBytes;
+  return trainers === 1 ? 0 : latencySeconds + (trainers * gradientBytes) / copyBytesPerSecond;
 }
 
 /**
@@ -76,8 +76,8 @@ export function estimateStage(
   trainers: number,
 ): StageEstimate {
   const { stage } = measured;
-  const inStep = Math.min(trainers, shards);
-  const step = Math.ceil(shards / inStep) * stage.shardSeconds + exchangeSeconds(inStep, gradientBytes);
+  const activeTrainers = Math.min(trainers, shards);
+  const step = Math.ceil(shards / activeTrainers) * stage.shardSeconds + exchangeSeconds(activeTrainers, gradientBytes);
   return {
     trainers,
     firstPassSeconds: (passes * passSeconds(measured)) / trainers,

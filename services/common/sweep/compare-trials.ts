@@ -79,14 +79,14 @@ export function compareStandings(a: Standing, b: Standing, isLessBetter: boolean
 /** The next paused trial to promote. Lower rungs come first, so that a rung is complete before it is compared. */
 export function promoted(trials: readonly Trial[], { rungs, factor, isLessBetter }: SweepRules): Trial | undefined {
   for (const rung of rungs.keys()) {
-    const there = trials
+    const contenders = trials
       .flatMap((trial) => {
         // A trial that finished before the rung competes with its final metrics.
         const standing = trial.standings[rung] ?? (trial.state === 'trained' ? trial.standings.at(-1) : undefined);
         return standing && trial.state !== 'failed' ? [{ trial, standing }] : [];
       })
       .toSorted((a, b) => compareStandings(a.standing, b.standing, isLessBetter) || a.trial.number - b.trial.number);
-    const best = there.slice(0, Math.floor(there.length / factor));
+    const best = contenders.slice(0, Math.floor(contenders.length / factor));
     const next = best.find(({ trial }) => trial.state === 'paused' && trial.standings.length === rung + 1);
     if (next) return next.trial;
   }
@@ -99,8 +99,8 @@ export function ranked(trials: readonly Trial[], { isLessBetter }: Pick<SweepRul
   return trials
     .filter(({ standings }) => standings.length > 0)
     .toSorted((a, b) => {
-      const [mine, other] = [a.standings.at(-1) as Standing, b.standings.at(-1) as Standing];
+      const [standingA, standingB] = [a.standings.at(-1) as Standing, b.standings.at(-1) as Standing];
       const further = hasEnded(b) - hasEnded(a) || (hasEnded(a) ? 0 : b.standings.length - a.standings.length);
-      return further || compareStandings(mine, other, isLessBetter) || a.number - b.number;
+      return further || compareStandings(standingA, standingB, isLessBetter) || a.number - b.number;
     });
 }

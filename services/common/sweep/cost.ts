@@ -48,21 +48,21 @@ export interface SweepCost {
 
 export function sweepCost(spec: SweepSpec, shape: SweepShape): SweepCost {
   const { trials, rungs, factor } = rulesOf(spec, shape);
-  const kinds = shape.early.reduce((product, field) => {
+  const earlyCombinations = shape.early.reduce((product, field) => {
     const parameter = spec.parameters[field];
     return parameter ? product * countOf(parameter) : product;
   }, 1);
-  const sharedRuns = shape.sharedStages === 0 ? 0 : Math.min(trials, kinds);
-  let left = trials;
+  const sharedRuns = shape.sharedStages === 0 ? 0 : Math.min(trials, earlyCombinations);
+  let survivors = trials;
   const rounds = [...rungs, shape.epochs].map((until, i) => {
-    const round = { trials: left, epochs: until - (rungs[i - 1] ?? 0) };
-    left = Math.max(1, Math.floor(left / factor));
+    const round = { trials: survivors, epochs: until - (rungs[i - 1] ?? 0) };
+    survivors = Math.max(1, Math.floor(survivors / factor));
     return round;
   });
-  const own = rounds.reduce((sum, round) => sum + round.trials * round.epochs, 0);
+  const unsharedEpochs = rounds.reduce((sum, round) => sum + round.trials * round.epochs, 0);
   return {
     ...{ trials, rungs, rounds, sharedRuns },
-    epochs: own + sharedRuns * shape.sharedEpochs,
+    epochs: unsharedEpochs + sharedRuns * shape.sharedEpochs,
     wholeEpochs: trials * (shape.sharedEpochs + shape.epochs),
   };
 }

@@ -112,7 +112,7 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
         : formatProblem({ path: ['spec', 'job', ...path.slice(1)], message, atKey: atKey ?? false });
     };
     const job = checkJob(completed, formatJobProblem);
-    if (job.spec.repeat) throw new ThawError('JobInvalid', formatJobProblem(repeatedTrial));
+    if (job.spec.repeat) throw new ThawError('JobInvalid', formatJobProblem(repeatProblem));
     return { given: completed as object, job };
   };
   const parsed: ParsedSweep = { sweep, given: whole, fileName, trialJob };
@@ -134,7 +134,7 @@ function crossProblems({ spec }: SweepFile): Problem[] {
     const message = `found min ${range.min} and max ${range.max}; expected the smaller one first`;
     return [{ path: at('parameters', field, kind), message }];
   });
-  const problems = spec.testAll && spec.halving ? [...ranges, halvedTests] : ranges;
+  const problems = spec.testAll && spec.halving ? [...ranges, testAllWithHalvingProblem] : ranges;
   const continuous = Object.entries(spec.parameters).filter(([, { uniform, logUniform }]) => uniform ?? logUniform);
   if (searchOf(spec) !== 'grid' || continuous.length === 0) return problems;
   const [field] = continuous[0] as [string, Parameter];
@@ -143,13 +143,13 @@ function crossProblems({ spec }: SweepFile): Problem[] {
   return [...problems, { path: at('parameters', field), message }];
 }
 
-const repeatedTrial: Problem = {
+const repeatProblem: Problem = {
   path: ['spec', 'repeat'],
   message: "a sweep's trials run once, so its job cannot have repeat; add repeat to the sweep's best.yaml instead",
   atKey: true,
 };
 
-const halvedTests: Problem = {
+const testAllWithHalvingProblem: Problem = {
   path: ['spec', 'testAll'],
   message: 'testAll cannot be combined with halving, which stops most trials early; remove one of the two',
 };

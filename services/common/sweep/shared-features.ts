@@ -18,10 +18,12 @@ export function trialJobWithSharedFeatures(
   { number, settings }: Pick<Trial, 'number' | 'settings'>,
 ): object {
   const { given, job } = parsed.trialJob(trialName(parsed.sweep, number), settings);
-  const own = new Set(selectionsOf(job).keys());
+  const trialSelections = new Set(selectionsOf(job).keys());
   const others = jobsOfValues(parsed).filter((other) => isSameModel(other.job, job));
-  const trained = new Map(others.flatMap((other) => [...selectionsOf(other.job)]));
-  const alsoFor = [...trained].flatMap(([name, select]) => (own.has(name) ? [] : [select])).slice(0, alsoForMax);
+  const otherSelections = new Map(others.flatMap((other) => [...selectionsOf(other.job)]));
+  const alsoFor = [...otherSelections]
+    .flatMap(([name, select]) => (trialSelections.has(name) ? [] : [select]))
+    .slice(0, alsoForMax);
   const { spec } = given as { readonly spec: { readonly trainers?: { readonly cache?: object } } };
   if (alsoFor.length === 0 || job.spec.trainers.cache?.alsoFor) return given;
   const trainers = { ...spec.trainers, cache: { ...spec.trainers?.cache, alsoFor } };

@@ -3,22 +3,25 @@
 import type { SweepCost, SweepShape } from './cost.ts';
 import type { SweepSpec } from './schema.ts';
 
-/** Estimated seconds with `atOnce` concurrent trials; null if the trainers' speed is unknown. */
+/** Estimated seconds with `concurrency` concurrent trials; null if the trainers' speed is unknown. */
 export function sweepSeconds(
   { minutes }: Pick<SweepSpec, 'minutes'>,
   { times, epochs }: Pick<SweepShape, 'times' | 'epochs'>,
   { rounds, sharedRuns }: Pick<SweepCost, 'rounds' | 'sharedRuns'>,
-  atOnce: number,
+  concurrency: number,
 ): number | null {
   if (!times) return null;
   const { startSeconds, testSeconds, passSeconds, sharedSeconds, epochSeconds } = times;
   const training = rounds.reduce((sum, round) => {
-    const one = startSeconds + round.epochs * epochSeconds;
-    return sum + Math.ceil(round.trials / atOnce) * one;
+    const trialSeconds = startSeconds + round.epochs * epochSeconds;
+    return sum + Math.ceil(round.trials / concurrency) * trialSeconds;
   }, 0);
   const ending = startSeconds + testSeconds;
-  const all = passSeconds + sharedRuns * sharedSeconds + training;
+  const uncappedSeconds = passSeconds + sharedRuns * sharedSeconds + training;
   // After the time budget, only the best trial continues.
-  const most = minutes === undefined ? all : Math.min(all, 60 * minutes + startSeconds + epochs * epochSeconds);
-  return most + ending;
+  const cappedSeconds =
+    minutes === undefined
+      ? uncappedSeconds
+      : Math.min(uncappedSeconds, 60 * minutes + startSeconds + epochs * epochSeconds);
+  return cappedSeconds + ending;
 }

@@ -29,26 +29,31 @@ export async function sweepShape(
   const fields = Object.entries(parameters);
   const at = (position: number): Settings =>
     Object.fromEntries(fields.map(([field, parameter]) => [field, valueAt(parameter, position)]));
-  const found = (settings: Settings): Promise<JobStages> =>
+  const stagesWith = (settings: Settings): Promise<JobStages> =>
     stagesOf(parsed.trialJob(parsed.sweep.metadata.name, settings));
-  const first = await found(at(0));
+  const first = await stagesWith(at(0));
   const changed: Changed[] = [];
   for (const [field, parameter] of fields) {
-    const stages = await found({ ...at(0), [field]: valueAt(parameter, 1 - Number.EPSILON) });
-    const differs = first.facts.findIndex((facts, stage) => facts !== stages.facts[stage]);
-    changed.push({ field, parameter, stages, common: differs < 0 ? first.facts.length : differs });
+    const stages = await stagesWith({ ...at(0), [field]: valueAt(parameter, 1 - Number.EPSILON) });
+    const firstDifferentStage = first.facts.findIndex((facts, stage) => facts !== stages.facts[stage]);
+    changed.push({
+      field,
+      parameter,
+      stages,
+      common: firstDifferentStage < 0 ? first.facts.length : firstDifferentStage,
+    });
   }
-  const sharedStages = sharedOf(changed);
-  const mostEpochs = (from: number, to?: number): number =>
+  const sharedStages = sharedStageCount(changed);
+  const maxEpochs = (from: number, to?: number): number =>
     Math.max(...[first, ...changed.map(({ stages }) => stages)].map((job) => epochsIn(job, from, to)));
   return {
     sharedStages,
-    sharedEpochs: mostEpochs(0, sharedStages),
-    epochs: mostEpochs(sharedStages),
+    sharedEpochs: maxEpochs(0, sharedStages),
+    epochs: maxEpochs(sharedStages),
     order: changed.toSorted((a, b) => a.common - b.common).map(({ field }) => field),
     early: changed.filter(({ common }) => common < sharedStages).map(({ field }) => field),
     metric: metric ?? first.metric,
-    ...mostNeeded([first, ...changed.map(({ stages }) => stages)]),
+    ...maxNeeds([first, ...changed.map(({ stages }) => stages)]),
     ...timesOf(first, changed, { sharedStages, trials: trialCount(parsed.sweep.spec) }),
   };
 }
@@ -71,7 +76,7 @@ function timesOf(
   return { times: sweepTimes({ first: { times, epochs }, changed: others, sharedStages, trials }) };
 }
 
-function mostNeeded(jobs: readonly JobStages[]): Pick<SweepShape, 'needs'> {
+function maxNeeds(jobs: readonly JobStages[]): Pick<SweepShape, 'needs'> {
   const all = jobs.flatMap(({ needs }) => needs ?? []);
   if (all.length === 0) return {};
   const most = (of: (needs: TrialNeeds) => number): number => Math.max(...all.map(of));
@@ -97,7 +102,7 @@ interface Changed {
  * Number of shared leading stages: those that at least one parameter does not affect, and that only list-valued
  * parameters do affect. The last stage is never shared.
  */
-function sharedOf(changed: readonly Changed[]): number {
+function sharedStageCount(changed: readonly Changed[]): number {
   const last = Math.min(...changed.map(({ stages }) => stages.facts.length)) - 1;
   const rangeChanges = changed.filter(({ parameter }) => !parameter.values).map(({ common }) => common);
   return Math.max(0, Math.min(last, Math.max(...changed.map(({ common }) => common)), ...rangeChanges));

@@ -54,13 +54,13 @@ export function sweepTimes({ first, changed, sharedStages, trials }: Trials): Sw
     changed.reduce((sum, trial) => sum + (of(trial) - of(first)) / 2, of(first));
   const trainSeconds = ({ stages }: TrialTimes, from: number, to?: number): number =>
     stages.slice(from, to).reduce((sum, stage) => sum + stage.trainSeconds, 0);
-  const own = typical(({ times, epochs }) => trainSeconds(times, sharedStages) / Math.max(1, epochs));
+  const unsharedEpochSeconds = typical(({ times, epochs }) => trainSeconds(times, sharedStages) / Math.max(1, epochs));
   return {
     startSeconds: first.times.startSeconds,
     testSeconds: typical(({ times }) => times.testSeconds),
     passSeconds: allPasses(first.times, changed, trials),
     sharedSeconds: typical(({ times }) => trainSeconds(times, 0, sharedStages)),
-    epochSeconds: Math.max(0, own),
+    epochSeconds: Math.max(0, unsharedEpochSeconds),
   };
 }
 

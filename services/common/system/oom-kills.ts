@@ -32,8 +32,9 @@ export function watchOomKills(read: ReadText = readText): () => string | null {
 }
 
 function killsSoFar(read: ReadText): Kills {
-  const own = readCgroupFile('memory.events', null, read) ?? readCgroupFile('memory.oom_control', 'memory', read);
-  const cgroupCount = countIn(own);
+  const cgroupText =
+    readCgroupFile('memory.events', null, read) ?? readCgroupFile('memory.oom_control', 'memory', read);
+  const cgroupCount = countIn(cgroupText);
   return cgroupCount === null
     ? { count: countIn(read('/proc/vmstat')) ?? 0, isOwn: false }
     : { count: cgroupCount, isOwn: true };

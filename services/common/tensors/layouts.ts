@@ -38,7 +38,7 @@ function rearranged(tensor: Tensor, layout: Layout, shape: readonly number[], di
   const columns = dimensions.inputs * dimensions.positions;
   const fill = (target: Float32Array): void => {
     let firstRow = 0;
-    for (const piece of rowPieces(tensor, rowsAtOnce * columns)) {
+    for (const piece of rowPieces(tensor, tileRows * columns)) {
       transposeRows(bitsOf(piece), bitsOf(target).subarray(firstRow), dimensions);
       firstRow += piece.length / columns;
     }
@@ -60,7 +60,7 @@ function rearranged(tensor: Tensor, layout: Layout, shape: readonly number[], di
 const bitsOf = ({ buffer, byteOffset, length }: Float32Array): Int32Array => new Int32Array(buffer, byteOffset, length);
 
 /** Tile sizes in rows and inputs, chosen to fit the CPU cache. */
-const [rowsAtOnce, tileInputs] = [32, 64];
+const [tileRows, tileInputs] = [32, 64];
 
 /** Transposes whole rows into the first columns of `target`. Unrolling by eight rows makes it three times as fast. */
 function transposeRows(source: Int32Array, target: Int32Array, { rows, inputs, positions }: Dimensions): void {

@@ -91,8 +91,8 @@ function planFile(named: Tensors, metadata: Metadata, { isAsStored, isReordered 
     const bytes = form ? elementsOf(tensor.shape) * (bytesPerElement(type) as number) : tensor.data.byteLength;
     return { name, tensor, type, bytes };
   });
-  const shifts = ({ bytes }: { readonly bytes: number }): number => Math.sign(bytes % engineAlignment);
-  if (isReordered) tensors.sort((a, b) => shifts(a) - shifts(b));
+  const misaligns = ({ bytes }: { readonly bytes: number }): number => Math.sign(bytes % engineAlignment);
+  if (isReordered) tensors.sort((a, b) => misaligns(a) - misaligns(b));
   const entries: [string, unknown][] = [['__metadata__', metadata]];
   let offset = 0;
   for (const { name, tensor, type, bytes } of tensors) {

@@ -10,8 +10,8 @@ const spare: WeakRef<ArrayBuffer>[] = [];
 /** Runs the generator `use` with exclusive access to `length` uninitialized values. */
 export function* withScratch<T>(length: number, use: (scratch: Float32Array) => Iterable<T>): Iterable<T> {
   const last = spare.pop()?.deref();
-  const shouldStop = last !== undefined && last.byteLength >= 4 * length;
-  const buffer = shouldStop ? last : Buffer.allocUnsafeSlow(4 * Math.max(length, floatsMin)).buffer;
+  const isReusable = last !== undefined && last.byteLength >= 4 * length;
+  const buffer = isReusable ? last : Buffer.allocUnsafeSlow(4 * Math.max(length, floatsMin)).buffer;
   try {
     yield* use(new Float32Array(buffer, 0, length));
   } finally {

@@ -65,14 +65,14 @@ function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn'])
     const found = bytes.indexOf(lineFeed, at);
     const end = found < 0 ? bytes.length : found + 1;
     const line = bytes.subarray(at, end);
-    const hasLetters = !isAscii(line);
-    const own = hasLetters ? (isUnicode(line) ? 'utf-8' : encoding) : current;
-    if (hasLetters && own === 'utf-8') count += 1;
-    if (own !== current) {
+    const hasNonAscii = !isAscii(line);
+    const lineEncoding = hasNonAscii ? (isUnicode(line) ? 'utf-8' : encoding) : current;
+    if (hasNonAscii && lineEncoding === 'utf-8') count += 1;
+    if (lineEncoding !== current) {
       const piece = decodeStrictly(bytes.subarray(start, at), current);
       if (typeof piece !== 'string') return piece;
       pieces.push(piece);
-      [start, current] = [at, own];
+      [start, current] = [at, lineEncoding];
     }
     at = end;
   }
@@ -89,11 +89,13 @@ const lineFeed = 0x0a;
  * windows-1251), but they then decode to characters outside the code page.
  */
 function unicodeLines(encoding: string): (line: Uint8Array) => boolean {
-  const isOfPage = new Set(new TextDecoder(encoding).decode(Uint8Array.from({ length: 128 }, (_, i) => 128 + i)));
+  const codePageCharacters = new Set(
+    new TextDecoder(encoding).decode(Uint8Array.from({ length: 128 }, (_, i) => 128 + i)),
+  );
   return (line) => {
     if (!isUtf8(line)) return false;
     const letters = new TextDecoder().decode(line).match(/[\u0080-\u07FF]/g) ?? [];
-    return letters.every((letter) => isOfPage.has(letter));
+    return letters.every((letter) => codePageCharacters.has(letter));
   };
 }
 

@@ -31,8 +31,8 @@ export async function pieceDigests(data: AsyncIterable<Uint8Array>): Promise<Buf
 
 /** Whether `piece` matches the digest at `index` in the concatenated `digests`. */
 export function isPiece(digests: Uint8Array, index: number, piece: Uint8Array): boolean {
-  const wanted = digests.subarray(index * digestBytes, (index + 1) * digestBytes);
-  return createHash('sha256').update(piece).digest().equals(wanted);
+  const expected = digests.subarray(index * digestBytes, (index + 1) * digestBytes);
+  return createHash('sha256').update(piece).digest().equals(expected);
 }
 
 /** Whether there are as many digests as a blob of that length has pieces. */

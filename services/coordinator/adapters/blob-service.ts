@@ -109,12 +109,12 @@ function resolvePeer(
   advertised: BlobPeer__Output | null,
 ): { readonly holder: Holder; readonly isLocal: boolean } {
   if (!advertised) throw new ThawError('ProtocolViolation', 'the blob request does not identify the calling trainer');
-  const seen = hostIn(call.getPeer());
-  const host = hostIn(advertised.address) || seen;
+  const callerHost = hostIn(call.getPeer());
+  const host = hostIn(advertised.address) || callerHost;
   const port = advertised.address.slice(advertised.address.lastIndexOf(':') + 1);
   const { incarnation, name } = advertised;
   const address = addressOf(host, port);
-  return { holder: { incarnation, name, address, isLoopback: isLoopback(host) }, isLocal: isLoopback(seen) };
+  return { holder: { incarnation, name, address, isLoopback: isLoopback(host) }, isLocal: isLoopback(callerHost) };
 }
 
 /** Extracts the host from `host:port` or `[host]:port`, with an optional `ipv4:` or `ipv6:` prefix. */

@@ -52,8 +52,8 @@ const digestForm = /^sha256:[0-9a-f]{64}$/;
 
 export function diskBlobStore(directory: string): BlobStore {
   const verified = new Map<string, number>();
-  const stored = new Map<string, number>();
-  const storing = (digest: string): void => void stored.set(digest, (stored.get(digest) ?? 0) + 1);
+  const writeCounts = new Map<string, number>();
+  const storing = (digest: string): void => void writeCounts.set(digest, (writeCounts.get(digest) ?? 0) + 1);
   const fileOf = (digest: string): string => {
     if (!digestForm.test(digest)) {
       throw new ThawError('BlobNotFound', `found "${digest.slice(0, 100)}"; expected sha256: and 64 hex digits`);
@@ -126,9 +126,9 @@ export function diskBlobStore(directory: string): BlobStore {
     stream: (digest, offset) =>
       createReadStream(fileOf(digest), { start: offset, highWaterMark: streamChunkBytes }) as AsyncIterable<Buffer>,
     remover(digest) {
-      const before = stored.get(digest);
+      const before = writeCounts.get(digest);
       return async () => {
-        if (stored.get(digest) !== before) return;
+        if (writeCounts.get(digest) !== before) return;
         verified.delete(digest);
         // rmSync blocks the process, so no write of this blob can start between the check and the removal.
         rmSync(fileOf(digest), { force: true });

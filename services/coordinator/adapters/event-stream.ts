@@ -25,14 +25,14 @@ export interface OpenEventStream extends EventStream {
 
 export async function openEventStream(broker: NatsConnection, uid: string, file: string): Promise<OpenEventStream> {
   const subject = `thaw.${uid}.events`;
-  let streamed = await openStream(broker, `thaw-events-${uid}`, subject).catch((cause: unknown) => {
+  let streamSequence = await openStream(broker, `thaw-events-${uid}`, subject).catch((cause: unknown) => {
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new ThawError('BrokerLost', `nats-server refused the job's event stream: ${reason}`, { cause });
   });
   const client = jetstream(broker, { timeout: requestMilliseconds });
   const lines = await completeLines(file);
-  const found = lines.length === 0 ? 0 : sequenceOf(lines.at(-1) as string);
-  let written = found;
+  const initialFileSequence = lines.length === 0 ? 0 : sequenceOf(lines.at(-1) as string);
+  let written = initialFileSequence;
   const project = async (event: OutboxEvent): Promise<void> => {
     if (event.sequence <= written) return;
     await appendSynced(file, `${eventLine(event)}\n`).catch((thrown: unknown) => {
@@ -42,12 +42,12 @@ export async function openEventStream(broker: NatsConnection, uid: string, file:
   };
   return {
     async append(event) {
-      if (event.sequence > streamed) await client.publish(subject, eventLine(event), { msgID: event.id });
-      streamed = Math.max(streamed, event.sequence);
+      if (event.sequence > streamSequence) await client.publish(subject, eventLine(event), { msgID: event.id });
+      streamSequence = Math.max(streamSequence, event.sequence);
       await project(event);
     },
     project,
-    written: found,
+    written: initialFileSequence,
     lines: lines.slice(-linesMax),
   };
 }

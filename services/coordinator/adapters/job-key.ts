@@ -107,15 +107,15 @@ async function findOwnRevision(kv: KV, state: JobState, before: number): Promise
 
 /** The stored state, once it has not changed for `milliseconds`; null when there is none. */
 async function waitUntilUnchanged(kv: KV, monotonic: () => number, milliseconds: number) {
-  let seen = 0;
+  let lastRevision = 0;
   let since = monotonic();
   for (;;) {
     const entry = await kv.get(key).catch((cause: unknown) => {
       throw new ThawError('BrokerLost', `the job's state could not be read: ${reasonOf(cause)}`, { cause });
     });
     if (!isStored(entry)) return null;
-    if (entry.revision !== seen) {
-      seen = entry.revision;
+    if (entry.revision !== lastRevision) {
+      lastRevision = entry.revision;
       since = monotonic();
     }
     if (monotonic() - since >= milliseconds) {

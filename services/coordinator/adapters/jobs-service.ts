@@ -49,15 +49,16 @@ function respond(view: JobView, reply: sendUnaryData<JobStatus>, problem: string
 
 function watch(call: ServerWritableStream<WatchJobRequest__Output, JobUpdate>, view: JobView): void {
   let next = 0;
-  let sent = '';
+  let lastSentJson = '';
   const update = (): void => {
     const over = view.ended();
     const events = view.events(next);
     const jobStatus = view.status();
-    const now = JSON.stringify(jobStatus);
+    const statusJson = JSON.stringify(jobStatus);
     next = events.next;
-    if (events.lines.length > 0 || now !== sent) call.write({ status: jobStatus, events: [...events.lines] });
-    sent = now;
+    if (events.lines.length > 0 || statusJson !== lastSentJson)
+      call.write({ status: jobStatus, events: [...events.lines] });
+    lastSentJson = statusJson;
     if (!over) return;
     stop();
     call.end();

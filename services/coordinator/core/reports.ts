@@ -157,10 +157,15 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
 function onTrained(state: JobState, now: number, lastStep: number, trained: readonly Trained__Output[]): Decision {
   const generation = state.generation as Generation;
   const names = generation.members.map(({ name }) => name);
-  const touched = names.filter((_, i) => !trained[i]?.frozenIntact);
-  if (touched.length > 0) {
-    const message = `after step ${lastStep}, frozen tensors differ from the pretrained weights on ${touched.join(', ')}`;
-    return fail(state, now, { code: 'FrozenChanged', message, trainer: touched[0] as string, step: lastStep });
+  const withChangedFrozen = names.filter((_, i) => !trained[i]?.frozenIntact);
+  if (withChangedFrozen.length > 0) {
+    const message = `after step ${lastStep}, frozen tensors differ from the pretrained weights on ${withChangedFrozen.join(', ')}`;
+    return fail(state, now, {
+      code: 'FrozenChanged',
+      message,
+      trainer: withChangedFrozen[0] as string,
+      step: lastStep,
+    });
   }
   const difference = describeDivergence(names, trained.map(describeReportedState));
   if (difference) return failWith(state, now, 'StateDiverged', `after step ${lastStep}, ${difference}`);

@@ -48,7 +48,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
   const events = openEventFile(eventsFile);
   const log = createRunLog();
   const losses = createStepLosses();
-  const waits = createStragglerDetector();
+  const stragglers = createStragglerDetector();
   const epochsOf = drawnEpochs(log);
   let making: Promise<LivePage> | null = null;
   let rendered: { readonly page: LivePage; readonly at: number } | null = null;
@@ -63,7 +63,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
       heartbeat: (incarnation) => job.heartbeat(incarnation),
       ...epochsOf(state),
       losses: losses.points(),
-      awaited: waits.longest(),
+      awaited: stragglers.longest(),
     });
     rendered = { page, at: clock.monotonic() };
     return page;
@@ -86,7 +86,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
       const { progress } = job.status();
       if (progress) losses.note(progress.step, progress.loss);
       const members = generation?.members ?? [];
-      waits.note(
+      stragglers.note(
         members.map(({ incarnation, name: trainer }) => {
           const waitingFor = job.heartbeat(incarnation)?.waitingFor ?? '';
           return { trainer, waitingFor: waitingFor === '' ? [] : waitingFor.split(', ') };
@@ -101,11 +101,11 @@ type Epochs = Pick<LiveData, 'lastEpoch' | 'epochCharts'>;
 /** Returns a function that redraws the epoch charts only when their data has changed. */
 function drawnEpochs(log: RunLog): (state: JobState) => Epochs {
   let drawn: Epochs = { lastEpoch: null, epochCharts: null };
-  let of: { readonly stages: JobState['stages']; readonly length: number } | null = null;
+  let drawnFrom: { readonly stages: JobState['stages']; readonly length: number } | null = null;
   return (state) => {
     const { stages } = state;
-    if (of?.stages === stages && of.length === log.length) return drawn;
-    of = { stages, length: log.length };
+    if (drawnFrom?.stages === stages && drawnFrom.length === log.length) return drawn;
+    drawnFrom = { stages, length: log.length };
     const retained = stages.map(({ epochsDone, epochs }) => ({ epochs: epochsDone, history: epochs }));
     const { epochs } = runHistory(retained, log.epochs);
     drawn = { lastEpoch: epochs.at(-1) ?? null, epochCharts: drawEpochs(state, epochs) };

@@ -54,9 +54,9 @@ export async function startPageServer(options: PageServerOptions): Promise<PageS
     async close() {
       const closed = new Promise((resolve) => server.close(resolve));
       server.closeIdleConnections();
-      const cut = setTimeout(() => server.closeAllConnections(), closingMilliseconds);
+      const forceTimer = setTimeout(() => server.closeAllConnections(), closingMilliseconds);
       await closed;
-      clearTimeout(cut);
+      clearTimeout(forceTimer);
     },
   };
 }

@@ -25,22 +25,22 @@ const observationsMin = 15;
 const shareMin = 0.15;
 
 export function createStragglerDetector(): StragglerDetector {
-  let seconds: (readonly Observation[])[] = [];
+  let history: (readonly Observation[])[] = [];
   let members = '';
   return {
     note(observations) {
-      const now = observations.map(({ trainer }) => trainer).join();
+      const currentMembers = observations.map(({ trainer }) => trainer).join();
       // A membership change reassigns shards, which invalidates earlier observations.
-      if (now !== members) seconds = [];
-      members = now;
-      seconds = [...seconds, observations].slice(-observationsMax);
+      if (currentMembers !== members) history = [];
+      members = currentMembers;
+      history = [...history, observations].slice(-observationsMax);
     },
     longest() {
-      if (seconds.length < observationsMin) return null;
-      const names = seconds.at(-1)?.map(({ trainer }) => trainer) ?? [];
-      const all = names.map((trainer): Straggler => ({ trainer, share: shareOf(trainer, seconds.flat()) }));
-      const [most] = all.sort((a, b) => b.share - a.share);
-      return most && most.share >= shareMin ? most : null;
+      if (history.length < observationsMin) return null;
+      const names = history.at(-1)?.map(({ trainer }) => trainer) ?? [];
+      const all = names.map((trainer): Straggler => ({ trainer, share: shareOf(trainer, history.flat()) }));
+      const [slowest] = all.sort((a, b) => b.share - a.share);
+      return slowest && slowest.share >= shareMin ? slowest : null;
     },
   };
 }

@@ -15,8 +15,8 @@ const secretMode = 0o600;
  * StorageFailed.
  */
 export async function openToken(out: string, given: string | null = null): Promise<string> {
-  const held = await readToken(out);
-  if (held !== null && (given === null || given === held)) return held;
+  const storedToken = await readToken(out);
+  if (storedToken !== null && (given === null || given === storedToken)) return storedToken;
   const token = given ?? randomBytes(tokenBytes).toString('base64url');
   await writeAtomicWith(resultFiles(out).token, "saving the job's token", async (temporary) => {
     await writeFile(temporary, `${token}\n`, { flag: 'wx', mode: secretMode });

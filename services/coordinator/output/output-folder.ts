@@ -52,9 +52,9 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
 /** Claims a stopped run's folder to resume it, keeping its checkpoints. Throws OutputConflict or StorageFailed. */
 export async function reclaimOutput(out: string): Promise<JobMarker> {
   const files = resultFiles(out);
-  const held = await requireJobMarker(out);
+  const existingMarker = await requireJobMarker(out);
   return withLockFile(path.join(path.dirname(files.jobMark), 'claim'), async () => {
-    const mark = (await readJobMarker(files.jobMark)) ?? held;
+    const mark = (await readJobMarker(files.jobMark)) ?? existingMarker;
     refuseRunning(out, mark);
     if (mark.state === 'Succeeded') {
       const { name, jobDigest } = mark;
@@ -74,8 +74,8 @@ export async function reclaimOutput(out: string): Promise<JobMarker> {
 
 /** Reads the marker of the run in a folder. Throws OutputConflict if there is none. */
 export async function requireJobMarker(out: string): Promise<JobMarker> {
-  const held = await readJobMarker(resultFiles(out).jobMark);
-  if (held) return held;
+  const existingMarker = await readJobMarker(resultFiles(out).jobMark);
+  if (existingMarker) return existingMarker;
   throw conflict(out, `${out} contains no run to resume; expected the output folder of an earlier run`);
 }
 
@@ -89,11 +89,12 @@ async function removeTemporary(folder: string): Promise<void> {
 /** Claims the folder while holding its lock, so that the marker cannot change between reading and writing it. */
 async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   const files = resultFiles(out);
-  const held = await readJobMarker(files.jobMark);
-  if (held) await refuseConflict(out, held, claim);
+  const existingMarker = await readJobMarker(files.jobMark);
+  if (existingMarker) await refuseConflict(out, existingMarker, claim);
   try {
-    if (held) await removeEarlier(out);
-    if (held && held.jobDigest !== claim.jobDigest) await rm(files.blobs, { recursive: true, force: true });
+    if (existingMarker) await removeEarlier(out);
+    if (existingMarker && existingMarker.jobDigest !== claim.jobDigest)
+      await rm(files.blobs, { recursive: true, force: true });
     await removeTemporary(files.blobs);
   } catch (thrown) {
     throw storageFailed(thrown, out, 'preparing the output folder');
@@ -105,16 +106,16 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
 async function removeEarlier(out: string): Promise<void> {
   await removeExport(out);
   const { events, logs, broker, givenJob, coordinator, token } = resultFiles(out);
-  for (const left of [events, logs, broker, givenJob, coordinator, token, ...ownSweepFiles(out)])
-    await rm(left, { recursive: true, force: true });
+  for (const leftover of [events, logs, broker, givenJob, coordinator, token, ...ownSweepFiles(out)])
+    await rm(leftover, { recursive: true, force: true });
 }
 
 /** Removes the exported files. The report goes first, because its presence marks the export as complete. */
 export async function removeExport(out: string): Promise<void> {
   const { report, page, card, labels, preprocessing, calibration, thresholds, questions, ...more } = resultFiles(out);
   const sidecars = [page, card, labels, preprocessing, calibration, thresholds, questions];
-  for (const left of [report, ...sidecars, more.modelFolder, more.testedFold, more.trained]) {
-    await rm(left, { recursive: true, force: true });
+  for (const leftover of [report, ...sidecars, more.modelFolder, more.testedFold, more.trained]) {
+    await rm(leftover, { recursive: true, force: true });
   }
 }
 
@@ -149,12 +150,12 @@ export async function readJobMarker(file: string): Promise<JobMarker | null> {
 }
 
 /** Rejects a folder with unrelated files, even with --overwrite. */
-async function refuseForeign(out: string, own: string): Promise<void> {
+async function refuseForeign(out: string, thawFolderName: string): Promise<void> {
   const entries = await readdir(out).catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code === 'ENOENT') return [];
     throw storageFailed(thrown, out, 'preparing the output folder');
   });
-  const entry = entries.find((name) => name !== own);
+  const entry = entries.find((name) => name !== thawFolderName);
   if (entry === undefined) return;
   throw new ThawError(
     'OutputConflict',
@@ -189,23 +190,23 @@ function refuseRunning(out: string, mark: JobMarker): void {
   );
 }
 
-async function refuseConflict(out: string, held: JobMarker, claim: ClaimOptions): Promise<void> {
-  const data = { held: held.jobDigest, wanted: claim.jobDigest };
-  refuseRunning(out, held);
+async function refuseConflict(out: string, existingMarker: JobMarker, claim: ClaimOptions): Promise<void> {
+  const data = { held: existingMarker.jobDigest, wanted: claim.jobDigest };
+  refuseRunning(out, existingMarker);
   if (claim.overwrite) return;
-  if (held.jobDigest !== claim.jobDigest) {
+  if (existingMarker.jobDigest !== claim.jobDigest) {
     const found =
-      held.name === claim.name
-        ? `a run of "${held.name}" with a different job file, model or dataset (${held.jobDigest}, now ${claim.jobDigest})`
-        : `another job: found "${held.name}" (${held.jobDigest}), expected "${claim.name}" (${claim.jobDigest})`;
+      existingMarker.name === claim.name
+        ? `a run of "${existingMarker.name}" with a different job file, model or dataset (${existingMarker.jobDigest}, now ${claim.jobDigest})`
+        : `another job: found "${existingMarker.name}" (${existingMarker.jobDigest}), expected "${claim.name}" (${claim.jobDigest})`;
     const advice =
       'choose another folder with --out, or replace this one with --overwrite (unchanged stages are reused from the cache)';
     throw conflict(out, `${out} contains ${found}; ${advice}`, data);
   }
-  if (held.state === 'Succeeded') {
+  if (existingMarker.state === 'Succeeded') {
     throw conflict(
       out,
-      `${out} already contains the finished run of this job (${held.jobDigest}); see ${resultFiles(out).report}. ` +
+      `${out} already contains the finished run of this job (${existingMarker.jobDigest}); see ${resultFiles(out).report}. ` +
         `To export another format, run \`thaw model export ${shellWord(out)} --format NAME\`. ` +
         'To train again, choose another folder with --out or replace this one with --overwrite',
       data,
@@ -214,7 +215,7 @@ async function refuseConflict(out: string, held: JobMarker, claim: ClaimOptions)
   if (await hasStarted(out)) {
     throw conflict(
       out,
-      `${out} contains an unfinished run of this job (last state: ${held.state}); ` +
+      `${out} contains an unfinished run of this job (last state: ${existingMarker.state}); ` +
         `resume it with \`thaw run --resume ${shellWord(out)}\`, or restart with --overwrite`,
       data,
     );

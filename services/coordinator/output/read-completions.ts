@@ -22,16 +22,16 @@ export async function readCompletions(
   const settings = job.model.preprocessing as TextSettings;
   const { chat } = settings;
   const ends = chat ? stopTokensOf(chat) : [endOfText];
-  const most = quotedTokens(settings);
+  const maxTokens = quotedTokens(settings);
   const textOf = (tokens: readonly number[] = []): string => {
     const ended = tokens.findIndex((token) => ends.includes(token));
-    const isCut = chat !== undefined && ended < 0 && tokens.length === most;
-    return `${decode(ended < 0 ? tokens : tokens.slice(0, ended))}${isCut ? ` … (truncated after ${most} tokens)` : ''}`;
+    const isTruncated = chat !== undefined && ended < 0 && tokens.length === maxTokens;
+    return `${decode(ended < 0 ? tokens : tokens.slice(0, ended))}${isTruncated ? ` … (truncated after ${maxTokens} tokens)` : ''}`;
   };
-  const askedIn = chat ? await questionReader(tokenizer, chat) : (text: string): string => text;
+  const questionIn = chat ? await questionReader(tokenizer, chat) : (text: string): string => text;
   const { completions: after } = test;
   const completions = plan.prompts.map((prompt, i) => ({
-    prompt: askedIn(decode(prompt)),
+    prompt: questionIn(decode(prompt)),
     before: textOf(baseline.completions[i]),
     after: textOf(after[i]),
   }));
@@ -44,10 +44,10 @@ async function questionReader(
   chat: ChatSettings,
 ): Promise<(text: string) => string> {
   const { template, encodePart, decode } = await openChatTokenizer(tokenizer);
-  const mark = '?';
-  const framed = decode(encodePart(template(promptTurns(mark, chat), true)));
-  const offset = framed.lastIndexOf(mark);
-  const [before, after] = [framed.slice(0, offset), framed.slice(offset + mark.length)];
+  const placeholder = '?';
+  const framed = decode(encodePart(template(promptTurns(placeholder, chat), true)));
+  const offset = framed.lastIndexOf(placeholder);
+  const [before, after] = [framed.slice(0, offset), framed.slice(offset + placeholder.length)];
   return (text) => {
     const from = text.startsWith(before) ? before.length : 0;
     const to = text.length - (text.endsWith(after) ? after.length : 0);

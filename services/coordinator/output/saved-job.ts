@@ -42,8 +42,8 @@ export async function writeSavedJob(out: string, text: JobText, prepared: Prepar
     dataDigest: manifest.digest,
   };
   const file = { jobText, fileName, baseDir, ...(set && { set }) };
-  const given: SavedJob = { version: savedJobVersion, ...file, resolved: job, ...digests };
-  await writeJsonAtomic(resultFiles(out).givenJob, given, 'saving the job file in the output folder');
+  const saved: SavedJob = { version: savedJobVersion, ...file, resolved: job, ...digests };
+  await writeJsonAtomic(resultFiles(out).givenJob, saved, 'saving the job file in the output folder');
 }
 
 /** Reads the job file of an earlier run. Throws OutputConflict when the folder holds none that could be resumed. */
@@ -52,33 +52,33 @@ export async function readSavedJob(out: string): Promise<SavedJob> {
   const text = await readFile(file, 'utf8').catch((cause: unknown) => {
     throw new ThawError('OutputConflict', `${out} contains no run to resume: ${file} does not exist`, { cause });
   });
-  const given = JSON.parse(text) as SavedJob;
-  if (given.version === savedJobVersion) return given;
+  const saved = JSON.parse(text) as SavedJob;
+  if (saved.version === savedJobVersion) return saved;
   throw new ThawError(
     'VersionUnknown',
-    `${file} has version ${given.version}; this Thaw supports version ${savedJobVersion}`,
+    `${file} has version ${saved.version}; this Thaw supports version ${savedJobVersion}`,
   );
 }
 
 /** Throws OutputConflict, naming what has changed, unless the job is the same as before. */
-export function requireSameJob(given: SavedJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): void {
-  if (jobDigest === given.jobDigest) return;
+export function requireSameJob(saved: SavedJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): void {
+  if (jobDigest === saved.jobDigest) return;
   const refuse = (message: string): never => {
     throw new ThawError('OutputConflict', `${message}; a run can be resumed only with its original job`, {
-      data: { held: given.jobDigest, wanted: jobDigest },
+      data: { held: saved.jobDigest, wanted: jobDigest },
     });
   };
-  const changed = firstDifference(decisiveFields(given.resolved), decisiveFields(job));
+  const changed = firstDifference(decisiveFields(saved.resolved), decisiveFields(job));
   if (changed) {
     const { path, before, now } = changed;
     refuse(
       `the job has changed: found ${jobFilePaths[path] ?? path} ${JSON.stringify(now)}; expected ${JSON.stringify(before)}`,
     );
   }
-  if (modelDigest !== given.modelDigest) {
-    refuse(`the model ${job.model.source} has changed: found ${modelDigest}; expected ${given.modelDigest}`);
+  if (modelDigest !== saved.modelDigest) {
+    refuse(`the model ${job.model.source} has changed: found ${modelDigest}; expected ${saved.modelDigest}`);
   }
-  refuse(`the dataset ${job.data.source} has changed: found ${manifest.digest}; expected ${given.dataDigest}`);
+  refuse(`the dataset ${job.data.source} has changed: found ${manifest.digest}; expected ${saved.dataDigest}`);
 }
 
 /** Job file paths of the digest fields whose names differ from their paths. */
@@ -98,8 +98,8 @@ interface Difference {
 }
 
 export function firstDifference(before: unknown, now: unknown, path = ''): Difference | null {
-  const isBoth = isObject(before) && isObject(now);
-  if (!isBoth) return JSON.stringify(before) === JSON.stringify(now) ? null : { path, before, now };
+  const areObjects = isObject(before) && isObject(now);
+  if (!areObjects) return JSON.stringify(before) === JSON.stringify(now) ? null : { path, before, now };
   for (const key of new Set([...Object.keys(before), ...Object.keys(now)])) {
     const found = firstDifference(before[key], now[key], path === '' ? key : `${path}.${key}`);
     if (found) return found;

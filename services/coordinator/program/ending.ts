@@ -9,17 +9,17 @@ export const exitStatus = { succeeded: 0, failed: 1, cancelled: 130 } as const;
 type Outputs = Pick<NodeJS.Process, 'stdout' | 'stderr'>;
 
 /** Reports the job's outcome and returns the exit status. */
-export function reportEnd(own: Outputs, { phase, failure }: JobEnd): number {
-  notifyLauncher(own, { ended: { phase, failure } satisfies JobEnd });
+export function reportEnd(nodeProcess: Outputs, { phase, failure }: JobEnd): number {
+  notifyLauncher(nodeProcess, { ended: { phase, failure } satisfies JobEnd });
   if (phase === 'Succeeded') return exitStatus.succeeded;
-  if (failure) own.stderr.write(`error [${failure.code}] ${failure.message}\n`);
+  if (failure) nodeProcess.stderr.write(`error [${failure.code}] ${failure.message}\n`);
   return phase === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
 }
 
 /** Reports why the job could not run and returns the exit status. */
-export function reportError(own: Outputs, thrown: unknown): number {
+export function reportError(nodeProcess: Outputs, thrown: unknown): number {
   const { code, message } = toThawError(thrown);
-  notifyLauncher(own, { ready: false, code, message });
-  own.stderr.write(`error [${code}] ${message}\n`);
+  notifyLauncher(nodeProcess, { ready: false, code, message });
+  nodeProcess.stderr.write(`error [${code}] ${message}\n`);
   return code === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
 }

@@ -19,18 +19,18 @@ const defaults: Serving = { serve: serveJob, lookMilliseconds: 2000, askMillisec
 
 /** Serves the job once all of its sources are available. */
 export async function serveOnCluster(
-  own: NodeJS.Process,
+  nodeProcess: NodeJS.Process,
   options: ServeOptions,
   uid: string,
   { serve, lookMilliseconds, askMilliseconds } = defaults,
 ): Promise<JobState> {
   const { given, takeOver, cacheDirectory, listen, token, secured } = options;
-  exitOnSignal(own);
+  exitOnSignal(nodeProcess);
   const access = { job: uid, token, certificates: secured?.certificates ?? null };
   const waiting = createWaitReporter({
     ...access,
     listen,
-    onWait: (wait) => notifyLauncher(own, { waiting: wait.message }),
+    onWait: (wait) => notifyLauncher(nodeProcess, { waiting: wait.message }),
   });
   if (given && !takeOver) await untilUploaded(waiting, lookMilliseconds, () => requireUploads(given, cacheDirectory));
   await waiting.over();

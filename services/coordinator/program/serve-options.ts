@@ -29,14 +29,14 @@ const podMilliseconds = 600_000;
  * Builds the options. On a cluster, also renames an earlier job's output folder. Throws SettingInvalid, AccessDenied,
  * SourceNotFound and StorageFailed.
  */
-export async function serveOptions(own: NodeJS.Process, found: Environment): Promise<ServeOptions> {
+export async function serveOptions(nodeProcess: NodeJS.Process, found: Environment): Promise<ServeOptions> {
   const { jobFile, logFile, logLevel, overrides, certificates: folder, ...environment } = found;
   const { isReplaced, uid, out } = environment;
   const secured = await readSecured(folder);
   requireSafeListening({ ...environment, hasCertificates: secured !== null });
-  const launcher = environment.launched ? readLauncher(own.stdin) : null;
+  const launcher = environment.launched ? readLauncher(nodeProcess.stdin) : null;
   const isTakenOver = isReplaced && uid !== null && (await adoptFolder(out, uid));
-  const given = jobFile === null ? null : await readJobFile(own, jobFile, environment.sources, overrides.set);
+  const given = jobFile === null ? null : await readJobFile(nodeProcess, jobFile, environment.sources, overrides.set);
   return {
     ...environment,
     secured,
@@ -53,19 +53,20 @@ export async function serveOptions(own: NodeJS.Process, found: Environment): Pro
     newUid: () => uid ?? ulid(),
     runToken: randomBytes(8).toString('hex'),
     reign: randomBytes(8).toString('hex'),
-    fetching: (what) => notifyLauncher(own, { fetching: what }),
-    cutting: (how) => notifyLauncher(own, { cutting: how }),
-    warn: (message) => notifyLauncher(own, { warning: message }),
+    fetching: (what) => notifyLauncher(nodeProcess, { fetching: what }),
+    cutting: (how) => notifyLauncher(nodeProcess, { cutting: how }),
+    warn: (message) => notifyLauncher(nodeProcess, { warning: message }),
     openLog: () =>
       createLogger({ name: 'coordinator', file: logFile, copy: logCopyPath(environment), level: logLevel }),
     async openNats() {
-      notifyLauncher(own, { claimed: true });
+      notifyLauncher(nodeProcess, { claimed: true });
       const urls = launcher ? await launcher.natsUrls : environment.natsUrls;
       invariant(urls !== null, 'the environment or a launcher must provide the nats-server URL');
       return urls;
     },
-    ready: (announcement) => notifyLauncher(own, { ready: true, ...announcement }),
-    onShutdownHandle: (shutdownHandle) => (isReplaced ? undefined : handleShutdown(own, shutdownHandle, launcher)),
+    ready: (announcement) => notifyLauncher(nodeProcess, { ready: true, ...announcement }),
+    onShutdownHandle: (shutdownHandle) =>
+      isReplaced ? undefined : handleShutdown(nodeProcess, shutdownHandle, launcher),
   };
 }
 
@@ -80,7 +81,7 @@ async function readSecured(folder: string | null): Promise<TlsSettings | null> {
 }
 
 async function readJobFile(
-  own: NodeJS.Process,
+  nodeProcess: NodeJS.Process,
   jobFile: string,
   sources: string | null,
   set?: readonly string[],
@@ -90,7 +91,7 @@ async function readJobFile(
   });
   return {
     jobText,
-    fileName: displayPath(jobFile, own.cwd()),
+    fileName: displayPath(jobFile, nodeProcess.cwd()),
     baseDir: sources ?? path.dirname(jobFile),
     ...(set && { set }),
   };

@@ -10,11 +10,15 @@ type SignalSource = Pick<NodeJS.Process, 'on' | 'exit'>;
  * Shuts down gracefully on SIGTERM or SIGINT, and immediately on a second signal. If the launcher exits, its trainers
  * are gone too and cannot save a checkpoint, so the job is cancelled.
  */
-export function handleShutdown(own: SignalSource, { stop, cancel }: ShutdownHandle, launcher: Launcher | null): void {
+export function handleShutdown(
+  nodeProcess: SignalSource,
+  { stop, cancel }: ShutdownHandle,
+  launcher: Launcher | null,
+): void {
   let signals = 0;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    own.on(signal, () => {
-      if (signals > 0) own.exit(exitStatus.cancelled);
+    nodeProcess.on(signal, () => {
+      if (signals > 0) nodeProcess.exit(exitStatus.cancelled);
       signals += 1;
       stop(signal);
     });
@@ -25,6 +29,7 @@ export function handleShutdown(own: SignalSource, { stop, cancel }: ShutdownHand
 /**
  * Exits immediately on a signal. No cleanup is needed, because all decisions are stored and the trainers keep running.
  */
-export function exitOnSignal(own: SignalSource): void {
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) own.on(signal, () => own.exit(exitStatus.succeeded));
+export function exitOnSignal(nodeProcess: SignalSource): void {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const)
+    nodeProcess.on(signal, () => nodeProcess.exit(exitStatus.succeeded));
 }

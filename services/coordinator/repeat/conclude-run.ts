@@ -44,12 +44,13 @@ export async function runsOf(link: string): Promise<string[]> {
   return named.filter((_, i) => jobs[i]?.resolved.repeat !== undefined);
 }
 
-async function removeOldRuns(link: string, keep: number, own: string): Promise<void> {
+async function removeOldRuns(link: string, keep: number, currentRunFolder: string): Promise<void> {
   const folder = path.dirname(link);
   for (const run of runsToRemove(await runsOf(link), keep, await servedRun(link))) {
     const runFolder = path.join(folder, run);
     const mark = await readJobMarker(resultFiles(runFolder).jobMark);
-    if (runFolder !== own && !(mark && isRunAlive(mark))) await rename(runFolder, `${runFolder}${removedSuffix}`);
+    if (runFolder !== currentRunFolder && !(mark && isRunAlive(mark)))
+      await rename(runFolder, `${runFolder}${removedSuffix}`);
   }
   for (const name of await readdir(folder)) {
     const isRemoved =

@@ -58,20 +58,22 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
 async function openServed(folder: string, prepared: PreparedJob) {
   const { graph, weights, manifest, plan } = prepared;
   const files = resultFiles(folder);
-  const given = await readSavedJob(folder);
+  const savedJob = await readSavedJob(folder);
   const classes = await readJsonFile(files.labels, z.array(z.string()));
-  const changed = firstDifference(architectureOf(given.resolved), architectureOf(prepared.job));
-  const unlike = (how: string): ThawError => new ThawError('ModelInvalid', how);
-  if (!isDeepStrictEqual(classes, [...manifest.classes])) throw unlike(describeClassChange(classes, manifest.classes));
-  if (given.modelDigest !== prepared.modelDigest) throw unlike('it was trained from a different pretrained model');
+  const changed = firstDifference(architectureOf(savedJob.resolved), architectureOf(prepared.job));
+  const incompatible = (how: string): ThawError => new ThawError('ModelInvalid', how);
+  if (!isDeepStrictEqual(classes, [...manifest.classes]))
+    throw incompatible(describeClassChange(classes, manifest.classes));
+  if (savedJob.modelDigest !== prepared.modelDigest)
+    throw incompatible('it was trained from a different pretrained model');
   if (changed)
-    throw unlike(`its ${changed.path} is ${JSON.stringify(changed.before)}, not ${JSON.stringify(changed.now)}`);
+    throw incompatible(`its ${changed.path} is ${JSON.stringify(changed.before)}, not ${JSON.stringify(changed.now)}`);
   const saved = await readFile(files.trained).catch((cause: unknown) => {
-    throw unlike(`its trained tensors cannot be read: ${cause}`);
+    throw incompatible(`its trained tensors cannot be read: ${cause}`);
   });
   // Rejects tensors that the model does not have.
   finalWeights(graph, weights, readFloatTensors(saved, files.trained), files.trained);
-  const scale = given.resolved.model.head.find((layer) => layer.kind === 'rescaling');
+  const scale = savedJob.resolved.model.head.find((layer) => layer.kind === 'rescaling');
   const state = scale ? rescaleOutput(graph, saved, scale) : saved;
   if (plan.calibrate !== 'thresholds') return { state };
   const { thresholds } = await readJsonFile(files.thresholds, storedThresholdsSchema);
@@ -84,8 +86,8 @@ function architectureOf({ task, model: { source: _source, weights: _weights, hea
 }
 
 function describeClassChange(before: readonly string[], now: readonly string[]): string {
-  const [known, wanted] = [new Set(before), new Set(now)];
-  const [added, gone] = [now.find((name) => !known.has(name)), before.find((name) => !wanted.has(name))];
+  const [oldClasses, newClasses] = [new Set(before), new Set(now)];
+  const [added, gone] = [now.find((name) => !oldClasses.has(name)), before.find((name) => !newClasses.has(name))];
   if (added !== undefined) return `it was not trained on the class "${added}"`;
   return gone === undefined
     ? 'its classes are in a different order'

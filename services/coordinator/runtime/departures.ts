@@ -20,7 +20,7 @@ export interface Departures {
 /** Limit on label cardinality, for long jobs with many trainer exits. */
 const kindsMax = 100;
 const reasonCharactersMax = 200;
-const others = 'others';
+const overflowLabel = 'others';
 
 /** `before`: entries that the event log holds already. */
 export function createDepartures(before: readonly LogEntry[]): Departures {
@@ -28,10 +28,10 @@ export function createDepartures(before: readonly LogEntry[]): Departures {
   const heard = (entry: LogEntry): void => {
     const departure = departureOf(entry);
     if (!departure) return;
-    const known = JSON.stringify(Object.values(departure));
-    const isRoom = counted.has(known) || counted.size < kindsMax;
-    const one = isRoom ? departure : { ...departure, trainer: others, reason: others };
-    const key = isRoom ? known : JSON.stringify(Object.values(one));
+    const exactKey = JSON.stringify(Object.values(departure));
+    const hasRoom = counted.has(exactKey) || counted.size < kindsMax;
+    const one = hasRoom ? departure : { ...departure, trainer: overflowLabel, reason: overflowLabel };
+    const key = hasRoom ? exactKey : JSON.stringify(Object.values(one));
     counted.set(key, { ...one, count: (counted.get(key)?.count ?? 0) + 1 });
   };
   before.forEach(heard);

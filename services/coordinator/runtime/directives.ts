@@ -48,8 +48,8 @@ export function createDirectives(sessions: Sessions): Directives {
       revisions.set(from, Math.max(revisions.get(from) ?? 0, revision));
     },
     resend(state) {
-      for (const [incarnation, wanted] of revisionsToSend(state)) {
-        if ((revisions.get(incarnation) ?? 0) >= wanted) {
+      for (const [incarnation, currentRevision] of revisionsToSend(state)) {
+        if ((revisions.get(incarnation) ?? 0) >= currentRevision) {
           sendPlan(state, incarnation);
           continue;
         }

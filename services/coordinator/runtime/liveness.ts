@@ -129,8 +129,8 @@ function reasonOf(activity: Activity, now: number): string | null {
     return `its session closed and it did not reconnect within ${reconnectMilliseconds / 1000} s`;
   }
   if (now - heardAt >= silenceMilliseconds) return `no heartbeat for ${silenceMilliseconds / 1000} s`;
-  const stillMax = Math.max(hungMilliseconds, hungSlowestTicks * slowestTickMilliseconds);
-  if (work && isExpectedToTick(work) && now - movedAt >= stillMax) {
+  const stallTimeout = Math.max(hungMilliseconds, hungSlowestTicks * slowestTickMilliseconds);
+  if (work && isExpectedToTick(work) && now - movedAt >= stallTimeout) {
     return `hung in ${work.phase}: no progress for ${Math.round((now - movedAt) / 1000)} s`;
   }
   return null;

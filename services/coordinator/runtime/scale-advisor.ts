@@ -34,13 +34,13 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
 
   const adviseNow = (state: JobState, train: TrainWork, beats: readonly Heartbeat__Output[]): ScaleAdvice | null => {
     const limits = scalingLimits(state, slots);
-    const isPassing = beats.some(({ phase, total }) => phase === 'features' && total > 0);
-    if (isPassing)
+    const isExtractingFeatures = beats.some(({ phase, total }) => phase === 'features' && total > 0);
+    if (isExtractingFeatures)
       return beats.every(({ phaseSeconds }) => phaseSeconds >= settledSeconds) ? adviseOnPass(beats, limits) : advice;
     const number = state.generation?.number;
     if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return advice;
-    const [own, exchange] = stepTimeParts(beats);
-    tried.set(beats.length, own + exchange);
+    const [computeSeconds, exchange] = stepTimeParts(beats);
+    tried.set(beats.length, computeSeconds + exchange);
     const { shards, stages } = state.plan;
     const reached = Math.max(...beats.map(({ step }) => step));
     const left = (stages[train.stage]?.steps ?? 0) - (reached - train.stageFirstStep + 1);
@@ -58,9 +58,9 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
         return;
       }
       if (work.kind !== 'train' && work.kind !== 'pass') return;
-      const now = `${work.kind} ${work.train.stage}`;
-      if (now !== subject) {
-        [subject, advice, tried] = [now, null, new Map()];
+      const currentSubject = `${work.kind} ${work.train.stage}`;
+      if (currentSubject !== subject) {
+        [subject, advice, tried] = [currentSubject, null, new Map()];
       }
       const members = state.generation?.members.length ?? 0;
       // While trainers join or leave, the throughput does not reflect the desired number of trainers.
@@ -73,15 +73,15 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
   };
 }
 
-function scalingLimits(state: JobState, here: number | undefined): ScalingLimits {
-  const slots = here ?? Number.POSITIVE_INFINITY;
+function scalingLimits(state: JobState, localSlots: number | undefined): ScalingLimits {
+  const slots = localSlots ?? Number.POSITIVE_INFINITY;
   const { plan, startedAt, stages } = state;
-  const begun = stages.find(({ reused }) => reused === null)?.startedAt ?? startedAt;
-  const started = (begun - startedAt) / 1000;
+  const firstStageStartedAt = stages.find(({ reused }) => reused === null)?.startedAt ?? startedAt;
+  const startupSeconds = (firstStageStartedAt - startedAt) / 1000;
   return {
     min: plan.trainersMin,
     max: Math.min(usableTrainers(state), Math.max(slots, plan.trainersMin)),
-    isOneMachine: here !== undefined,
-    startSeconds: Math.min(startSecondsMax, Math.max(startSecondsMin, started)),
+    isOneMachine: localSlots !== undefined,
+    startSeconds: Math.min(startSecondsMax, Math.max(startSecondsMin, startupSeconds)),
   };
 }

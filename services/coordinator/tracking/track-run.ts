@@ -39,7 +39,7 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
   const opening = Object.entries(trackers);
   const tracked = trackedOnce(job);
   let lastStep = 0;
-  let isUnread = false;
+  let hasReadFailed = false;
   let flushing: Promise<void> | null = null;
 
   const orFailed = async (name: string, work: () => Promise<void>): Promise<void> => {
@@ -67,13 +67,13 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
     await Promise.all([...open].map(([name, tracker]) => orFailed(name, () => tracker.add({ events, losses }))));
   };
   /** Logs only the first error, because it would repeat every second. */
-  const unread = (error: unknown): void => {
-    if (!isUnread) warn('the event log could not be read', error);
-    isUnread = true;
+  const onReadError = (error: unknown): void => {
+    if (!hasReadFailed) warn('the event log could not be read', error);
+    hasReadFailed = true;
   };
   const flush = (): Promise<void> => {
     flushing ??= flushNow()
-      .catch(unread)
+      .catch(onReadError)
       .finally(() => {
         flushing = null;
       });

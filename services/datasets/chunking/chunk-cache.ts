@@ -34,8 +34,8 @@ export async function findCachedChunks(folder: string, digest: string): Promise<
     const { warnings } = JSON.parse(bytes.subarray(0, end).toString()) as Pick<CachedChunks, 'warnings'>;
     const manifest = readManifest(bytes.subarray(end + 1));
     const rows = path.join(folder, rowsFile(digest));
-    const wanted = splitNames.reduce((sum, set) => sum + totalOf(manifest.sets[set].byteLengths), 0);
-    if (manifest.digest !== digest || (await stat(rows)).size !== wanted) return null;
+    const expectedBytes = splitNames.reduce((sum, set) => sum + totalOf(manifest.sets[set].byteLengths), 0);
+    if (manifest.digest !== digest || (await stat(rows)).size !== expectedBytes) return null;
     const now = new Date();
     await Promise.all([file, rows].map((one) => utimes(one, now, now))).catch(() => undefined);
     return { manifest, warnings };

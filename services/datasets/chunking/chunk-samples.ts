@@ -139,9 +139,9 @@ async function* sampleTrainingSet({ sets }: DataManifest, read: Read): AsyncGene
 }
 
 /** Returns a catch handler that converts a BadSample to a fallback value and rethrows other errors. */
-function ifBad<T>(instead: (bad: BadSample) => T): (thrown: unknown) => T {
+function ifBad<T>(fallback: (bad: BadSample) => T): (thrown: unknown) => T {
   return (thrown) => {
-    if (thrown instanceof BadSample) return instead(thrown);
+    if (thrown instanceof BadSample) return fallback(thrown);
     throw thrown;
   };
 }
@@ -166,28 +166,28 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
     for (const set of splitNames) {
       const { ids, labels, regions } = manifest.sets[set];
       const cut = chunker.begin(set);
-      const ofSet: string[] = [];
+      const badInSplit: string[] = [];
       for (let row = 0; row < ids.length; row++) {
         const id = ids.at(row) as string;
         try {
           const output = cut(id, await read(set, row), regions?.at(row));
           for (const one of output) await rows.add(set, { ...one, label: labels[row] as number });
         } catch (thrown) {
-          ofSet.push(ifBad(({ message }) => `${id}: ${message}`)(thrown));
+          badInSplit.push(ifBad(({ message }) => `${id}: ${message}`)(thrown));
         }
         done();
       }
       for (const one of cut.rest?.() ?? []) await rows.add(set, { ...one, label: 0 });
-      requireFewBadSamples(ofSet, { set, all: ids.length, badMax, noun: modality.noun });
-      for (const one of ofSet) bad.push(one);
+      requireFewBadSamples(badInSplit, { set, all: ids.length, badMax, noun: modality.noun });
+      for (const one of badInSplit) bad.push(one);
       if (rows.count(set) === 0) throw noSequencesError(set, chunker.emptyReason ?? tooShort(modality));
     }
     const sets = await rows.finish();
     const warnings = [...skippedWarnings(bad, modality.noun), ...chunker.warnings()];
     const classes = chunker.classesOf?.(manifest.classes) ?? manifest.classes;
-    const known = { manifest: { ...manifest, classes, sets, digest }, warnings };
-    await cacheChunks(folder, known);
-    return known;
+    const entry = { manifest: { ...manifest, classes, sets, digest }, warnings };
+    await cacheChunks(folder, entry);
+    return entry;
   } finally {
     await rows.close();
   }

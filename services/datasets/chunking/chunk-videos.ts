@@ -42,12 +42,12 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
   const chunks: Chunk[] = [];
   for (const [video, id] of [...videos.ids].entries()) {
     const { end = 0 } = timeRangeOf(videos, video) ?? {};
-    const all = Math.max(1, Math.round(end / seconds));
+    const windowCount = Math.max(1, Math.round(end / seconds));
     // Training chunks overlap by half, so that each action is complete in one of them.
     const step = set === 'train' ? Math.ceil(count / 2) : count;
-    for (let first = 0; first === 0 || first + count - step < all; first += step) {
-      const windows = Math.min(count, all - first);
-      chunks.push({ id: `${id} from ${clock(first * seconds)}`, video, first, windows });
+    for (let first = 0; first === 0 || first + count - step < windowCount; first += step) {
+      const windows = Math.min(count, windowCount - first);
+      chunks.push({ id: `${id} from ${timestampText(first * seconds)}`, video, first, windows });
     }
   }
   chunks.sort((one, other) => compareNames(one.id, other.id));
@@ -115,7 +115,7 @@ function segmentsOf(
 }
 
 /** Formats a time so that it sorts lexicographically: `00:02:08`. */
-function clock(seconds: number): string {
+function timestampText(seconds: number): string {
   const whole = Math.floor(seconds);
   return [Math.floor(whole / 3600), Math.floor(whole / 60) % 60, whole % 60]
     .map((field) => String(field).padStart(2, '0'))

@@ -133,10 +133,10 @@ function byteLengthsOf({ looks }: ScanResult): Float64Array {
  * path.
  */
 function portableStamps({ looks }: ScanResult): DigestColumn {
-  const wanted = looks.filter(
+  const sizesAndTimes = looks.filter(
     (_, i) => i % stampLength === stampFields.bytes || i % stampLength === stampFields.modified,
   );
-  return new DigestColumn(new Uint8Array(wanted.buffer), 2 * 2 * Float64Array.BYTES_PER_ELEMENT);
+  return new DigestColumn(new Uint8Array(sizesAndTimes.buffer), 2 * 2 * Float64Array.BYTES_PER_ELEMENT);
 }
 
 /** Copies the cached digests, and returns the indices of the files that must be read. */

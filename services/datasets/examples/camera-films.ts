@@ -46,10 +46,10 @@ export async function exampleCameraFilms(cacheDirectory: string, fetching?: Down
     const scenes = [...new Set(clips.map(({ scene }) => scene))];
     const films = scenes.flatMap((scene) =>
       Array.from({ length: filmsPerScene }, (_, number): Film => {
-        const own = clips.filter((clip) => clip.scene === scene);
+        const sceneClips = clips.filter((clip) => clip.scene === scene);
         const draw = seededUniform('film', scene, number);
         const skipped = Math.floor(draw(0, clipFrames));
-        return { name: `${scene}-${number}.mp4`, scene, skipped, shots: shotsOf(own, draw) };
+        return { name: `${scene}-${number}.mp4`, scene, skipped, shots: shotsOf(sceneClips, draw) };
       }),
     );
     await mkdir(path.join(work, 'films'));

@@ -120,15 +120,15 @@ async function writeClips(originals: string, target: string, held: ReadonlySet<s
     scenes.push({ ...footage, isHeld: held.has(name) });
   }
   await mkdir(path.join(target, 'clips'));
-  const wanted = scenes.flatMap((scene) =>
+  const clipSpecs = scenes.flatMap((scene) =>
     moveNames.flatMap((move) =>
       Array.from({ length: clipsPerMove * (move === 'still' ? 2 : 1) }, (_, number) => ({ scene, move, number })),
     ),
   );
-  const rows = wanted.map(({ scene, move, number }) => {
+  const rows = clipSpecs.map(({ scene, move, number }) => {
     return [fileOf(scene, move, number), move.split('-')[0], move, scene.name].join(',');
   });
-  const queue = wanted.values();
+  const queue = clipSpecs.values();
   const worker = async (): Promise<void> => {
     for (const { scene, move, number } of queue) {
       await run(ffmpeg, clipOptions(scene, move, { number, file: path.join(target, fileOf(scene, move, number)) }));
@@ -159,8 +159,8 @@ async function prepareFootage(ffmpeg: string, name: string, original: string): P
   const { stderr } = await run(ffmpeg, [...quiet, '-v', 'info', ...input, '-vf', filters, ...encoder, file], {
     maxBuffer: 2 ** 28,
   });
-  const shown = [...stderr.matchAll(/ n: *(\d+) .* s:(\d+)x(\d+) /g)];
-  const [, last, width, height] = (shown.at(-1) ?? []).map(Number) as [number, number, number, number];
+  const frameInfos = [...stderr.matchAll(/ n: *(\d+) .* s:(\d+)x(\d+) /g)];
+  const [, last, width, height] = (frameInfos.at(-1) ?? []).map(Number) as [number, number, number, number];
   return { name, file, width, height, length: last + 1 };
 }
 

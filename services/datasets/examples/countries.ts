@@ -120,8 +120,8 @@ function questionsForPair(countries: readonly Country[]): CountryQuestion[] {
   }
   return countries.flatMap((country, i) => {
     // Ask about two of each country's three facts. The choice can differ between the two countries.
-    const wanted = facts.filter((_, index) => index !== hashBelow(`${countries[0]?.name} ${i}`, facts.length));
-    return wanted.map((fact) => {
+    const askedFacts = facts.filter((_, index) => index !== hashBelow(`${countries[0]?.name} ${i}`, facts.length));
+    return askedFacts.map((fact) => {
       const start = offsets.get(country.name + fact);
       const answers =
         start === undefined ? { text: [], answer_start: [] } : { text: [country[fact]], answer_start: [start] };

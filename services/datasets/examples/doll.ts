@@ -108,20 +108,21 @@ function paint(pixels: Uint8Array, { from, to, radius, color }: Stroke): void {
     Math.min(side, Math.ceil(Math.max(from[axis], to[axis]) + radius + 1)),
   ];
   const [[left, right], [top, bottom]] = [range(0), range(1)];
-  const [across, down] = [to[0] - from[0], to[1] - from[1]];
+  const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
   for (let row = top; row < bottom; row++) {
     for (let column = left; column < right; column++) {
       const [x, y] = [column + 0.5 - from[0], row + 0.5 - from[1]];
-      const along = Math.min(1, Math.max(0, (x * across + y * down) / (across ** 2 + down ** 2 || 1)));
-      const cover = Math.min(1, radius + 0.5 - Math.sqrt((x - along * across) ** 2 + (y - along * down) ** 2));
-      if (cover <= 0) continue;
+      const along = Math.min(1, Math.max(0, (x * dx + y * dy) / (dx ** 2 + dy ** 2 || 1)));
+      const coverage = Math.min(1, radius + 0.5 - Math.sqrt((x - along * dx) ** 2 + (y - along * dy) ** 2));
+      if (coverage <= 0) continue;
       const at = 4 * (row * side + column);
-      const backgroundAlpha = ((1 - cover) * (pixels[at + 3] as number)) / 255;
+      const backgroundAlpha = ((1 - coverage) * (pixels[at + 3] as number)) / 255;
       for (let c = 0; c < 3; c++)
         pixels[at + c] = Math.round(
-          (cover * (color[c] as number) + backgroundAlpha * (pixels[at + c] as number)) / (cover + backgroundAlpha),
+          (coverage * (color[c] as number) + backgroundAlpha * (pixels[at + c] as number)) /
+            (coverage + backgroundAlpha),
         );
-      pixels[at + 3] = Math.round(255 * (cover + backgroundAlpha));
+      pixels[at + 3] = Math.round(255 * (coverage + backgroundAlpha));
     }
   }
 }

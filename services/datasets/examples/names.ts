@@ -56,12 +56,12 @@ export function labeledTexts(parts: readonly string[], perKind: number): TaggedT
   const found = [...new Set(parts.flatMap(textsIn))].flatMap((text) => tagged(text, names) ?? []);
   const digestOf = ({ tokens }: TaggedText): string => createHash('sha256').update(tokens.join(' ')).digest('hex');
   const shuffled = found.map((one) => ({ one, digest: digestOf(one) })).sort((a, b) => (a.digest < b.digest ? -1 : 1));
-  const left = new Map([...entityTypes.values()].map((kind) => [kind, perKind]));
+  const quotas = new Map([...entityTypes.values()].map((kind) => [kind, perKind]));
   return shuffled.flatMap(({ one }) => {
     const kind = [...entityTypes.values()].find((name) => one.tags.includes(`B-${name}`)) as string;
-    const room = left.get(kind) as number;
-    left.set(kind, room - 1);
-    return room > 0 ? [one] : [];
+    const remaining = quotas.get(kind) as number;
+    quotas.set(kind, remaining - 1);
+    return remaining > 0 ? [one] : [];
   });
 }
 

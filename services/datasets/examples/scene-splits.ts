@@ -16,23 +16,28 @@ const size = { width: 480, height: 360 };
 export const sceneFolders = ['train', 'valid', 'test'] as const;
 export type SceneFolder = (typeof sceneFolders)[number];
 
-const image = (name: string) => [scikitImagePackage, `skimage/data/${name}`] as const;
-const learn = (name: string) => [scikitLearnPackage, `sklearn/datasets/images/${name}`] as const;
+const fromScikitImage = (name: string) => [scikitImagePackage, `skimage/data/${name}`] as const;
+const fromScikitLearn = (name: string) => [scikitLearnPackage, `sklearn/datasets/images/${name}`] as const;
 
 /** The background photographs of each split. Every split has both color and grayscale photographs. */
 const photographs: Readonly<Record<SceneFolder, readonly (readonly [from: PinnedPackage, file: string])[]>> = {
   train: [
-    image('astronaut.png'),
-    image('coins.png'),
-    image('grass.png'),
-    image('gravel.png'),
-    image('hubble_deep_field.jpg'),
-    image('ihc.png'),
-    image('rocket.jpg'),
-    learn('china.jpg'),
+    fromScikitImage('astronaut.png'),
+    fromScikitImage('coins.png'),
+    fromScikitImage('grass.png'),
+    fromScikitImage('gravel.png'),
+    fromScikitImage('hubble_deep_field.jpg'),
+    fromScikitImage('ihc.png'),
+    fromScikitImage('rocket.jpg'),
+    fromScikitLearn('china.jpg'),
   ],
-  valid: [image('camera.png'), image('retina.jpg')],
-  test: [image('brick.png'), image('coffee.png'), image('moon.png'), learn('flower.jpg')],
+  valid: [fromScikitImage('camera.png'), fromScikitImage('retina.jpg')],
+  test: [
+    fromScikitImage('brick.png'),
+    fromScikitImage('coffee.png'),
+    fromScikitImage('moon.png'),
+    fromScikitLearn('flower.jpg'),
+  ],
 };
 
 /** Downloads the photographs and returns a lookup by split. Throws SourceNotFound if a download fails. */

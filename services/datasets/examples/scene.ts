@@ -63,13 +63,13 @@ export function drawScene({ objects, photographs, size, side = defaultSide }: Sc
     forEachOverlap(object, size, (from, to) => {
       if ((object.picture.pixels[from * 4 + 3] as number) >= solidMin) after[to] = labels.length;
     });
-    const whole = solidPixels(object.picture);
-    const seen = visiblePixels(after, labels.length + 1);
-    if ([...areas, whole].some((area, one) => (seen[one] as number) < visibleMin * area)) continue;
+    const fullArea = solidPixels(object.picture);
+    const visibleAreas = visiblePixels(after, labels.length + 1);
+    if ([...areas, fullArea].some((area, one) => (visibleAreas[one] as number) < visibleMin * area)) continue;
     paste(object, image);
     owners = after;
     labels.push(label);
-    areas.push(whole);
+    areas.push(fullArea);
     sources.push({ picture: source, map: object.map });
   }
   return { picture: image, labels, owners, sources };
@@ -77,9 +77,9 @@ export function drawScene({ objects, photographs, size, side = defaultSide }: Sc
 
 /** Number of visible pixels of each object. */
 export function visiblePixels(owners: Int8Array, objects: number): number[] {
-  const seen = new Array<number>(objects).fill(0);
-  for (const owner of owners) if (owner >= 0) seen[owner] = (seen[owner] as number) + 1;
-  return seen;
+  const visibleAreas = new Array<number>(objects).fill(0);
+  for (const owner of owners) if (owner >= 0) visibleAreas[owner] = (visibleAreas[owner] as number) + 1;
+  return visibleAreas;
 }
 
 function oneOf<T>(values: readonly T[], stream: RandomStream): T {
@@ -132,8 +132,8 @@ function placeObject(
     left: width / 2 - (to.xx + to.xy) * middle,
     top: width / 2 - (to.yx + to.yy) * middle,
   };
-  const randomOffset = (room: number): number =>
-    Math.round(uniformBetween(stream, [-outsideMax * width, room - (1 - outsideMax) * width]));
+  const randomOffset = (sceneLength: number): number =>
+    Math.round(uniformBetween(stream, [-outsideMax * width, sceneLength - (1 - outsideMax) * width]));
   const [left, top] = [randomOffset(size.width), randomOffset(size.height)];
   const map = { ...placed, left: placed.left + left, top: placed.top + top };
   return { picture: resampled(object, inverse(placed), { width, height: width }), left, top, map };
@@ -168,9 +168,9 @@ function bilinearSum({ width, height, pixels }: RgbaImage, x: number, y: number,
   for (let row = Math.max(0, top); row <= Math.min(height - 1, top + 1); row++) {
     for (let column = Math.max(0, left); column <= Math.min(width - 1, left + 1); column++) {
       const source = (row * width + column) * 4;
-      const part = (1 - Math.abs(x - column)) * (1 - Math.abs(y - row)) * (pixels[source + 3] as number);
-      for (let c = 0; c < 3; c++) sums[c] = (sums[c] as number) + part * (pixels[source + c] as number);
-      sums[3] = (sums[3] as number) + part;
+      const weight = (1 - Math.abs(x - column)) * (1 - Math.abs(y - row)) * (pixels[source + 3] as number);
+      for (let c = 0; c < 3; c++) sums[c] = (sums[c] as number) + weight * (pixels[source + c] as number);
+      sums[3] = (sums[3] as number) + weight;
     }
   }
 }

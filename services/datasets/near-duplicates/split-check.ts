@@ -67,15 +67,15 @@ export async function checkSplits(
 const fetchMilliseconds = 30_000;
 
 async function readSample({ path: location, piece }: ComparedSample, dataRoot: string): Promise<Buffer> {
-  const isHere = !/^https?:/.test(location);
-  if (piece && isHere)
+  const isLocal = !/^https?:/.test(location);
+  if (piece && isLocal)
     return readSampleFile({
       file: path.resolve(dataRoot, location),
       content: undefined,
       bytes: piece.bytes,
       offset: piece.offset,
     });
-  if (isHere) return readFile(path.resolve(dataRoot, location));
+  if (isLocal) return readFile(path.resolve(dataRoot, location));
   const { offset = 0, bytes = 0 } = piece ?? {};
   const response = await fetchExternal(new URL(location), {
     ...(piece && { headers: { range: `bytes=${offset}-${offset + bytes - 1}` } }),

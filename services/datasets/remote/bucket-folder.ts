@@ -15,7 +15,7 @@ import { splitInName } from '../formats/folders/split-folders.ts';
 import type { SampleListing } from '../sample-list.ts';
 
 /** Maximum number of folders listed concurrently. */
-const classesMax = 8;
+const concurrency = 8;
 
 export interface RemoteSamples extends SampleListing {
   /** Size of each sample's file; NaN if the server did not report it. */
@@ -70,7 +70,7 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
     fileStamps.push(etagStamp(object.etag));
   };
   for (const object of top.objects) add(object);
-  const listings = aheadOf(names, classesMax, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
+  const listings = mapPrefetched(names, concurrency, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
   for await (const [name, { objects }] of listings) {
     folders.add(name);
     for (const object of objects) add(object);
@@ -87,7 +87,7 @@ export async function siblingObjects(
   const folders = new Set<string>();
   for (const one of paths) folders.add(folderOf(one));
   const found = new Map<string, ListedObject>();
-  const listings = aheadOf([...folders], classesMax, (folder) => allIn(root, folder, { field, isFlat: true }));
+  const listings = mapPrefetched([...folders], concurrency, (folder) => allIn(root, folder, { field, isFlat: true }));
   for await (const [, { objects }] of listings) for (const object of objects) found.set(object.path, object);
   return found;
 }
@@ -117,7 +117,7 @@ async function allIn(root: BucketRoot, folder: string, how: Listing) {
 }
 
 /** Yields the result of `work` for each key in order, with up to `ahead` calls in flight. */
-async function* aheadOf<Result>(
+async function* mapPrefetched<Result>(
   keys: readonly string[],
   ahead: number,
   work: (key: string) => Promise<Result>,

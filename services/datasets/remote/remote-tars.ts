@@ -21,7 +21,7 @@ import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './re
 
 const field = 'spec.data.source';
 /** Number of tars read concurrently. Latency dominates the time. */
-const atOnce = 32;
+const concurrency = 32;
 /** Read-ahead sizes. A request's latency exceeds the time to transfer a few hundred kilobytes. */
 const steps = { long: 2 ** 18, short: 2 ** 14 };
 const classListBytesMax = 2 ** 24;
@@ -52,7 +52,7 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   });
   const classes = labels === 'numbers' || classList === undefined ? null : await classesIn(root, classList);
   const about = { field, root: shown, names: tars.map(({ path }) => path), of, hasLabels, classes };
-  const { samples, warnings } = await listTars(mapConcurrently(tars, read, atOnce), about);
+  const { samples, warnings } = await listTars(mapConcurrently(tars, read, concurrency), about);
   const stamps = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagStamp(etag)]));
   const looked = {
     bytes: Float64Array.from(samples.lengths),
@@ -103,7 +103,7 @@ async function tarsOfWeb({ source }: DataSpec): Promise<FoundTars | null> {
     return { path, bytes: fileBytes, etag: etag ?? '' };
   };
   const tars: ListedObject[] = [];
-  for await (const tar of mapConcurrently(files, statTar, atOnce)) tars.push(tar);
+  for await (const tar of mapConcurrently(files, statTar, concurrency)) tars.push(tar);
   return { root, tars: sorted(tars) };
 }
 

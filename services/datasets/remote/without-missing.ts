@@ -14,22 +14,22 @@ export function withoutMissing(listed: SampleList, { root, isThere }: RemoteLook
   const indices = Uint32Array.from({ length: listed.length }, (_, index) => index);
   const missing = new Set(indices.filter((index) => !isThere(listed.files.at(index) as string)));
   if (missing.size === 0) return listed;
-  const left = new SampleList(root);
-  left.groupColumn = listed.groupColumn;
-  left.annotationClasses = listed.annotationClasses;
-  left.labelForm = listed.labelForm;
-  left.lacking.push(...listed.lacking);
+  const remaining = new SampleList(root);
+  remaining.groupColumn = listed.groupColumn;
+  remaining.annotationClasses = listed.annotationClasses;
+  remaining.labelForm = listed.labelForm;
+  remaining.lacking.push(...listed.lacking);
   const [list] = listed.lists;
   const lines = new CountList();
   let index = 0;
   for (const sample of listed) {
-    if (missing.has(index)) left.missing.push(sample.id);
+    if (missing.has(index)) remaining.missing.push(sample.id);
     else {
-      left.push(sample);
+      remaining.push(sample);
       lines.push(list?.lines.at(index) ?? 0);
     }
     index += 1;
   }
-  if (list) left.lists.push({ ...list, lines });
-  return left;
+  if (list) remaining.lists.push({ ...list, lines });
+  return remaining;
 }

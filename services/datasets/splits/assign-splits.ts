@@ -47,14 +47,14 @@ export function assignSplits(
   }
   const hasClasses = labels === 'classes';
   const { fold } = split;
-  const dividing = (samples: Column<ListedSample>): Column<SplitSample> =>
+  const stratified = (samples: Column<ListedSample>): Column<SplitSample> =>
     stratificationView(samples, { labels, names: listed.annotationClasses, isForFolds: fold !== undefined });
   // In multi-label data, rare labels may be missing from the training set.
   const mayLack = labels === 'tags';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
     fold ? splitByFold(samples, { ...split, fold, mayLack }, dataRules) : splitSamples(samples, split, dataRules);
   if (groups) {
-    const whole = dividing(regrouped(listed, groups));
+    const whole = stratified(regrouped(listed, groups));
     // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
     const sets = fold && !hasFolds(whole, { fold, mayLack }) ? null : divide(whole);
     const hasAll = (given: readonly SplitName[]): boolean =>
@@ -63,7 +63,7 @@ export function assignSplits(
     if (sets && (fold || hasAll(sets)))
       return { sets, dividedBy: 'fractions', groupColumn, warnings: [intactGroupsNotice(listed, groups)] };
   }
-  const sets = divide(dividing(listed));
+  const sets = divide(stratified(listed));
   return { sets, dividedBy: 'fractions', warnings: groupLeakageWarnings(listed, sets, groups) };
 }
 
@@ -110,13 +110,13 @@ function withMissingSplit(
   });
   const part = indices.map((index) => divided.at(index) as SplitSample);
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
-  const taken = splitSamples(
+  const newSplits = splitSamples(
     part,
     { ...shares, isStable: split.kind === 'hash' ? split.isStable : undefined },
     dataRules,
   );
   const sets = [...given];
-  for (const [i, index] of indices.entries()) sets[index] = taken[i] as SplitName;
+  for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;
   return { sets, warnings: [`there is no ${set} set: ${notice}`] };
 }
 
@@ -199,10 +199,10 @@ function stratificationView(
   { labels, names, isForFolds = false }: Labeled,
 ): Column<SplitSample> {
   if (labels === 'classes') return samples;
-  const spread: readonly Objective['labels'][] = ['moments', 'tags', ...(isForFolds ? objects : [])];
+  const stratifiedTypes: readonly Objective['labels'][] = ['moments', 'tags', ...(isForFolds ? objects : [])];
   const at = (index: number): SplitSample | undefined => {
     const sample = samples.at(index);
-    if (!spread.includes(labels) || !sample) return sample && { ...sample, label: '' };
+    if (!stratifiedTypes.includes(labels) || !sample) return sample && { ...sample, label: '' };
     const shows = Array.from(classesIn(sample.regions as Uint8Array), (label) => names[label] as string);
     return { ...sample, label: '', shows };
   };

@@ -57,8 +57,8 @@ export function requireSamples(samples: SampleList, { sets, split, dividedBy }: 
     const expected = `expected samples in every split, or rename the column to split all ${samples.length} samples by hash`;
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
   }
-  const wanted = split.kind === 'hash' ? `${split[empty]} of ${amount(samples)}` : split[empty];
-  const found = `the ${empty} set is empty (${wanted})`;
+  const requested = split.kind === 'hash' ? `${split[empty]} of ${sampleCountText(samples)}` : split[empty];
+  const found = `the ${empty} set is empty (${requested})`;
   const isStable = split.kind === 'hash' && split.isStable;
   const remedy = isStable
     ? '; a repeating job splits by hash alone, so add samples or use a table with a split column'
@@ -67,7 +67,7 @@ export function requireSamples(samples: SampleList, { sets, split, dividedBy }: 
 }
 
 /** Describes the number of samples and of groups, which matters because groups are never split. */
-function amount(samples: SampleList): string {
+function sampleCountText(samples: SampleList): string {
   const groups = new Set(Array.from(samples, ({ group }) => group));
   return groups.has(undefined)
     ? `${samples.length} samples`
@@ -95,14 +95,17 @@ export function requireTrainSamples(samples: SampleList, sets: readonly SplitNam
   const { train, validation, test } = missingClasses(samples, sets);
   if (train.length > 0) {
     const expected = 'expected every class in the training set';
-    throw new ThawError('DataInvalid', `spec.data.split: found no training sample of ${firstOf(train)}; ${expected}`);
+    throw new ThawError(
+      'DataInvalid',
+      `spec.data.split: found no training sample of ${previewList(train)}; ${expected}`,
+    );
   }
-  const validationWarning = `no validation sample has ${firstOf(validation)}: the choice of the best epoch ignores such classes`;
-  const testWarning = `no test sample has ${firstOf(test)}: test metrics do not cover such classes`;
+  const validationWarning = `no validation sample has ${previewList(validation)}: the choice of the best epoch ignores such classes`;
+  const testWarning = `no test sample has ${previewList(test)}: test metrics do not cover such classes`;
   return [...(validation.length > 0 ? [validationWarning] : []), ...(test.length > 0 ? [testWarning] : [])];
 }
 
-function firstOf(classes: readonly string[]): string {
+function previewList(classes: readonly string[]): string {
   const more = classes.length > classesListedMax ? ` and ${classes.length - classesListedMax} more` : '';
   return `${classes.slice(0, classesListedMax).join(', ')}${more}`;
 }

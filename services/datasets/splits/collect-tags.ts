@@ -7,7 +7,7 @@ import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { classNameWarnings } from '../formats/folders/class-names.ts';
 import type { SampleList } from '../sample-list.ts';
 
-const namedMax = 5;
+const labelsShownMax = 5;
 
 interface CollectedTags {
   /** The labels, in model output order. */
@@ -19,7 +19,8 @@ interface CollectedTags {
 /** `sets` has each sample's split; `location` names the table in messages. Throws DataInvalid without labels. */
 export function collectTags(listed: SampleList, sets: readonly SplitName[], location: string): CollectedTags {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
-  for (const [row, tags] of namesOf(listed).entries()) for (const tag of tags) found[sets[row] as SplitName].add(tag);
+  for (const [row, tags] of labelsPerSample(listed).entries())
+    for (const tag of tags) found[sets[row] as SplitName].add(tag);
   const classes = [...new Set(splitNames.flatMap((set) => [...found[set]]))].sort(compareNames);
   if (classes.length === 0) {
     throw new ThawError('DataInvalid', `spec.data.source: ${location} has no sample with a label`);
@@ -30,17 +31,17 @@ export function collectTags(listed: SampleList, sets: readonly SplitName[], loca
     test: 'test metrics do not cover such labels',
   };
   const warnings = splitNames.flatMap((set) => {
-    const lacked = classes.filter((name) => !found[set].has(name));
-    const more = lacked.length > namedMax ? ` and ${lacked.length - namedMax} more` : '';
-    const named = `${lacked.slice(0, namedMax).join(', ')}${more}`;
-    return lacked.length === 0
+    const missing = classes.filter((name) => !found[set].has(name));
+    const more = missing.length > labelsShownMax ? ` and ${missing.length - labelsShownMax} more` : '';
+    const named = `${missing.slice(0, labelsShownMax).join(', ')}${more}`;
+    return missing.length === 0
       ? []
       : [`no ${set === 'train' ? 'training' : set} sample has ${named}: ${consequences[set]}`];
   });
   return { classes, warnings: [...classNameWarnings({ locationOf: () => location }, classes), ...warnings] };
 }
 
-function namesOf(listed: SampleList): readonly string[][] {
+function labelsPerSample(listed: SampleList): readonly string[][] {
   return Array.from(listed, ({ regions }) => {
     return [...classesIn(regions as Uint8Array)].map((label) => listed.annotationClasses[label] as string);
   });

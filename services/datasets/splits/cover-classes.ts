@@ -15,25 +15,25 @@ export interface Groups {
 type Sizes = Readonly<Record<SplitName, number>>;
 
 /**
- * Reassigns groups to splits in place. `wanted` is each split's target size; a split with a target of 0 stays empty.
+ * Reassigns groups to splits in place. `targets` is each split's target size; a split with a target of 0 stays empty.
  */
-export function coverClasses(sets: SplitName[], groups: Groups, wanted: Sizes): void {
-  const division = new GroupAssignment(sets, groups, wanted);
-  const rarest = [...division.groupsByClass].sort(([a, m], [b, n]) => m.length - n.length || (a < b ? -1 : 1));
+export function coverClasses(sets: SplitName[], groups: Groups, targets: Sizes): void {
+  const assignment = new GroupAssignment(sets, groups, targets);
+  const rarest = [...assignment.groupsByClass].sort(([a, m], [b, n]) => m.length - n.length || (a < b ? -1 : 1));
   let moved = 0;
   // Repeat, because one move can make another one useful.
   for (let before = -1; moved > before; ) {
     before = moved;
     for (const [label, classGroups] of rarest) {
-      for (const set of division.splitsWithout(label)) {
-        const best = division.bestFor(set, classGroups);
+      for (const set of assignment.splitsWithout(label)) {
+        const best = assignment.bestFor(set, classGroups);
         if (best === undefined) continue;
-        division.move(best, set);
+        assignment.move(best, set);
         moved += 1;
       }
     }
   }
-  if (moved > 0) division.trim();
+  if (moved > 0) assignment.trim();
 }
 
 /**
@@ -77,11 +77,11 @@ class GroupAssignment {
   /** For each class, the number of groups in each split that contain it. */
   readonly #counts = new Map<string, Record<SplitName, number>>();
 
-  constructor(sets: SplitName[], groups: Groups, wanted: Sizes) {
+  constructor(sets: SplitName[], groups: Groups, targets: Sizes) {
     this.#sets = sets;
     this.#groups = groups;
-    this.#wanted = wanted;
-    this.#used = splitNames.filter((set) => wanted[set] > 0);
+    this.#wanted = targets;
+    this.#used = splitNames.filter((set) => targets[set] > 0);
     for (const group of groups.order) {
       const set = sets[group] as SplitName;
       this.#samples[set] += groups.sizes[group] as number;
@@ -98,18 +98,18 @@ class GroupAssignment {
 
   /** Returns the splits that lack a class, if the class has enough groups for all splits. */
   splitsWithout(label: string): SplitName[] {
-    const shouldStop = (this.groupsByClass.get(label)?.length ?? 0) >= this.#used.length;
-    return shouldStop ? this.#used.filter((set) => this.#countOf(label)[set] === 0) : [];
+    const hasEnoughGroups = (this.groupsByClass.get(label)?.length ?? 0) >= this.#used.length;
+    return hasEnoughGroups ? this.#used.filter((set) => this.#countOf(label)[set] === 0) : [];
   }
 
   /** Returns the group whose move to this split improves class coverage the most; undefined if none improves it. */
   bestFor(set: SplitName, classGroups: readonly number[]): number | undefined {
-    let [best, most, least]: [number | undefined, number, number] = [undefined, 0, 0];
+    let [best, bestGain, bestError]: [number | undefined, number, number] = [undefined, 0, 0];
     for (const group of classGroups) {
       const gain = this.#gainOf(group, set);
       const error = this.#errorAfter(group, set);
-      if (gain < most || (gain === most && (best === undefined || error >= least))) continue;
-      [best, most, least] = [group, gain, error];
+      if (gain < bestGain || (gain === bestGain && (best === undefined || error >= bestError))) continue;
+      [best, bestGain, bestError] = [group, gain, error];
     }
     return best;
   }

@@ -24,8 +24,8 @@ export function duplicateIndices({ bytes, length }: DigestColumn): Uint32Array {
     bytes.compare(bytes, b * width, (b + 1) * width, a * width, (a + 1) * width) === 0;
   return order
     .filter((index, i) => {
-      const isLikeBefore = i > 0 && isSame(index, order[i - 1]);
-      return isLikeBefore || (i + 1 < order.length && isSame(index, order[i + 1]));
+      const equalsPrevious = i > 0 && isSame(index, order[i - 1]);
+      return equalsPrevious || (i + 1 < order.length && isSame(index, order[i + 1]));
     })
     .sort();
 }

@@ -33,9 +33,9 @@ export function splitByFold(
   if (problem !== null) throw new ThawError('DataInvalid', `spec.data.split.fold: ${problem}`);
   const sets: SplitName[] = Array.from(units.ofSamples, () => 'test');
   const others = [...sets.keys()].filter((index) => foldOfUnit[units.ofSamples[index] as number] !== number);
-  const part = others.map((index) => samples.at(index) as SplitSample);
-  const taken = splitSamples(part, { train, validation, test: 0 }, dataRules);
-  for (const [i, index] of others.entries()) sets[index] = taken[i] as SplitName;
+  const remainingSamples = others.map((index) => samples.at(index) as SplitSample);
+  const remainingSplits = splitSamples(remainingSamples, { train, validation, test: 0 }, dataRules);
+  for (const [i, index] of others.entries()) sets[index] = remainingSplits[i] as SplitName;
   return sets;
 }
 
@@ -98,16 +98,16 @@ function problemOf(
   }
   if (mayLack) return null;
   const first = new Map<string, number>();
-  const spread = new Set<string>();
+  const multiFoldClasses = new Set<string>();
   for (const unit of order) {
     const fold = foldOfUnit[unit] as number;
     for (const label of classesOf(unit)) {
-      if ((first.get(label) ?? fold) !== fold) spread.add(label);
+      if ((first.get(label) ?? fold) !== fold) multiFoldClasses.add(label);
       first.set(label, fold);
     }
   }
-  const alone = [...first.keys()].filter((label) => !spread.has(label)).sort()[0];
-  if (alone === undefined) return null;
+  const singleFoldClass = [...first.keys()].filter((label) => !multiFoldClasses.has(label)).sort()[0];
+  if (singleFoldClass === undefined) return null;
   const remedy = `expected at least two ${noun}s per class, one to train on and one to test`;
-  return `the class "${alone}" occurs in only one fold; ${remedy}`;
+  return `the class "${singleFoldClass}" occurs in only one fold; ${remedy}`;
 }

@@ -39,20 +39,21 @@ export function selectionFolds(
   const { sets } = assignSplits(listed, spec);
   const likely = inferredGroups(listed, spec);
   const hasClasses = (spec.labels ?? 'classes') === 'classes';
-  const open = Array.from(likely ? regrouped(listed, likely) : listed)
+  const candidates = Array.from(likely ? regrouped(listed, likely) : listed)
     .filter((_, index) => sets[index] !== 'test')
     .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));
-  const taken = open.length > samplesMax ? stratifiedSample(open, samplesMax) : open;
-  const assigned = foldOfEach(taken, folds);
+  const selected = candidates.length > samplesMax ? stratifiedSample(candidates, samplesMax) : candidates;
+  const assigned = foldOfEach(selected, folds);
   if (typeof assigned === 'string') {
     const remedy = 'use a smaller --folds, or a finer data.split.group';
     throw new ThawError('DataInvalid', `--folds: outside the test set, ${assigned}: ${remedy}`);
   }
-  const groups = new Set(taken.map(({ id, group }) => (group === undefined ? `sample ${id}` : `group ${group}`))).size;
+  const groups = new Set(selected.map(({ id, group }) => (group === undefined ? `sample ${id}` : `group ${group}`)))
+    .size;
   return {
-    foldOf: new Map(taken.map(({ id }, index) => [id, assigned[index] as number])),
-    available: open.length,
-    groups: groups < taken.length ? groups : null,
+    foldOf: new Map(selected.map(({ id }, index) => [id, assigned[index] as number])),
+    available: candidates.length,
+    groups: groups < selected.length ? groups : null,
   };
 }
 
@@ -63,17 +64,17 @@ export function selectionFolds(
 function stratifiedSample(samples: readonly SplitSample[], count: number): SplitSample[] {
   const totals = new Map<string, number>();
   for (const { label } of samples) totals.set(label, (totals.get(label) ?? 0) + 1);
-  const least = perClassMin * totals.size;
-  if (count < least) {
-    const expected = `expected at least ${least}, so that each class can be trained on and tested`;
+  const minimumCount = perClassMin * totals.size;
+  if (count < minimumCount) {
+    const expected = `expected at least ${minimumCount}, so that each class can be trained on and tested`;
     throw new ThawError('DataInvalid', `--samples: found ${count} for ${totals.size} classes; ${expected}`);
   }
-  const seen = new Map<string, number>();
+  const countByClass = new Map<string, number>();
   const order = hashOrder(samples.length, (index) => `taken ${samples[index]?.id}`);
   const ranked = Array.from(order, (index) => {
     const sample = samples[index] as SplitSample;
-    const before = seen.get(sample.label) ?? 0;
-    seen.set(sample.label, before + 1);
+    const before = countByClass.get(sample.label) ?? 0;
+    countByClass.set(sample.label, before + 1);
     return { sample, rank: before < perClassMin ? 0 : before / (totals.get(sample.label) as number) };
   });
   return ranked

@@ -32,9 +32,9 @@ export function splitSamples(
   if (fractions.isStable) return Array.from(samples, (sample) => splitAt(hashToUnit(unitName(sample)), fractions));
   const units = unitsOf(samples);
   let sets = splitByClass(units, fractions);
-  if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcross(units, fractions);
+  if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions);
   if (units.showSeveral) coverTrainingClasses(sets, units);
-  if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, wantedSizes(units, fractions));
+  if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, targetSizes(units, fractions));
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);
 }
 
@@ -71,7 +71,7 @@ function isRoundedAway(sets: readonly SplitName[], { sizes, ofSamples, hasGroups
  * Splits classes that are too small to stratify: test and validation take samples from the classes round-robin until
  * they reach their target sizes. The last sample of each class stays in the training set.
  */
-function splitAcross({ order, sizes, labels, ofSamples }: Units, fractions: Fractions): SplitName[] {
+function splitAcrossClasses({ order, sizes, labels, ofSamples }: Units, fractions: Fractions): SplitName[] {
   const byClass = new Map<string, number[]>();
   for (const unit of order) {
     const label = labels[unit] as string;
@@ -106,12 +106,12 @@ function* roundRobin(lists: readonly (readonly number[])[]): Generator<number, u
  * Whether every split can contain every class without growing much. Always true with groups, which never split evenly.
  */
 function hasRoom(units: Units, fractions: Fractions): boolean {
-  const { validation, test } = wantedSizes(units, fractions);
+  const { validation, test } = targetSizes(units, fractions);
   const least = Math.min(...[validation, test].filter((size) => size > 0));
   return units.hasGroups || new Set(units.labels).size <= least;
 }
 
-function wantedSizes({ ofSamples }: Units, fractions: Fractions): Fractions {
+function targetSizes({ ofSamples }: Units, fractions: Fractions): Fractions {
   const wanted = (set: SplitName): number => ofSamples.length * fractionOf(set, fractions);
   return { train: wanted('train'), validation: wanted('validation'), test: wanted('test') };
 }
@@ -121,8 +121,8 @@ function fractionOf(set: SplitName, fractions: Fractions): number {
 }
 
 /** Maps a position in [0, 1) to a split. Train, validation and test cover consecutive intervals. */
-function splitAt(middle: number, { train, validation, test }: Fractions): SplitName {
+function splitAt(position: number, { train, validation, test }: Fractions): SplitName {
   const total = train + validation + test;
-  if (middle < train / total) return 'train';
-  return middle < (train + validation) / total ? 'validation' : 'test';
+  if (position < train / total) return 'train';
+  return position < (train + validation) / total ? 'validation' : 'test';
 }

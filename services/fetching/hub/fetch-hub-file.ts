@@ -55,7 +55,7 @@ export async function fetchHubFile(listed: ListedFile, options: HubFileOptions):
   const { name, bytes, sha256, blob } = listed;
   const file = cachedFilePath(options.cacheDirectory, listed);
   const digestCache = weightDigestCache(options);
-  const cached = await listedDigest(file, listed, digestCache);
+  const cached = await verifiedDigest(file, listed, digestCache);
   if (cached !== null) return { name, file, sha256: cached };
   const leftover = `${file}.begun`;
   const part = `${file}.${randomBytes(6).toString('hex')}${temporarySuffix}`;
@@ -66,7 +66,7 @@ export async function fetchHubFile(listed: ListedFile, options: HubFileOptions):
     await rename(leftover, part).catch(() => undefined);
     if (!(await copyLocalFile(listed, part, options)) && (await sizeOnDisk(part)) !== bytes)
       await downloadFromHub(listed, part, options);
-    const found = await listedDigest(part, listed);
+    const found = await verifiedDigest(part, listed);
     if (found === null) {
       await rm(part, { force: true });
       const digest = sha256 === null ? `blob ${blob}` : `sha256=${sha256}`;
@@ -93,7 +93,7 @@ async function copyLocalFile(listed: ListedFile, part: string, options: HubFileO
   const { clientCache, repository, shipped = shippedFolder('hub') } = options;
   const clientBlobs = clientCache === undefined ? [] : [clientBlob(clientCache, repository, listed)];
   for (const file of [cachedFilePath(shipped, listed), ...clientBlobs]) {
-    if ((await listedDigest(file, listed)) === null) continue;
+    if ((await verifiedDigest(file, listed)) === null) continue;
     await copyFile(file, part, constants.COPYFILE_FICLONE);
     return true;
   }
@@ -113,25 +113,25 @@ async function downloadFromHub({ name, bytes }: ListedFile, part: string, option
   );
   const address = { url, server: hub, name, sha256: null, shown: `hf:${repository} (${name})` };
   const announced = bytes >= announcedBytesMin ? fetching : undefined;
-  const within = { silenceMilliseconds, ...limits };
-  await download(address, { part, known: null, limits: within, fetching: announced, isFixed: true });
+  const downloadLimits = { silenceMilliseconds, ...limits };
+  await download(address, { part, known: null, limits: downloadLimits, fetching: announced, isFixed: true });
 }
 
 /** The file's sha256 if its bytes are those that the hub lists; null otherwise. */
-async function listedDigest(
+async function verifiedDigest(
   file: string,
   { bytes, sha256, blob }: ListedFile,
   digestCache: DigestCache | null = null,
 ): Promise<string | null> {
   if ((await sizeOnDisk(file)) !== bytes) return null;
   if (sha256 !== null) return (await cachedDigestOf(file, digestCache)) === `sha256:${sha256}` ? sha256 : null;
-  const own = createHash('sha256');
+  const contentHash = createHash('sha256');
   const gitHash = createHash('sha1').update(`blob ${bytes}\0`);
   for await (const chunk of createReadStream(file)) {
-    own.update(chunk as Buffer);
+    contentHash.update(chunk as Buffer);
     gitHash.update(chunk as Buffer);
   }
-  return gitHash.digest('hex') === blob ? own.digest('hex') : null;
+  return gitHash.digest('hex') === blob ? contentHash.digest('hex') : null;
 }
 
 async function sizeOnDisk(file: string): Promise<number | null> {

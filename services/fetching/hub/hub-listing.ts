@@ -62,9 +62,9 @@ export async function commitOf(hub: Hub, name: HubName, options: HubRequestOptio
   const model = `/api/models/${repository}`;
   const found = await getJson(hub, `${model}/revision/${encodeURIComponent(revision)}`, { ...options, repository });
   if (found instanceof Response) {
-    const isRevision =
+    const isRevisionMissing =
       found.status === 404 && revision !== 'main' && (await hasModel(hub, model, { ...options, repository }));
-    throw refused(name, isRevision ? noRevision(repository, revision) : (await hub.refusal(found)).reason);
+    throw refused(name, isRevisionMissing ? noRevision(repository, revision) : (await hub.refusal(found)).reason);
   }
   const { sha, cardData } = parsed(revisionSchema, found.json, hub);
   return { commit: sha, licence: typeof cardData?.license === 'string' ? cardData.license : null };

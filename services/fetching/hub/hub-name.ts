@@ -11,25 +11,26 @@ export interface HubName {
   readonly file?: string;
 }
 
-const form = /^hf:([\w][\w.-]{0,95}\/[\w][\w.-]{0,95})(?:\/(\w[\w./+-]{0,199}\.onnx))?(?:@([\w][\w./-]{0,199}))?$/;
+const sourcePattern =
+  /^hf:([\w][\w.-]{0,95}\/[\w][\w.-]{0,95})(?:\/(\w[\w./+-]{0,199}\.onnx))?(?:@([\w][\w./-]{0,199}))?$/;
 
 export function isHubSource(source: string): boolean {
   return source.startsWith('hf:');
 }
 
 /** The browser URL of a model's page, its file tree or one of its files. */
-const page =
+const pageUrlPattern =
   /^https?:\/\/(?:www\.)?(?:huggingface\.co|hf\.co)\/([\w.-]+\/[\w.-]+)(?:\/(tree|blob|commit)\/([^/?#]+)([^?#]*))?\/?(?:[?#].*)?$/;
 /** Hub pages whose URLs look like a model's. */
-const others = /^(datasets|spaces|docs|models|blog|papers|collections|organizations|api)\//;
+const nonModelPages = /^(datasets|spaces|docs|models|blog|papers|collections|organizations|api)\//;
 
 /**
  * Converts a model page URL copied from a browser to a source: the model, or a Keras or ONNX file in it. Other sources
  * are returned unchanged.
  */
 export function sourceOfPage(source: string): string {
-  const [, repository = '', kind, revision = 'main', file = ''] = page.exec(source) ?? [];
-  if (repository === '' || others.test(repository)) return source;
+  const [, repository = '', kind, revision = 'main', file = ''] = pageUrlPattern.exec(source) ?? [];
+  if (repository === '' || nonModelPages.test(repository)) return source;
   if (kind === 'blob' && /\.(h5|hdf5|keras)$/i.test(file)) return source.replace('/blob/', '/resolve/');
   const onnx = kind === 'blob' && file.endsWith('.onnx') ? file : '';
   return `hf:${repository}${onnx}${revision === 'main' ? '' : `@${revision.replaceAll(/%2F/gi, '/')}`}`;
@@ -37,7 +38,7 @@ export function sourceOfPage(source: string): string {
 
 /** Parses hf:OWNER/NAME[/FILE.onnx][@REVISION]. Throws JobInvalid. */
 export function parseHubName(source: string): HubName {
-  const [, repository, file, revision = 'main'] = form.exec(source) ?? [];
+  const [, repository, file, revision = 'main'] = sourcePattern.exec(source) ?? [];
   if (repository !== undefined && !source.includes('..'))
     return { repository, revision, ...(file !== undefined && { file }) };
   throw new ThawError(

@@ -31,14 +31,14 @@ export async function openHub(name: HubName, environment: HubEnvironment = {}): 
     ...webServer,
     endpoint: endpoint.replace(/\/+$/, ''),
     isOffline,
-    async request(...asked) {
+    async request(...requestArguments) {
       if (isOffline) return offline;
-      const response = await requestAs(account, ...asked);
+      const response = await requestAs(account, ...requestArguments);
       if (!account?.isOfLogin || !(response instanceof Response) || !isTokenRejected(response)) return response;
       await response.body?.cancel();
       refusedLogin = account;
       account = null;
-      return requestAs(null, ...asked);
+      return requestAs(null, ...requestArguments);
     },
     async refusal(response) {
       const refusal = explainRefusal(response, name, account);
@@ -50,8 +50,8 @@ export async function openHub(name: HubName, environment: HubEnvironment = {}): 
 
 function requireEndpoint(endpoint: string): void {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : null;
-  const hasMore = url !== null && `${url.username}${url.password}${url.search}${url.hash}` !== '';
-  if (url && /^https?:$/.test(url.protocol) && !hasMore) return;
+  const hasExtraParts = url !== null && `${url.username}${url.password}${url.search}${url.hash}` !== '';
+  if (url && /^https?:$/.test(url.protocol) && !hasExtraParts) return;
   // The URL may contain a password, so the message does not quote it.
   const found = url === null ? 'an invalid URL' : `${url.protocol}//…`;
   const expected = 'expected https://HOST, without credentials or a query';

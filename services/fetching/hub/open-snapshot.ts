@@ -78,8 +78,8 @@ export async function openSnapshot(source: string, options: SnapshotOptions): Pr
     licence,
     warning,
     files,
-    async fetch(wanted) {
-      const listed = files.find((file) => file.name === wanted);
+    async fetch(fileName) {
+      const listed = files.find((file) => file.name === fileName);
       return listed ? fetchHubFile(listed, { ...options, clientCache, hub, repository, commit }) : null;
     },
   };
@@ -91,7 +91,7 @@ async function findCommit(
   { cacheDirectory, shipped = shippedFolder('hub'), hub: { clientCache } = {}, fetching, ...options }: SnapshotOptions,
 ): Promise<CachedListing & Pick<Snapshot, 'warning'>> {
   const listingAt = (revision: string): string => listingPath(cacheDirectory, { ...name, revision });
-  const asking = { fetching, ...options.asking };
+  const requestOptions = { fetching, ...options.asking };
   const known = (await readListing(listingAt(name.revision))) ?? (await readListing(listingPath(shipped, name)));
   if (known && isCommit(name.revision)) return { ...known, warning: null };
   try {
@@ -99,27 +99,27 @@ async function findCommit(
     const found = await commitOf(
       hub,
       name,
-      known ? { milliseconds: 10_000, ...asking, triesMax: 1, busySecondsMax: 0 } : asking,
+      known ? { milliseconds: 10_000, ...requestOptions, triesMax: 1, busySecondsMax: 0 } : requestOptions,
     );
     const cached = known?.commit === found.commit ? known : await readListing(listingAt(found.commit));
-    const now: CachedListing = cached ?? {
+    const listing: CachedListing = cached ?? {
       version: 1,
       ...found,
-      files: [...(await filesOf(hub, name, found.commit, asking))],
+      files: [...(await filesOf(hub, name, found.commit, requestOptions))],
     };
-    for (const revision of new Set([name.revision, found.commit])) await writeListing(listingAt(revision), now);
-    return { ...now, warning: null };
+    for (const revision of new Set([name.revision, found.commit])) await writeListing(listingAt(revision), listing);
+    return { ...listing, warning: null };
   } catch (thrown) {
     if (!(thrown instanceof HubUnreachable)) throw thrown;
     const { repository, revision } = name;
     if (known) {
-      const as = `using the cached copy of hf:${repository} at commit ${known.commit}`;
-      return { ...known, warning: `${as}: ${thrown.message}` };
+      const fallbackMessage = `using the cached copy of hf:${repository} at commit ${known.commit}`;
+      return { ...known, warning: `${fallbackMessage}: ${thrown.message}` };
     }
     const cachedByClient = clientCache === undefined ? null : await clientCommit(clientCache, name);
     if (cachedByClient) {
-      const as = `using hf:${repository} from ${clientCache}, at commit ${cachedByClient.commit}`;
-      return { version: 1, licence: null, ...cachedByClient, warning: `${as}: ${thrown.message}` };
+      const fallbackMessage = `using hf:${repository} from ${clientCache}, at commit ${cachedByClient.commit}`;
+      return { version: 1, licence: null, ...cachedByClient, warning: `${fallbackMessage}: ${thrown.message}` };
     }
     throw new ThawError(
       'SourceNotFound',

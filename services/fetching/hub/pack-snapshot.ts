@@ -39,17 +39,22 @@ export async function packSnapshot(source: string, packOptions: PackOptions): Pr
     const fetched = await snapshot.fetch(name);
     if (!(listed && fetched)) continue;
     const { file: localFile, sha256 } = fetched;
-    packed.push({ path: below(options.cacheDirectory, localFile), place: localFile, bytes: listed.bytes, sha256 });
+    packed.push({
+      path: relativePath(options.cacheDirectory, localFile),
+      place: localFile,
+      bytes: listed.bytes,
+      sha256,
+    });
   }
   for (const revision of new Set([snapshot.commit, named.revision])) {
     const localFile = await cacheListing(scratch, { ...named, revision }, snapshot);
     const text = await readFile(localFile);
     const sha256 = createHash('sha256').update(text).digest('hex');
-    packed.push({ path: below(scratch, localFile), place: localFile, bytes: text.length, sha256 });
+    packed.push({ path: relativePath(scratch, localFile), place: localFile, bytes: text.length, sha256 });
   }
   return packed;
 }
 
-function below(folder: string, file: string): string {
+function relativePath(folder: string, file: string): string {
   return path.relative(folder, file).split(path.sep).join('/');
 }

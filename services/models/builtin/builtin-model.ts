@@ -63,13 +63,13 @@ export async function openBuiltinModel(name: string, options: OpenOptions): Prom
       matchLayers(graph, withoutClassifier(layers, architecture), what),
     );
     const published = architecture.arePublished?.(values) === true;
-    const fitting = published ? architecture.build({ ...inputSize, published }) : graph;
+    const matchingGraph = published ? architecture.build({ ...inputSize, published }) : graph;
     const origin = `${name} as in keras.applications, with the weights of ${what}`;
     return {
       ...common,
-      graph: fitting,
+      graph: matchingGraph,
       weights: values,
-      digest: digestOfModel(fitting, values),
+      digest: digestOfModel(matchingGraph, values),
       origin,
       ...warningFields,
     };

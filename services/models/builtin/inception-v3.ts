@@ -91,9 +91,12 @@ function mixed8(net: LayerBuilder, x: string): string {
 /** The blocks mixed 9 and 10, at 8 x 8, whose branches split again. */
 function mixedSplit(net: LayerBuilder, x: string, index: number): string {
   const branch1x1 = convolve(net, x, [320, 1, 1]);
-  const parted = (from: string): string[] => [convolve(net, from, [384, 1, 3]), convolve(net, from, [384, 3, 1])];
-  const branch3x3 = join(net, parted(convolve(net, x, [384, 1, 1])), `mixed9_${index}`);
-  const branchTwice = join(net, parted(convolve(net, x, [448, 1, 1], [384, 3, 3])));
+  const splitBranches = (from: string): string[] => [
+    convolve(net, from, [384, 1, 3]),
+    convolve(net, from, [384, 3, 1]),
+  ];
+  const branch3x3 = join(net, splitBranches(convolve(net, x, [384, 1, 1])), `mixed9_${index}`);
+  const branchTwice = join(net, splitBranches(convolve(net, x, [448, 1, 1], [384, 3, 3])));
   const branchPool = convolve(net, averagePool(net, x), [192, 1, 1]);
   return join(net, [branch1x1, branch3x3, branchTwice, branchPool], `mixed${9 + index}`);
 }

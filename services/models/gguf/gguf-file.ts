@@ -32,17 +32,17 @@ const float32Tensor = 0;
 /** Yields the bytes of the file in chunks. */
 export function* ggufChunks(settings: GgufSettings, tensors: readonly GgufTensor[]): Generator<Uint8Array> {
   const entries = Object.entries(settings);
-  const head = [Buffer.from('GGUF'), uint32(version), uint64(tensors.length), uint64(entries.length)];
-  for (const [key, value] of entries) head.push(text(key), typed(value));
+  const headerParts = [Buffer.from('GGUF'), uint32(version), uint64(tensors.length), uint64(entries.length)];
+  for (const [key, value] of entries) headerParts.push(text(key), encodeValue(value));
   let offset = 0;
   for (const { name, shape } of tensors) {
     const sizes = shape.toReversed().map(uint64);
-    head.push(text(name), uint32(shape.length), ...sizes, uint32(float32Tensor), uint64(offset));
+    headerParts.push(text(name), uint32(shape.length), ...sizes, uint32(float32Tensor), uint64(offset));
     offset += bytesOf(shape) + padding(bytesOf(shape)).length;
   }
-  const whole = Buffer.concat(head);
-  yield whole;
-  yield padding(whole.length);
+  const header = Buffer.concat(headerParts);
+  yield header;
+  yield padding(header.length);
   for (const { name, shape, values } of tensors) {
     let written = 0;
     for (const { buffer, byteOffset, byteLength } of values()) {
@@ -62,7 +62,7 @@ function padding(bytes: number): Uint8Array {
   return new Uint8Array((alignmentBytes - (bytes % alignmentBytes)) % alignmentBytes);
 }
 
-function typed(value: GgufValue): Buffer {
+function encodeValue(value: GgufValue): Buffer {
   const one = (type: number, content: Uint8Array): Buffer => Buffer.concat([uint32(type), content]);
   const list = (type: number, length: number, content: Uint8Array): Buffer =>
     one(valueTypes.array, Buffer.concat([uint32(type), uint64(length), content]));

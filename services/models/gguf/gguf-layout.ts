@@ -27,10 +27,10 @@ interface Part extends WeightSpec {
 export function ggufTensors(graph: Graph, weights: Weights, layout: GgufLayout): GgufTensor[] {
   const joined = new Map<string, Part[]>();
   for (const spec of graph.layers.flatMap((layer) => layer.weights)) {
-    const [, block, layer = '', own] = /^backbone\/(?:block_(\d+)_)?(\w+)\/(\w+)$/.exec(spec.name) ?? [];
+    const [, block, layer = '', weightName] = /^backbone\/(?:block_(\d+)_)?(\w+)\/(\w+)$/.exec(spec.name) ?? [];
     invariant(layout.names[layer] !== undefined, `${spec.name} has a name in GGUF`);
-    const last = own === 'bias' || own === 'beta' ? 'bias' : 'weight';
-    const name = `${block === undefined ? '' : `blk.${block}.`}${layout.names[layer]}.${last}`;
+    const suffix = weightName === 'bias' || weightName === 'beta' ? 'bias' : 'weight';
+    const name = `${block === undefined ? '' : `blk.${block}.`}${layout.names[layer]}.${suffix}`;
     joined.set(name, [...(joined.get(name) ?? []), { ...spec, layer }]);
   }
   const learned = [...joined].map(([name, parts]): GgufTensor => {
@@ -50,9 +50,9 @@ export function ggufTensors(graph: Graph, weights: Weights, layout: GgufLayout):
 
 /** The only function of the GGUF export that reads weight values. */
 function valuesOf(part: Part, weights: Weights, { convert }: GgufLayout): Float32Array {
-  const held = weights.get(part.name);
-  invariant(held !== undefined, `${part.name} has a value`);
-  const tensor = isKernel(part) ? transposed(held) : held;
+  const stored = weights.get(part.name);
+  invariant(stored !== undefined, `${part.name} has a value`);
+  const tensor = isKernel(part) ? transposed(stored) : stored;
   return (convert?.(part.layer, tensor) ?? tensor).data;
 }
 

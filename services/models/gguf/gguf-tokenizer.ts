@@ -28,18 +28,18 @@ export async function ggufTokenizer(
   const idOf = (name: string): number | undefined => (names.includes(name) ? names.indexOf(name) : undefined);
   const template = chat && openTemplate(config);
   const prompt = template ? encodePart(template(promptTurns('a', chat), true)) : encode('a');
-  const [whole, part] = [encode('a'), encodePart('a')];
-  const added = whole[0] === part[0] ? undefined : whole[0];
+  const [withSpecialTokens, plainIds] = [encode('a'), encodePart('a')];
+  const prependedId = withSpecialTokens[0] === plainIds[0] ? undefined : withSpecialTokens[0];
   // A conversation contains only the tokens that its template renders. llama.cpp drops a duplicate BOS token.
-  const begin = added !== undefined && prompt[0] === added ? added : undefined;
+  const bosId = prependedId !== undefined && prompt[0] === prependedId ? prependedId : undefined;
   // The first entry is the template's eos_token.
-  const ends = [...new Set([end, ...(chat ? stopTokensOf(chat) : [])])].filter((id) => id !== undefined);
+  const stopIds = [...new Set([end, ...(chat ? stopTokensOf(chat) : [])])].filter((id) => id !== undefined);
   // In a conversation, text follows a special token, and some tokenizers add no prefix space there.
-  const letter = encodePart(`${chat ? (names[ends[0] ?? -1] ?? '') : ''}a`).slice(chat ? 1 : 0);
+  const letterIds = encodePart(`${chat ? (names[stopIds[0] ?? -1] ?? '') : ''}a`).slice(chat ? 1 : 0);
   // llama.cpp has keys for three stop tokens and recognizes common ones by name. Ollama reads the whole list.
   const special = {
-    bos: added ?? idOf(specialTokenOf(config.bos_token)) ?? end,
-    ...{ eos: ends[0], eot: ends[1], eom: ends[2] },
+    bos: prependedId ?? idOf(specialTokenOf(config.bos_token)) ?? end,
+    ...{ eos: stopIds[0], eot: stopIds[1], eom: stopIds[2] },
     unknown: idOf(specialTokenOf(config.unk_token)),
     padding: idOf(specialTokenOf(config.pad_token)),
   };
@@ -48,12 +48,13 @@ export async function ggufTokenizer(
   const settings = {
     ...vocabularySettings(json, names),
     ...Object.fromEntries(known.map(([name, id]) => [`tokenizer.ggml.${name}_token_id`, { whole: id }])),
-    'tokenizer.ggml.eos_token_ids': { wholes: ends },
-    'tokenizer.ggml.add_bos_token': begin !== undefined,
-    'tokenizer.ggml.add_eos_token': !chat && whole.at(-1) !== part.at(-1),
-    'tokenizer.ggml.add_space_prefix': isSentencePiece(json) && names[letter[0] ?? -1]?.startsWith(metaspace) === true,
+    'tokenizer.ggml.eos_token_ids': { wholes: stopIds },
+    'tokenizer.ggml.add_bos_token': bosId !== undefined,
+    'tokenizer.ggml.add_eos_token': !chat && withSpecialTokens.at(-1) !== plainIds.at(-1),
+    'tokenizer.ggml.add_space_prefix':
+      isSentencePiece(json) && names[letterIds[0] ?? -1]?.startsWith(metaspace) === true,
     ...(source !== null && { 'tokenizer.chat_template': source }),
   };
-  const named = ends.flatMap((id) => names[id] ?? []);
-  return { settings, template, system: chat?.system, ends: named, begin: names[begin ?? -1] ?? '' };
+  const stopTokens = stopIds.flatMap((id) => names[id] ?? []);
+  return { settings, template, system: chat?.system, ends: stopTokens, begin: names[bosId ?? -1] ?? '' };
 }

@@ -67,8 +67,11 @@ export function vocabularyProblem(json: TokenizerJson): string | null {
   const preTokenizer = stepsOf(json.pre_tokenizer);
   const usesSentencePiece = isSentencePiece(json);
   // NFC is accepted because typed text is already composed, so NFC does not change it.
-  const odd = normalizers.find((step) => !(usesSentencePiece ? isWhitespaceStep(step) : step.type === 'NFC'));
-  if (odd) return `whose tokenizer.json has the normalizer ${odd.type}, which llama.cpp does not support`;
+  const unsupportedStep = normalizers.find(
+    (step) => !(usesSentencePiece ? isWhitespaceStep(step) : step.type === 'NFC'),
+  );
+  if (unsupportedStep)
+    return `whose tokenizer.json has the normalizer ${unsupportedStep.type}, which llama.cpp does not support`;
   if (usesSentencePiece ? preTokenizer.every(isWhitespaceStep) : preTokenizerName(json)) return null;
   const found = preTokenizer.map((step) => step.type).join(', ') || 'none';
   const known = "GPT-2's, SmolLM's, Qwen2's, Llama 3's, Tekken's or SentencePiece's";

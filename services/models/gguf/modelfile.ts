@@ -18,7 +18,7 @@ export interface ModelfileFacts {
 
 export function modelfile({ file, ends, template, begin, system }: ModelfileFacts): string {
   const written = template ? goTemplate(template, begin) : '{{ .Prompt }}';
-  const lacking = [
+  const noTemplateNote = [
     '# No TEMPLATE: the chat template cannot be expressed as fixed delimiters between turns.',
     '# Ollama selects its own template. Check it with `ollama show --template`.',
   ];
@@ -26,7 +26,7 @@ export function modelfile({ file, ends, template, begin, system }: ModelfileFact
   const isQuotable = system !== undefined && !`${system}""`.includes('"""');
   return [
     `FROM ./${file}`,
-    ...(written === null ? lacking : [`TEMPLATE """${written}"""`]),
+    ...(written === null ? noTemplateNote : [`TEMPLATE """${written}"""`]),
     ...(isQuotable ? [`SYSTEM """${system}"""`] : []),
     ...(system !== undefined && !isQuotable ? [`# Use this system message: ${JSON.stringify(system)}`] : []),
     ...ends.map((end) => `PARAMETER stop "${end}"`),
@@ -55,28 +55,28 @@ function delimitersOf(template: ChatTemplate, roles: readonly string[]): string[
 /** Builds the Go template. Returns null if fixed delimiters cannot reproduce the model's chat template. */
 function goTemplate(template: ChatTemplate, begin: string): string | null {
   const turns = ['user', 'assistant', 'user'];
-  const [first = '', answer = '', later = '', generationPrompt = ''] = delimitersOf(template, turns) ?? [];
+  const [first = '', beforeReply = '', afterReply = '', generationPrompt = ''] = delimitersOf(template, turns) ?? [];
   const [system = '', afterSystem = ''] = delimitersOf(template, ['system', 'user']) ?? [];
   const fixed: readonly [roles: string[], words: string[]][] = [
     [['user'], [first, generationPrompt]],
-    [[...turns, 'assistant', 'user'], [first, answer, later, answer, later, generationPrompt]],
-    [['system', ...turns], [system, afterSystem, answer, later, generationPrompt]],
+    [[...turns, 'assistant', 'user'], [first, beforeReply, afterReply, beforeReply, afterReply, generationPrompt]],
+    [['system', ...turns], [system, afterSystem, beforeReply, afterReply, generationPrompt]],
   ]; // biome-ignore format: a table
   if (fixed.some(([roles, delimiters]) => JSON.stringify(delimitersOf(template, roles)) !== JSON.stringify(delimiters)))
     return null;
   // Go accepts JSON string literals. Quoted this way, a delimiter cannot start an action or end the Modelfile string.
-  const put = (delimiters: string): string => `{{ ${JSON.stringify(delimiters)} }}`;
+  const goLiteral = (delimiters: string): string => `{{ ${JSON.stringify(delimiters)} }}`;
   const opening = (delimiters: string): string =>
-    put(delimiters.startsWith(begin) ? delimiters.slice(begin.length) : delimiters);
+    goLiteral(delimiters.startsWith(begin) ? delimiters.slice(begin.length) : delimiters);
   return [
     '{{- $before := "" }}',
     '{{- range .Messages }}',
-    `{{- if eq .Role "assistant" }}${put(answer)}`,
+    `{{- if eq .Role "assistant" }}${goLiteral(beforeReply)}`,
     `{{- else if and (eq $before "") (eq .Role "system") }}${opening(system)}`,
     `{{- else if eq $before "" }}${opening(first)}`,
-    `{{- else if eq $before "system" }}${put(afterSystem)}`,
-    `{{- else }}${put(later)}`,
+    `{{- else if eq $before "system" }}${goLiteral(afterSystem)}`,
+    `{{- else }}${goLiteral(afterReply)}`,
     '{{- end }}{{ .Content }}{{ $before = .Role }}',
-    `{{- end }}${put(generationPrompt)}`,
+    `{{- end }}${goLiteral(generationPrompt)}`,
   ].join('\n');
 }

@@ -44,9 +44,9 @@ export async function openHubModel(
   const config = await required(snapshot, configName, what);
   const fetch = (name: string) => snapshot.fetch(name);
   const { cacheDirectory, keepsDigests } = options;
-  const wanted = { what, inputShape, frames, arePairs, isChat, cacheDirectory, keepsDigests };
-  const transformer = await openTransformer(fetch, wanted);
-  const opened = transformer ? { ...transformer, kind: undefined } : await openTorchModel(config, fetch, wanted);
+  const openOptions = { what, inputShape, frames, arePairs, isChat, cacheDirectory, keepsDigests };
+  const transformer = await openTransformer(fetch, openOptions);
+  const opened = transformer ? { ...transformer, kind: undefined } : await openTorchModel(config, fetch, openOptions);
   const { kind, files, warnings: modelWarnings = [], ...model } = opened;
   const warnings = [...(warning === null ? [] : [warning]), ...modelWarnings];
   const pretrained = filesOf(snapshot, files);
@@ -73,8 +73,8 @@ async function required(snapshot: Snapshot, name: string, what: string): Promise
 }
 
 function filesOf({ repository, commit, licence }: Snapshot, files: readonly (SnapshotFile | null)[]): PretrainedFiles {
-  const taken = files.flatMap((file) => (file ? [{ name: file.name, sha256: file.sha256 }] : []));
-  return { source: `hf:${repository}`, commit, licence, files: taken };
+  const digests = files.flatMap((file) => (file ? [{ name: file.name, sha256: file.sha256 }] : []));
+  return { source: `hf:${repository}`, commit, licence, files: digests };
 }
 
 /** Describes the model's origin in one line. */

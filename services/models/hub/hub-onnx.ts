@@ -26,13 +26,13 @@ export async function openHubOnnx(
 ): Promise<ImportedOnnxModel & { readonly files: readonly SnapshotFile[] }> {
   const what = `spec.model.source: hf:${snapshot.repository}/${name}`;
   const files: SnapshotFile[] = [];
-  const optional = async (wanted: string): Promise<string | null> => {
-    const fetched = await snapshot.fetch(wanted);
+  const optional = async (fileName: string): Promise<string | null> => {
+    const fetched = await snapshot.fetch(fileName);
     if (fetched) files.push(fetched);
     return fetched?.file ?? null;
   };
-  const required = async (wanted: string): Promise<string> => {
-    const file = await optional(wanted);
+  const required = async (fileName: string): Promise<string> => {
+    const file = await optional(fileName);
     if (file !== null) return file;
     const others = snapshot.files.map((listed) => listed.name).filter((other) => other.endsWith('.onnx'));
     const expected =
@@ -41,7 +41,7 @@ export async function openHubOnnx(
         : 'a repository with an ONNX file';
     throw new ThawError(
       'SourceNotFound',
-      `${what}: found no file ${wanted} at commit ${snapshot.commit}; expected ${expected}`,
+      `${what}: found no file ${fileName} at commit ${snapshot.commit}; expected ${expected}`,
     );
   };
   const siblingFile = (other: string) => required(path.posix.join(path.posix.dirname(name), other));

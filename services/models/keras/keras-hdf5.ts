@@ -192,9 +192,9 @@ function readFloats(dataset: hdf5.Dataset, shape: readonly number[], count: numb
   const data = new Float32Array(count);
   if (shape.length === 0) return data.fill(dataset.value as number);
   const rowFloats = count / Math.max(1, rows);
-  const rowsAtOnce = Math.max(1, Math.floor(chunkBytes / 4 / Math.max(1, rowFloats)));
-  for (let row = 0; row < rows && count > 0; row += rowsAtOnce) {
-    data.set(dataset.slice([[row, Math.min(rows, row + rowsAtOnce)]]) as Float32Array, row * rowFloats);
+  const rowsPerChunk = Math.max(1, Math.floor(chunkBytes / 4 / Math.max(1, rowFloats)));
+  for (let row = 0; row < rows && count > 0; row += rowsPerChunk) {
+    data.set(dataset.slice([[row, Math.min(rows, row + rowsPerChunk)]]) as Float32Array, row * rowFloats);
   }
   return data;
 }

@@ -26,29 +26,29 @@ interface Operation {
 export function withoutOperations(listed: readonly KerasLayer[]): readonly KerasLayer[] {
   const operations = new Map(listed.flatMap((layer) => operationOf(layer) ?? []).map((one) => [one.name, one]));
   if (operations.size === 0) return listed;
-  const joined = new Set<string>();
+  const absorbed = new Set<string>();
   const layers = listed.map((layer) => {
     const operation = operations.get(String(layer.name ?? layer.config.name));
     if (!operation) return layer;
-    const order = reversed(operation) ?? stacked(operation, operations, joined);
+    const order = reversed(operation) ?? stacked(operation, operations, absorbed);
     return order ?? rescaling(operation) ?? activation(operation) ?? layer;
   });
-  return layers.filter(({ name }) => !joined.has(String(name)));
+  return layers.filter(({ name }) => !absorbed.has(String(name)));
 }
 
 function operationOf({ class_name: kind, module, name, config, inbound_nodes: nodes }: KerasLayer): Operation[] | null {
   const [node] = Array.isArray(nodes) ? (nodes as unknown[]) : [];
-  const called = String(name ?? config.name);
+  const layerName = String(name ?? config.name);
   if (/^keras\.(src\.)?ops\./.test(String(module))) {
     const { args } = (node ?? {}) as { args?: unknown };
     const op = kind === 'TrueDivide' ? 'truediv' : kind.toLowerCase();
-    return Array.isArray(args) ? [{ name: called, op, operands: args }] : null;
+    return Array.isArray(args) ? [{ name: layerName, op, operands: args }] : null;
   }
   if (kind !== 'TFOpLambda' && kind !== 'SlicingOpLambda') return null;
   const [from, , , options] = (Array.isArray(node) ? node : []) as unknown[];
   const { name: _, data_format: _format, ...others } = (options ?? {}) as Readonly<Record<string, unknown>>;
   const op = String(config.function).split('.').at(-1) as string;
-  return [{ name: called, op, operands: [[from, 0, 0], ...Object.values(others)] }];
+  return [{ name: layerName, op, operands: [[from, 0, 0], ...Object.values(others)] }];
 }
 
 /** Name of the layer that an operand comes from; null for a constant. */
@@ -149,22 +149,22 @@ function channelOf({
     : null;
 }
 
-/** Recognizes a stack of single-channel slices as a channel permutation, and adds the slices' names to `joined`. */
+/** Recognizes a stack of single-channel slices as a channel permutation, and adds the slices' names to `absorbed`. */
 function stacked(
   { name, op, operands: [parts] }: Operation,
   operations: ReadonlyMap<string, Operation>,
-  joined: Set<string>,
+  absorbed: Set<string>,
 ): KerasLayer | null {
   if (op !== 'stack' || !Array.isArray(parts)) return null;
   const names = parts.map(sourceOf);
-  const taken = names.map((one) => {
+  const channelSlices = names.map((one) => {
     const operation = one === null ? undefined : operations.get(one);
     return operation ? channelOf(operation) : null;
   });
-  const order = taken.map((one) => one?.channel ?? -1);
-  const [first] = taken;
+  const order = channelSlices.map((one) => one?.channel ?? -1);
+  const [first] = channelSlices;
   const isWhole = order.toSorted((a, b) => a - b).every((channel, position) => channel === position);
-  if (!first || !isWhole || taken.some((one) => one?.from !== first.from)) return null;
-  for (const one of names) joined.add(one as string);
+  if (!first || !isWhole || channelSlices.some((one) => one?.from !== first.from)) return null;
+  for (const one of names) absorbed.add(one as string);
   return layer(channelOrderKind, name, first.from, { order });
 }

@@ -10,9 +10,9 @@ export function kerasOrder(graph: Graph): Layer[] {
   const depth = new Map<string, number>();
   for (const { path, inputs } of graph.layers.toReversed()) {
     if (!visited.has(path)) continue;
-    const own = depth.get(path) ?? 0;
-    depth.set(path, own);
-    for (const input of inputs) depth.set(input, Math.max(depth.get(input) ?? 0, own + 1));
+    const layerDepth = depth.get(path) ?? 0;
+    depth.set(path, layerDepth);
+    for (const input of inputs) depth.set(input, Math.max(depth.get(input) ?? 0, layerDepth + 1));
   }
   const rank = (layer: Layer): number => depth.get(layer.path) as number;
   return graph.layers

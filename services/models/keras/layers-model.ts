@@ -133,13 +133,16 @@ function classOf({ class_name: name, registered_name: registered }: KerasLayer):
   return typeof registered === 'string' ? registered : name;
 }
 
-function withShape(config: Record<string, unknown>, wanted: ReadOptions['inputShape']): Record<string, unknown> {
+function withShape(config: Record<string, unknown>, sampleShape: ReadOptions['inputShape']): Record<string, unknown> {
   const shape: unknown = config.batch_input_shape ?? config.batch_shape;
-  if (!wanted || !Array.isArray(shape)) return config;
+  if (!sampleShape || !Array.isArray(shape)) return config;
   // An image model may be used for clips. The frame axis is dropped here.
-  const own = wanted.slice(-(shape.length - 1));
-  if (shape.length !== own.length + 1) return config;
-  return { ...config, batch_input_shape: [null, ...own.map((size, axis) => (shape[axis + 1] as unknown) ?? size)] };
+  const trailingShape = sampleShape.slice(-(shape.length - 1));
+  if (shape.length !== trailingShape.length + 1) return config;
+  return {
+    ...config,
+    batch_input_shape: [null, ...trailingShape.map((size, axis) => (shape[axis + 1] as unknown) ?? size)],
+  };
 }
 
 /** Returns the names of a layer's inputs, in order. Rejects shared layers (called more than once). */

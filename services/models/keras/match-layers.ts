@@ -11,16 +11,16 @@ import { lastName, type StoredArray, type StoredLayer, snakeCase, splitCounter }
 /** Matches the layers and returns the weights. Throws ModelInvalid. `what` names the file. */
 export function matchLayers(graph: Graph, stored: readonly StoredLayer[], what: string): Weights {
   const wanted = graph.layers.filter(({ weights }) => weights.length > 0);
-  const left = new Set(stored.filter(({ arrays }) => arrays.length > 0));
+  const unmatched = new Set(stored.filter(({ arrays }) => arrays.length > 0));
   const pairs = new Map<Layer, StoredLayer>();
   const pair = (layer: Layer, found: StoredLayer): void => {
     pairs.set(layer, found);
-    left.delete(found);
+    unmatched.delete(found);
   };
-  for (const [layer, found] of [...unnamed(graph, left), ...renumbered(wanted, left)]) pair(layer, found);
+  for (const [layer, found] of [...unnamed(graph, unmatched), ...renumbered(wanted, unmatched)]) pair(layer, found);
   for (const test of nameTests) {
     for (const layer of wanted) {
-      const found = pairs.has(layer) ? undefined : byName(layer, left, test);
+      const found = pairs.has(layer) ? undefined : byName(layer, unmatched, test);
       if (found) pair(layer, found);
     }
   }
@@ -31,7 +31,7 @@ export function matchLayers(graph: Graph, stored: readonly StoredLayer[], what: 
     if (found) problems.push(...takeArrays(layer, found, matched));
     else problems.push(`${layer.path} is missing (${layer.weights.map(({ name }) => lastName(name)).join(', ')})`);
   }
-  for (const { name, location } of left) problems.push(`${name ?? location} matches no layer`);
+  for (const { name, location } of unmatched) problems.push(`${name ?? location} matches no layer`);
   if (problems.length > 0) throw weightMismatchError(what, problems);
   return matched;
 }
@@ -62,12 +62,12 @@ function renumbered(wanted: readonly Layer[], stored: ReadonlySet<StoredLayer>):
     const found = [...stored].filter(
       (layer) => layer.name !== null && baseOf(layer.name) === kind && (layer.kind ?? kind) === kind,
     );
-    const ours = byCounter(layers, ({ path }) => lastName(path));
-    const theirs = byCounter(found, ({ name }) => lastName(name as string));
-    const same = ours.length === theirs.length && ours.every(([n], i) => n === theirs[i]?.[0]);
-    const distinct = [ours, theirs].every((list) => new Set(list.map(([n]) => n)).size === list.length);
-    if (same || !distinct || ours.length !== theirs.length) return [];
-    return ours.map(([, layer], i) => [layer, theirs[i]?.[1] as StoredLayer] as const);
+    const inGraph = byCounter(layers, ({ path }) => lastName(path));
+    const inFile = byCounter(found, ({ name }) => lastName(name as string));
+    const same = inGraph.length === inFile.length && inGraph.every(([n], i) => n === inFile[i]?.[0]);
+    const distinct = [inGraph, inFile].every((list) => new Set(list.map(([n]) => n)).size === list.length);
+    if (same || !distinct || inGraph.length !== inFile.length) return [];
+    return inGraph.map(([, layer], i) => [layer, inFile[i]?.[1] as StoredLayer] as const);
   });
 }
 

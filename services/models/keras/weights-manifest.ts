@@ -39,8 +39,8 @@ export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array
       throw invalid(`${what} is truncated: ${weight.name} ends at byte ${end}, the file has ${bytes.length}`);
     }
     // The bytes are copied, because a tensor may start at any byte. slice() would give a view where they are a Buffer.
-    const own = new Uint8Array(bytes.subarray(offset, end));
-    const data = decode(weight, type, own);
+    const alignedBytes = new Uint8Array(bytes.subarray(offset, end));
+    const data = decode(weight, type, alignedBytes);
     requireFinite(data, `${what}: ${weight.name}`);
     weights.set(weight.name, { shape: weight.shape, data });
     offset = end;

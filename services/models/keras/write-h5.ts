@@ -44,16 +44,16 @@ export function writeKerasH5(file: string, content: KerasModelContent): Promise<
 function writeLayer(group: GroupWriter, layer: Layer, weights: Weights): void {
   const name = kerasName(layer.path);
   const arrays = arraysOf(layer, weights);
-  const isCounted = layer.kind === 'Normalization' && arrays.length > 0;
-  const names = [...arrays.map(([own]) => own), ...(isCounted ? ['count'] : [])];
+  const hasSampleCount = layer.kind === 'Normalization' && arrays.length > 0;
+  const names = [...arrays.map(([weightName]) => weightName), ...(hasSampleCount ? ['count'] : [])];
   group.list(
     'weight_names',
-    names.map((own) => `${name}/${own}:0`),
+    names.map((weightName) => `${name}/${weightName}:0`),
   );
   if (names.length === 0) return;
   const inner = group.group(name);
-  for (const [own, tensor] of arrays) inner.array(`${own}:0`, tensor);
-  if (isCounted) inner.count('count:0', 0);
+  for (const [weightName, tensor] of arrays) inner.array(`${weightName}:0`, tensor);
+  if (hasSampleCount) inner.count('count:0', 0);
 }
 
 /** The layer's arrays with their short names, such as `kernel`, in Keras' order. */

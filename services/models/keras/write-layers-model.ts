@@ -89,6 +89,6 @@ function stockNormalization(name: string, { mean, variance }: Layer['config']): 
 
 /** Returns the tfjs name of a weight within its layer. */
 function stockWeight({ path, kind }: Layer, name: string): string {
-  const own = name.slice(path.length + 1);
-  return kind === 'Normalization' ? `moving_${own}` : own;
+  const weightName = name.slice(path.length + 1);
+  return kind === 'Normalization' ? `moving_${weightName}` : weightName;
 }

@@ -48,12 +48,12 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   const nodes: object[] = [];
   const constants: StoredConstant[] = [];
   const nameOfConstant = constantNames();
-  const held = new Map<Value, Partial<Record<Layout, string>>>();
+  const namesByLayout = new Map<Value, Partial<Record<Layout, string>>>();
   const freeName = uniqueNames(reserved);
-  const add: GraphBuilder['add'] = (wanted, { name: own, type, inputs, attributes = {} }) => {
-    const name = freeName(wanted);
+  const add: GraphBuilder['add'] = (outputName, { name: nodeName, type, inputs, attributes = {} }) => {
+    const name = freeName(outputName);
     const attribute = Object.entries(attributes).map(([key, value]) => attributeMessage(key, value));
-    const called = own === undefined || own === wanted ? name : freeName(own);
+    const called = nodeName === undefined || nodeName === outputName ? name : freeName(nodeName);
     nodes.push({ name: called, opType: type, input: inputs, output: [name], attribute });
     return name;
   };
@@ -68,13 +68,13 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
       return name;
     });
   const addTranspose = (value: Value, layout: Layout): string => {
-    const from = held.get(value)?.[layout === 'first' ? 'last' : 'first'];
+    const from = namesByLayout.get(value)?.[layout === 'first' ? 'last' : 'first'];
     invariant(from !== undefined, `${value.name} is defined before it is read`);
     const perm = layout === 'first' ? channelsFirstOrder(value.rank) : channelsLastOrder(value.rank);
     return add(`${value.name}/channels_${layout}`, { type: 'Transpose', inputs: [from], attributes: { perm } });
   };
   const register: GraphBuilder['register'] = (value, layout, name) => {
-    held.set(value, { ...held.get(value), [layout]: name });
+    namesByLayout.set(value, { ...namesByLayout.get(value), [layout]: name });
   };
   return {
     nodes,
@@ -84,11 +84,11 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
     integers: (numbers) => constant(integers(numbers)),
     number: (value) => constant(constantValue({ name: String(value), shape: [] }, () => Float32Array.of(value))),
     register,
-    hasLayout: (value, layout) => held.get(value)?.[layout] !== undefined,
+    hasLayout: (value, layout) => namesByLayout.get(value)?.[layout] !== undefined,
     nameOf(value, layout) {
       if (value.producer.kind === 'constant')
         return constant(value, layout === 'first' ? channelsFirstConstant : undefined);
-      const name = held.get(value)?.[layout] ?? addTranspose(value, layout);
+      const name = namesByLayout.get(value)?.[layout] ?? addTranspose(value, layout);
       register(value, layout, name);
       return name;
     },

@@ -22,8 +22,10 @@ export function addResult(builder: GraphBuilder, result: Result): void {
 /** Chooses an operation's layout: the layout of its inputs, unless it requires a specific one. */
 function layoutOf(builder: GraphBuilder, { shape, producer: { operation, inputs } }: Result): Layout {
   const [x] = inputs as [Value];
-  const own = inputs.filter(({ producer, type }) => producer.kind !== 'constant' && type === 'float32');
-  const isFirst = own.some((input) => builder.hasLayout(input, 'first') && !builder.hasLayout(input, 'last'));
+  const activations = inputs.filter(({ producer, type }) => producer.kind !== 'constant' && type === 'float32');
+  const isChannelsFirst = activations.some(
+    (input) => builder.hasLayout(input, 'first') && !builder.hasLayout(input, 'last'),
+  );
   switch (operation.kind) {
     case 'conv':
     case 'convByChannel':
@@ -36,14 +38,16 @@ function layoutOf(builder: GraphBuilder, { shape, producer: { operation, inputs 
     case 'transpose':
       return 'last';
     case 'reshape':
-      return isFirst && shape.length > 3 && shape.slice(-3).join() === x.shape.slice(-3).join() ? 'first' : 'last';
+      return isChannelsFirst && shape.length > 3 && shape.slice(-3).join() === x.shape.slice(-3).join()
+        ? 'first'
+        : 'last';
     case 'mean':
     case 'max': {
       const isSpatial = [x.rank - 3, x.rank - 2].every((axis) => operation.axes.includes(axis));
-      return isFirst && (operation.keepsAxes || isSpatial) ? 'first' : 'last';
+      return isChannelsFirst && (operation.keepsAxes || isSpatial) ? 'first' : 'last';
     }
     default:
-      return isFirst && own.every(({ rank }) => rank > 3) ? 'first' : 'last';
+      return isChannelsFirst && activations.every(({ rank }) => rank > 3) ? 'first' : 'last';
   }
 }
 

@@ -26,14 +26,14 @@ export function onnxFile(
   const builder = graphBuilder([...inputs.map(({ name }) => name), ...outputs.map(([name]) => name)]);
   for (const input of inputs) builder.register(input, layoutIn(program, input), input.name);
   for (const result of resultsOf(program)) addResult(builder, result);
-  const ends = outputs.map(([name, value]) => ({
+  const outputNodes = outputs.map(([name, value]) => ({
     opType: 'Identity',
     input: [builder.nameOf(value, layoutIn(program, value))],
     output: [name],
   }));
   const graph = encoded('Graph', {
     name: 'thaw',
-    node: [...builder.nodes, ...ends],
+    node: [...builder.nodes, ...outputNodes],
     input: inputs.map((input) => valueInfo(input.name, input, program)),
     output: outputs.map(([name, value]) => valueInfo(name, value, program)),
   });
@@ -54,8 +54,8 @@ function layoutIn({ keepsAxes, takesChannelsLast }: Program, { rank, producer }:
 
 function valueInfo(name: string, value: Value, program: Program): object {
   const dim = byAxis(value.shape, layoutIn(program, value)).map((size) => {
-    const called = program.dynamicAxes.get(size);
-    return called === undefined ? { dimValue: size } : { dimParam: called };
+    const axisName = program.dynamicAxes.get(size);
+    return axisName === undefined ? { dimValue: size } : { dimParam: axisName };
   });
   return { name, type: { tensorType: { elemType: elementTypes[value.type], shape: { dim } } } };
 }

@@ -49,18 +49,18 @@ export async function readPeftAdapters(source: string, { graph, ...options }: Pe
   const tensors = new Map<string, Stored>();
   for (const [name, tensor] of readFloatTensors(bytes, weightsFile)) {
     requireFinite(tensor.data, `${weightsFile}: ${name}`);
-    const own = name.replace(/^base_model\.model\./, '');
-    tensors.set(usual(own), { tensor, name: own });
+    const unprefixed = name.replace(/^base_model\.model\./, '');
+    tensors.set(usual(unprefixed), { tensor, name: unprefixed });
   }
   const file = { tensors, what: weightsFile, origin };
   const adaptable = graph.layers.filter(canBeAdapted);
   const modules = takeModules(file, adaptable, config);
   const read = fromPeftModules(modules, adaptable.map((layer) => layer.path), origin.moduleOf); // biome-ignore format: one call
-  const whole = takeSavedModules(file, graph);
+  const savedWeights = takeSavedModules(file, graph);
   requireNothingLeft(file);
-  const replaced = [...whole.keys()].filter((name) => !isHeadWeight(name));
+  const replaced = [...savedWeights.keys()].filter((name) => !isHeadWeight(name));
   const digest = digestOf(JSON.stringify([config.stated, digestOf(bytes), ...replaced]));
-  return { adapters: read.adapters, weights: new Map([...read.weights, ...whole]), digest };
+  return { adapters: read.adapters, weights: new Map([...read.weights, ...savedWeights]), digest };
 }
 
 interface Stored {

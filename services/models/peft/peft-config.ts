@@ -51,12 +51,12 @@ export function readPeftConfig(content: unknown, what: string): PeftConfig {
     throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
   }
   const { rank_pattern: ranks, init_lora_weights: _, ...stated } = config;
-  const ownRank = byPattern(ranks, `${what}: rank_pattern`);
-  const ownAlpha = byPattern(stated.alpha_pattern, `${what}: alpha_pattern`);
-  const rankOf = (module: string): number => ownRank(module) ?? stated.r;
+  const rankOverride = byPattern(ranks, `${what}: rank_pattern`);
+  const alphaOverride = byPattern(stated.alpha_pattern, `${what}: alpha_pattern`);
+  const rankOf = (module: string): number => rankOverride(module) ?? stated.r;
   const scaleOf = (module: string): number => {
     const rank = rankOf(module);
-    return (ownAlpha(module) ?? stated.lora_alpha) / (stated.use_rslora ? Math.sqrt(rank) : rank);
+    return (alphaOverride(module) ?? stated.lora_alpha) / (stated.use_rslora ? Math.sqrt(rank) : rank);
   };
   return { rankOf, scaleOf, stated };
 }

@@ -55,7 +55,8 @@ export async function writeForPeft(
   for (const { name, down, up } of modules) {
     tensors.set(`${prefix}${name}.lora_A.weight`, down).set(`${prefix}${name}.lora_B.weight`, up);
   }
-  for (const [name, own] of saved) for (const [last, tensor] of own) tensors.set(`${prefix}${name}.${last}`, tensor);
+  for (const [name, own] of saved)
+    for (const [parameter, tensor] of own) tensors.set(`${prefix}${name}.${parameter}`, tensor);
   const isUniform = modules.every(({ rank, scale }) => rank === first.rank && scale === first.scale);
   // PEFT keys match by suffix and the first match wins, so longer names come first.
   const own = isUniform ? [] : modules.toSorted((a, b) => b.name.length - a.name.length);

@@ -126,19 +126,19 @@ function adapterSlice(
   { index, count }: NonNullable<OriginModule['part']>,
 ): { readonly rank: number; readonly down: Tensor; readonly up: Tensor } | null {
   const own = splitColumns(up, count)[index] as Tensor;
-  const [all = 0, outputs = 0] = own.shape;
+  const [fusedRank = 0, outputs = 0] = own.shape;
   const isUntrained = up.data.every((value) => value === 0);
-  const reaches = (row: number): boolean =>
+  const affectsSlice = (row: number): boolean =>
     isUntrained || own.data.subarray(row * outputs, (row + 1) * outputs).some((value) => value !== 0);
-  const rows = Array.from({ length: all }, (_, row) => row).filter(reaches);
+  const rows = Array.from({ length: fusedRank }, (_, row) => row).filter(affectsSlice);
   const rank = rows.length;
   if (rank === 0) return null;
   const inputs = down.shape[0] as number;
-  const columns = { shape: [inputs, rank], data: new Float32Array(inputs * rank) };
-  const kept = { shape: [rank, outputs], data: new Float32Array(rank * outputs) };
+  const slicedDown = { shape: [inputs, rank], data: new Float32Array(inputs * rank) };
+  const slicedUp = { shape: [rank, outputs], data: new Float32Array(rank * outputs) };
   for (const [at, row] of rows.entries()) {
-    kept.data.set(own.data.subarray(row * outputs, (row + 1) * outputs), at * outputs);
-    for (let i = 0; i < inputs; i++) columns.data[i * rank + at] = down.data[i * all + row] as number;
+    slicedUp.data.set(own.data.subarray(row * outputs, (row + 1) * outputs), at * outputs);
+    for (let i = 0; i < inputs; i++) slicedDown.data[i * rank + at] = down.data[i * fusedRank + row] as number;
   }
-  return { rank, down: columns, up: kept };
+  return { rank, down: slicedDown, up: slicedUp };
 }

@@ -46,13 +46,13 @@ interface Tracing {
 }
 
 /** Traces the model. Throws NotSupported, naming the layer that cannot be exported. */
-export function causalLmProgram({ graph: own, weights }: Pick<ExportableModel, 'graph' | 'weights'>): Program {
-  const opened = withDynamicLength(own);
-  invariant(opened !== null, 'a causal language model has a dynamic sequence length');
-  const { graph, tokens } = opened;
+export function causalLmProgram({ graph: staticGraph, weights }: Pick<ExportableModel, 'graph' | 'weights'>): Program {
+  const dynamic = withDynamicLength(staticGraph);
+  invariant(dynamic !== null, 'a causal language model has a dynamic sequence length');
+  const { graph, tokens } = dynamic;
   const intInput = (name: string, ...shape: number[]): Value => inputValue({ name, shape, type: 'int64' });
   const [ids, positions] = [intInput('input_ids', samples, tokens), intInput('position_ids', samples, tokens)];
-  const [mask, wanted] = [intInput('attention_mask', samples, totalLength), intInput('num_logits_to_keep')];
+  const [mask, logitsToKeep] = [intInput('attention_mask', samples, totalLength), intInput('num_logits_to_keep')];
   const recording = startRecording({ input: ids, tokens });
   recording.addDynamicSize(totalLength, recording.sizeOf(mask, 1));
   const ops = recordingOps(recording);
@@ -65,7 +65,7 @@ export function causalLmProgram({ graph: own, weights }: Pick<ExportableModel, '
   const cache: CacheEntry[] = [];
   const around: ModelToRecord['around'] = (layer, inputs, { run, value }) => {
     const [x, ...others] = inputs as [Value, ...Value[]];
-    if (layer.path === outputLayer(graph)?.inputs[0]) return run([lastPositions(tracing, x, wanted)]);
+    if (layer.path === outputLayer(graph)?.inputs[0]) return run([lastPositions(tracing, x, logitsToKeep)]);
     if (layer.kind === 'Positions') {
       const rows = ops.cast(ops.add(ops.cast(positions, 'float32'), numberOf(layer, 'offset', 0)), 'int32');
       return ops.add(x, ops.gather(value(`${layer.path}/embeddings`), rows));
@@ -75,9 +75,11 @@ export function causalLmProgram({ graph: own, weights }: Pick<ExportableModel, '
     if (layer.kind !== 'Attention') return run(inputs);
     const heads = countOf(layer, 'key_heads', countOf(layer, 'heads'));
     const block = cache.length / 2;
-    const both = ['key', 'value'].map((part, i) => extendCache(tracing, `${block}.${part}`, others[i] as Value, heads));
-    cache.push(...both);
-    return run([x, ...both.map(({ joined }) => joined), maskFor(windowOf(layer))]);
+    const keyAndValue = ['key', 'value'].map((part, i) =>
+      extendCache(tracing, `${block}.${part}`, others[i] as Value, heads),
+    );
+    cache.push(...keyAndValue);
+    return run([x, ...keyAndValue.map(({ joined }) => joined), maskFor(windowOf(layer))]);
   };
   const input = ops.cast(ids, 'float32');
   const { preActivation } = recordModel({ ...recording, graph, weights, input, ops: opsForLayers(ops), around });
@@ -89,7 +91,7 @@ export function causalLmProgram({ graph: own, weights }: Pick<ExportableModel, '
       [totalLength, 'total_sequence_length'],
       [logitsLength, 'kept_sequence_length'],
     ]),
-    inputs: [ids, mask, positions, wanted, ...cache.map(({ past }) => past)],
+    inputs: [ids, mask, positions, logitsToKeep, ...cache.map(({ past }) => past)],
     outputs: {
       logits: preActivation,
       ...Object.fromEntries(cache.map(({ name, present }) => [`present.${name}`, present])),
@@ -107,11 +109,11 @@ interface CacheEntry {
   readonly joined: Value;
 }
 
-function extendCache({ recording, ops, tokens }: Tracing, name: string, fresh: Value, heads: number): CacheEntry {
-  const width = (fresh.shape[2] as number) / heads;
+function extendCache({ recording, ops, tokens }: Tracing, name: string, newStates: Value, heads: number): CacheEntry {
+  const width = (newStates.shape[2] as number) / heads;
   const past = inputValue({ name: `past_key_values.${name}`, shape: [samples, heads, pastLength, width] });
-  const apart = ops.transpose(ops.reshape(fresh, [samples, tokens, heads, width]), [0, 2, 1, 3]);
-  const present = recording.add({ kind: 'concat', axis: 2 }, [past, apart], [samples, heads, totalLength, width]);
+  const perHead = ops.transpose(ops.reshape(newStates, [samples, tokens, heads, width]), [0, 2, 1, 3]);
+  const present = recording.add({ kind: 'concat', axis: 2 }, [past, perHead], [samples, heads, totalLength, width]);
   const joined = ops.reshape(ops.transpose(present, [0, 2, 1, 3]), [samples, totalLength, heads * width]);
   return { name, past, present, joined };
 }
@@ -121,13 +123,16 @@ function anglesAt({ ops, tokens }: Tracing, positions: Value): (layer: Layer) =>
   const column = ops.reshape(ops.cast(positions, 'float32'), [samples, tokens, 1]);
   const known = new Map<string, AngleTables>();
   return (layer) => {
-    const steps = inverseFrequencies(
+    const frequencies = inverseFrequencies(
       ropeConfigOf(layer),
       (layer.outputShape[1] as number) / countOf(layer, 'heads') / 2,
     );
-    const angles = ops.mul(column, ops.tensor1d(steps));
-    const tables = known.get(steps.join()) ?? { cosines: asTensor(ops.cos(angles)), sines: asTensor(ops.sin(angles)) };
-    known.set(steps.join(), tables);
+    const angles = ops.mul(column, ops.tensor1d(frequencies));
+    const tables = known.get(frequencies.join()) ?? {
+      cosines: asTensor(ops.cos(angles)),
+      sines: asTensor(ops.sin(angles)),
+    };
+    known.set(frequencies.join(), tables);
     return tables;
   };
 }
@@ -140,8 +145,8 @@ function attentionMasks(tracing: Tracing, mask: Value): (window: number) => Valu
   const { ops, tokens } = tracing;
   const queries = ops.reshape(lastOf(tracing, tokens, totalLength), [tokens, 1]);
   const distances = ops.sub(queries, firstOf(tracing, totalLength));
-  const isThere = ops.reshape(ops.sub(ops.cast(mask, 'float32'), 1), [samples, 1, totalLength]);
-  const unlimited = ops.minimum(isThere, distances);
+  const paddingMask = ops.reshape(ops.sub(ops.cast(mask, 'float32'), 1), [samples, 1, totalLength]);
+  const unlimited = ops.minimum(paddingMask, distances);
   const known = new Map([[Number.POSITIVE_INFINITY, unlimited]]);
   return (window) => {
     const windowMask = known.get(window) ?? ops.minimum(unlimited, ops.sub(window - 1, distances));
@@ -150,12 +155,12 @@ function attentionMasks(tracing: Tracing, mask: Value): (window: number) => Valu
   };
 }
 
-/** Returns the hidden states of the last `wanted` positions; 0 means all. */
-function lastPositions(tracing: Tracing, x: Value, wanted: Value): Value {
+/** Returns the hidden states of the last `logitsToKeep` positions; 0 means all. */
+function lastPositions(tracing: Tracing, x: Value, logitsToKeep: Value): Value {
   const { recording, ops, tokens } = tracing;
-  const [count, most] = [ops.cast(wanted, 'float32'), sizeAsNumber(tracing, tokens)];
-  const left = ops.mul(ops.relu(ops.sub(most, count)), ops.step(count));
-  recording.addDynamicSize(logitsLength, recording.add({ kind: 'cast' }, [ops.sub(most, left)], [1], 'int64'));
+  const [count, tokenCount] = [ops.cast(logitsToKeep, 'float32'), sizeAsNumber(tracing, tokens)];
+  const skipped = ops.mul(ops.relu(ops.sub(tokenCount, count)), ops.step(count));
+  recording.addDynamicSize(logitsLength, recording.add({ kind: 'cast' }, [ops.sub(tokenCount, skipped)], [1], 'int64'));
   return ops.gather(x, ops.cast(lastOf(tracing, logitsLength, tokens), 'int32'), 1);
 }
 

@@ -26,8 +26,8 @@ export function withDynamicLength(graph: Graph): DynamicLengthGraph | null {
   const sizes = [...new Set(graph.layers.flatMap(({ weights }) => weights.flatMap(({ shape }) => shape)))];
   let tokens = Math.min(contextLengthOf(graph), tokensMax);
   while (tokens > 2 && !(isPrime(tokens) && sizes.every((size) => size % tokens !== 0))) tokens -= 1;
-  const opened = tokens > 2 ? withSequenceLength(graph, tokens) : null;
-  return opened && { graph: opened, tokens };
+  const resized = tokens > 2 ? withSequenceLength(graph, tokens) : null;
+  return resized && { graph: resized, tokens };
 }
 
 function isPrime(number: number): boolean {

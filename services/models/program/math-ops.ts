@@ -8,8 +8,8 @@ type Along = number | readonly number[];
 
 export function mathOps(recording: Recording) {
   const { add, nameOf, valueFor } = recording;
-  const unary = (kind: Unary, known?: (x: number) => number) => (x: Value) =>
-    known && isConstant(x) ? foldUnary({ name: nameOf(kind), shape: x.shape }, x, known) : add({ kind }, [x], x.shape);
+  const unary = (kind: Unary, fold?: (x: number) => number) => (x: Value) =>
+    fold && isConstant(x) ? foldUnary({ name: nameOf(kind), shape: x.shape }, x, fold) : add({ kind }, [x], x.shape);
   const binary = (kind: Binary) => (left: Operand, right: Operand) => {
     const inputs = [valueFor(left), valueFor(right)] as const;
     const shape = broadcastShape(inputs[0].shape, inputs[1].shape);

@@ -26,11 +26,11 @@ export function modelOutputs(
     case 'none':
       return { logits: preActivation };
     case 'answers': {
-      const of = (end: 0 | 1): Value => {
+      const logitsAt = (end: 0 | 1): Value => {
         const size = output.shape.with(2, 1);
         return ops.reshape(ops.slice(output, [0, 0, end], size), output.shape.slice(0, 2));
       };
-      return { start_logits: of(0), end_logits: of(1) };
+      return { start_logits: logitsAt(0), end_logits: logitsAt(1) };
     }
     case 'boxes':
       return decodeBoxes(ops, output);
@@ -62,16 +62,16 @@ export function endsInSigmoid(graph: Graph): boolean {
  * `extraChannels` is the number of extra channels after each cell's box.
  */
 function decodeBoxes(ops: RecordingOps, output: Value, extraChannels = 0): Program['outputs'] {
-  const [samples = 0, height = 0, width = 0, numbers = 0] = output.shape;
-  const [cells, classes] = [height * width, numbers - extraChannels - 4];
-  const flat = ops.reshape(output, [samples, cells, numbers]);
+  const [samples = 0, height = 0, width = 0, channels = 0] = output.shape;
+  const [cells, classes] = [height * width, channels - extraChannels - 4];
+  const flat = ops.reshape(output, [samples, cells, channels]);
   const part = (first: number, count: number): Value => ops.slice(flat, [0, 0, first], [samples, cells, count]);
   const centers = Array.from({ length: cells }, (_, cell) => {
     const [x, y] = [((cell % width) + 0.5) / width, (Math.floor(cell / width) + 0.5) / height];
     return [x, y, x, y];
   });
-  const reach = [-1 / width, -1 / height, 1 / width, 1 / height].map((share) => share * baseDistance);
-  const distances = ops.mul(ops.exp(ops.minimum(part(classes, 4), 6)), ops.tensor1d(reach));
+  const distanceScales = [-1 / width, -1 / height, 1 / width, 1 / height].map((share) => share * baseDistance);
+  const distances = ops.mul(ops.exp(ops.minimum(part(classes, 4), 6)), ops.tensor1d(distanceScales));
   return {
     scores: ops.sigmoid(ops.sub(part(0, classes), priorBias)),
     boxes: ops.clipByValue(ops.add(distances, ops.tensor2d(centers.flat(), [cells, 4])), 0, 1),

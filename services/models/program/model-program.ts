@@ -25,23 +25,23 @@ export function modelProgram(model: Model, pixels: PixelForm, source?: SourceFor
   const { weights, preprocessing } = model;
   const shape = inputShapeOf(model.graph);
   const isText = shape.length === 1;
-  const open = isText ? withDynamicLength(model.graph) : null;
-  const graph = open?.graph ?? model.graph;
+  const dynamic = isText ? withDynamicLength(model.graph) : null;
+  const graph = dynamic?.graph ?? model.graph;
   const { inputs, enter } = isText
-    ? textInputs(open?.tokens ?? (shape[0] as number))
+    ? textInputs(dynamic?.tokens ?? (shape[0] as number))
     : pixelInputs(shape, preprocessing as PixelNormalization, pixels, source?.inputName);
-  const recording = startRecording({ input: inputs[0], tokens: open?.tokens });
+  const recording = startRecording({ input: inputs[0], tokens: dynamic?.tokens });
   const ops = recordingOps(recording);
-  const asSource = { weightName: source?.weightName, around: source?.around(recording, ops) };
+  const sourceHooks = { weightName: source?.weightName, around: source?.around(recording, ops) };
   const recorded = recordModel({
     ...recording,
-    ...asSource,
+    ...sourceHooks,
     graph,
     weights,
     input: enter(ops),
     ops: opsForLayers(ops),
   });
   recording.begin('');
-  const named = new Map([[samples, 'batch'], ...(open ? [[open.tokens, 'sequence'] as const] : [])]);
-  return { dynamicAxes: named, inputs, outputs: modelOutputs(ops, recorded, model) };
+  const axisNames = new Map([[samples, 'batch'], ...(dynamic ? [[dynamic.tokens, 'sequence'] as const] : [])]);
+  return { dynamicAxes: axisNames, inputs, outputs: modelOutputs(ops, recorded, model) };
 }

@@ -16,8 +16,8 @@ export function recordingOps(recording: Recording) {
 }
 
 /** Presents the recording operations as the Ops type. Layers only read tensor shapes and pass tensors on. */
-export function opsForLayers(own: RecordingOps): Ops {
-  const ops = new Proxy(own, {
+export function opsForLayers(tracingOps: RecordingOps): Ops {
+  const ops = new Proxy(tracingOps, {
     get(all, name) {
       if (Object.hasOwn(all, name)) return all[name as keyof typeof all];
       throw new ThawError('NotSupported', `the operation ${String(name)} cannot be exported`);

@@ -13,9 +13,9 @@ export function shapeOps(recording: Recording) {
   const slice = (x: Value, begin: Shape, size: Shape): Value => {
     const isRowSlice = begin.every((start, axis) => axis === 0 || (start === 0 && size[axis] === x.shape[axis]));
     if (isConstant(x) && isRowSlice) return constantRows(recording, x, { first: begin[0] as number, size });
-    const reach = size.map((length, axis) => ((begin[axis] as number) + length === x.shape[axis] ? -1 : length));
-    invariant(!reach.some((length) => length > 0 && isDynamic(length)), `${x.name} is sliced to a dynamic length`);
-    return add({ kind: 'slice', begin, size: reach }, [x], size);
+    const sliceSizes = size.map((length, axis) => ((begin[axis] as number) + length === x.shape[axis] ? -1 : length));
+    invariant(!sliceSizes.some((length) => length > 0 && isDynamic(length)), `${x.name} is sliced to a dynamic length`);
+    return add({ kind: 'slice', begin, size: sliceSizes }, [x], size);
   };
   const concat = (parts: readonly Value[], axis = 0): Value => {
     const [one] = parts;
@@ -56,10 +56,10 @@ export function shapeOps(recording: Recording) {
   };
 }
 
-function reshaped({ add, shapeValue }: Recording, x: Value, wanted: Shape): Value {
-  const numbers = (shape: Shape): number => shape.reduce((product, size) => product * size, 1);
-  const rest = numbers(x.shape) / -numbers(wanted);
-  const shape = wanted.map((size) => (size === -1 ? rest : size));
+function reshaped({ add, shapeValue }: Recording, x: Value, targetShape: Shape): Value {
+  const elementCount = (shape: Shape): number => shape.reduce((product, size) => product * size, 1);
+  const rest = elementCount(x.shape) / -elementCount(targetShape);
+  const shape = targetShape.map((size) => (size === -1 ? rest : size));
   if (x.producer.kind === 'constant') return { ...x, shape, rank: shape.length };
   const { producer } = x;
   // Fuse consecutive reshapes.
@@ -101,9 +101,11 @@ function constantOf({ add, isDynamic, dynamicSize, nameOf }: Recording, values: 
     return constantValue({ name: nameOf('constant'), shape }, () => Float32Array.from(values));
   const [rows = 0, columns = 0] = shape.slice(-2);
   const above = values[1] as number;
-  const isAbove = Array.from(values).every((value, i) => value === (i % columns > Math.floor(i / columns) ? above : 0));
+  const isCausalMask = Array.from(values).every(
+    (value, i) => value === (i % columns > Math.floor(i / columns) ? above : 0),
+  );
   // RoPE angle tables fail this check.
-  if (rows !== columns || values.length !== rows * columns || !isAbove)
+  if (rows !== columns || values.length !== rows * columns || !isCausalMask)
     throw new ThawError('NotSupported', 'a constant that depends on the sequence length cannot be exported');
   return add({ kind: 'above', value: above }, [dynamicSize(rows)], [rows, columns]);
 }

@@ -18,9 +18,9 @@ export function constantValue(spec: ValueSpec, read: () => Values): Value {
 }
 
 /** A vector of int64, such as a shape. */
-export function integers(numbers: readonly number[]): Value {
-  const spec = { name: `[${numbers}]`, shape: [numbers.length], type: 'int64' } as const;
-  return constantValue(spec, () => BigInt64Array.from(numbers, BigInt));
+export function integers(elementCount: readonly number[]): Value {
+  const spec = { name: `[${elementCount}]`, shape: [elementCount.length], type: 'int64' } as const;
+  return constantValue(spec, () => BigInt64Array.from(elementCount, BigInt));
 }
 
 export function resultValue(spec: ValueSpec, operation: Operation, inputs: readonly Value[]): Result {
@@ -49,9 +49,9 @@ const computed: Readonly<Record<Binary, (a: number, b: number) => number>> = {
 /** Folds a binary operation on constants. Returns null if it would need broadcasting along an inner axis. */
 export function foldBinary(spec: ValueSpec, kind: Binary, inputs: readonly [Value, Value]): Value | null {
   const [a, b] = inputs;
-  const isEnd = (end: Value, whole: Value): boolean =>
+  const isShapeSuffix = (end: Value, whole: Value): boolean =>
     end.shape.every((size, axis) => size === whole.shape[whole.rank - end.rank + axis]);
-  if (!inputs.every(isConstant) || !(isEnd(a, b) || isEnd(b, a))) return null;
+  if (!inputs.every(isConstant) || !(isShapeSuffix(a, b) || isShapeSuffix(b, a))) return null;
   return constantValue(spec, () => {
     const [left, right] = [constantIn(a) as Float32Array, constantIn(b) as Float32Array];
     return Float32Array.from({ length: Math.max(left.length, right.length) }, (_, i) =>
@@ -67,9 +67,9 @@ export function foldUnary(spec: ValueSpec, input: Value, compute: (value: number
 
 /** Slices a constant along its first axis. */
 export function rowsOf(spec: ValueSpec, input: Value, first: number): Value {
-  const numbers = spec.shape.reduce((product, size) => product * size, 1);
-  const width = numbers / (spec.shape[0] as number);
+  const elementCount = spec.shape.reduce((product, size) => product * size, 1);
+  const width = elementCount / (spec.shape[0] as number);
   return constantValue(spec, () =>
-    (constantIn(input) as Float32Array).subarray(first * width, first * width + numbers),
+    (constantIn(input) as Float32Array).subarray(first * width, first * width + elementCount),
   );
 }

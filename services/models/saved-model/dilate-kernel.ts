@@ -5,19 +5,19 @@ import type { Value } from '../program/program.ts';
 import { constantIn, constantValue } from '../program/values.ts';
 
 /** Dilates a kernel [height, width, channels, multiplier]. A dilation of 1 returns it unchanged. */
-export function dilateKernel(kernel: Value, [down, across]: readonly [number, number]): Value {
-  if (down === 1 && across === 1) return kernel;
+export function dilateKernel(kernel: Value, [dilationY, dilationX]: readonly [number, number]): Value {
+  if (dilationY === 1 && dilationX === 1) return kernel;
   const [height = 0, width = 0, ...outputs] = kernel.shape;
-  const numbers = outputs.reduce((product, size) => product * size, 1);
-  const [rows, columns] = [(height - 1) * down + 1, (width - 1) * across + 1];
+  const valuesPerTap = outputs.reduce((product, size) => product * size, 1);
+  const [rows, columns] = [(height - 1) * dilationY + 1, (width - 1) * dilationX + 1];
   return constantValue({ name: kernel.name, shape: [rows, columns, ...outputs] }, () => {
     const values = constantIn(kernel) ?? new Float32Array();
-    const spread = new Float32Array(rows * columns * numbers);
+    const dilated = new Float32Array(rows * columns * valuesPerTap);
     for (let position = 0; position < height * width; position++) {
-      const [row, column] = [Math.floor(position / width) * down, (position % width) * across];
-      const own = values.subarray(position * numbers, (position + 1) * numbers);
-      spread.set(own, (row * columns + column) * numbers);
+      const [row, column] = [Math.floor(position / width) * dilationY, (position % width) * dilationX];
+      const tap = values.subarray(position * valuesPerTap, (position + 1) * valuesPerTap);
+      dilated.set(tap, (row * columns + column) * valuesPerTap);
     }
-    return spread;
+    return dilated;
   });
 }

@@ -46,26 +46,26 @@ export interface GraphBuilder {
 /** `reserved`: names of the file's inputs and outputs. */
 export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   const nodes: Pieces[] = [];
-  const held = new Map<Value, string>();
+  const nodeNames = new Map<Value, string>();
   const nameOfConstant = constantNames();
   const unique = uniqueNames(reserved);
-  const freeName = (wanted: string): string =>
-    unique(wanted.replaceAll(/[^\w./>-]/g, '_').replace(/^[^A-Za-z0-9.]+/, '') || 'constant');
+  const freeName = (baseName: string): string =>
+    unique(baseName.replaceAll(/[^\w./>-]/g, '_').replace(/^[^A-Za-z0-9.]+/, '') || 'constant');
   const addWhole = (node: object): void => {
     nodes.push(largeField(fieldNumbers.nodeOfGraph, [encoded('Node', node)]));
   };
   const constant = (value: Value): string =>
     nameOfConstant(value, '', () => {
-      const { name: called, producer, shape, type } = value;
-      invariant(producer.kind === 'constant', `${called} is defined before it is read`);
-      const name = freeName(called);
+      const { name: valueName, producer, shape, type } = value;
+      invariant(producer.kind === 'constant', `${valueName} is defined before it is read`);
+      const name = freeName(valueName);
       nodes.push(constantNode({ name, type, shape, data: producer.read() }));
       return name;
     });
   return {
     nodes,
-    add(wanted, { op, inputs, attributes }) {
-      const name = freeName(wanted);
+    add(baseName, { op, inputs, attributes }) {
+      const name = freeName(baseName);
       const attr = Object.fromEntries(Object.entries(attributes).map(([key, value]) => [key, attributeOf(value)]));
       addWhole({ name, op, input: inputs, attr });
       return name;
@@ -77,9 +77,9 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
       constant(constantValue({ name: `${value}`, shape: [], type: 'int64' }, () => BigInt64Array.of(BigInt(value)))),
     number: (value) => constant(constantValue({ name: `${value}`, shape: [] }, () => Float32Array.of(value))),
     register: (value, name) => {
-      held.set(value, name);
+      nodeNames.set(value, name);
     },
-    nameOf: (value) => held.get(value) ?? constant(value),
+    nameOf: (value) => nodeNames.get(value) ?? constant(value),
   };
 }
 

@@ -56,9 +56,9 @@ function convPoolNode(builder: GraphBuilder, operation: ConvPoolOperation, value
     return { op, inputs: [builder.nameOf(x)], attributes: { ...attributes, ksize: toNhwc(operation.size) } };
   }
   const { dilations } = operation;
-  const own = kind === 'conv' ? kernel : dilateKernel(kernel, dilations);
-  const how = kind === 'conv' ? { ...attributes, dilations: toNhwc(dilations) } : attributes;
-  return { op, inputs: [builder.nameOf(x), builder.nameOf(own)], attributes: how };
+  const effectiveKernel = kind === 'conv' ? kernel : dilateKernel(kernel, dilations);
+  const convAttributes = kind === 'conv' ? { ...attributes, dilations: toNhwc(dilations) } : attributes;
+  return { op, inputs: [builder.nameOf(x), builder.nameOf(effectiveKernel)], attributes: convAttributes };
 }
 
 /** Operations with a direct TensorFlow equivalent. */

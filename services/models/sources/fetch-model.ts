@@ -43,18 +43,18 @@ export async function fetchModel(address: SourceUrl, options: FetchOptions): Pro
   const list = files.map(({ sha256, name }) => `${sha256}  ${name}\n`).join('');
   const sha256 = digestOf(list).slice('sha256:'.length);
   requireDigest(address, sha256, list);
-  const together = path.join(folder, sha256);
+  const modelFolder = path.join(folder, sha256);
   try {
-    await makeFolder(together);
-    for (const { sha256: own, name } of files)
-      await linkOrCopy(path.join(folder, own, name), path.join(together, name));
-    await writeFileAtomic(path.join(together, listName), list, 'recording the download');
+    await makeFolder(modelFolder);
+    for (const { sha256: fileDigest, name } of files)
+      await linkOrCopy(path.join(folder, fileDigest, name), path.join(modelFolder, name));
+    await writeFileAtomic(path.join(modelFolder, listName), list, 'recording the download');
   } catch (thrown) {
-    throw storageFailed(thrown, together, `downloading ${shown}`);
+    throw storageFailed(thrown, modelFolder, `downloading ${shown}`);
   }
   const by = `with its ${files.length - 1} weight files`;
   const warning = address.sha256 === null ? unpinnedWarning(address, { by, sha256 }) : null;
-  return { file: path.join(together, address.name), sha256, shown, warning };
+  return { file: path.join(modelFolder, address.name), sha256, shown, warning };
 }
 
 /** Downloads all files in sequence. The size limit for a single download applies to their total. */
@@ -64,17 +64,17 @@ async function fetchAll(address: SourceUrl, options: FetchOptions): Promise<List
     if (!isAnnounced) options.fetching?.(`${address.shown} and its weight files`);
     isAnnounced = true;
   };
-  const within = (bytesMax: number): FetchOptions => ({
+  const withSizeLimit = (bytesMax: number): FetchOptions => ({
     ...options,
     fetching,
     limits: { ...options.limits, bytesMax },
   });
   const bytesMax = options.limits?.bytesMax ?? downloadBytesMax;
   let bytesLeft = bytesMax;
-  const model = await fetchFile({ ...address, sha256: null }, within(Math.min(bytesMax, modelBytesMax)));
+  const model = await fetchFile({ ...address, sha256: null }, withSizeLimit(Math.min(bytesMax, modelBytesMax)));
   const files: Listed[] = [{ name: address.name, sha256: model.sha256 }];
   for (const name of await requireNames(address, model.file)) {
-    const { sha256, file } = await fetchFile(siblingUrl(address, name), within(bytesLeft));
+    const { sha256, file } = await fetchFile(siblingUrl(address, name), withSizeLimit(bytesLeft));
     bytesLeft -= (await stat(file)).size;
     // A file from the cache has not been checked against the limit.
     if (bytesLeft < 0) throw invalid(`${address.shown}: found weight files of over ${bytesMax} bytes; expected fewer`);
@@ -100,8 +100,8 @@ async function isIntact(folder: string, sha256: string): Promise<boolean> {
   const list = path.join(folder, listName);
   if ((await hashOf(list)) !== sha256) return false;
   for (const line of (await readFile(list, 'utf8')).trimEnd().split('\n')) {
-    const [own, name] = line.split('  ');
-    if ((await hashOf(path.join(folder, name as string))) !== own) return false;
+    const [fileDigest, name] = line.split('  ');
+    if ((await hashOf(path.join(folder, name as string))) !== fileDigest) return false;
   }
   return true;
 }

@@ -20,8 +20,8 @@ const inflationRule = 'inflated 1';
  * Inflates an image model up to the cut if the samples are clips; otherwise returns the source unchanged. Throws
  * JobInvalid (unknown cut) or NotSupported.
  */
-export function inflateForClips(source: ModelSource, wanted: InflateOptions): ModelSource {
-  const inflated = inflatedModel(source, wanted);
+export function inflateForClips(source: ModelSource, options: InflateOptions): ModelSource {
+  const inflated = inflatedModel(source, options);
   if (!inflated) return source;
   return { ...source, ...inflated, isInflated: true, digest: digestOfJson([inflationRule, source.digest]) };
 }

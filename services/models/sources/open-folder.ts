@@ -16,12 +16,13 @@ export async function openFolder(source: string, options: OpenOptions): Promise<
   if (folder === null) return null;
   const fetch = async (name: string) =>
     (await has(path.join(folder, name))) ? { file: path.join(folder, name) } : null;
-  const wanted = { ...options, what: source };
+  const openOptions = { ...options, what: source };
   const config = await fetch('config.json');
-  const transformer = await openTransformer(fetch, wanted);
+  const transformer = await openTransformer(fetch, openOptions);
   if (!transformer && (await fetch('model.json'))) return null;
   if (!transformer && (!config || (await fetch('graph.json')))) return openTrainedSource(folder, source);
-  const { files: _files, ...model } = transformer ?? (await openTorchModel(config as { file: string }, fetch, wanted));
+  const { files: _files, ...model } =
+    transformer ?? (await openTorchModel(config as { file: string }, fetch, openOptions));
   return model;
 }
 

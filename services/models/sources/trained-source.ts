@@ -40,8 +40,8 @@ export async function openTrainedSource(folder: string, what: string): Promise<M
     ([name, tensor]) => [`${kerasName(path.posix.dirname(name))}/${lastName(name)}`, tensor] as const,
   );
   const weights = matchWeights(graph, new Map(stored), file);
-  const noted = Object.entries(metadata).map(([key, text]) => [key, parseModelJson(text, `${file}: ${key}`)]);
-  const { cut = lastName(graph.output), ...settings } = thawMetadata(Object.fromEntries(noted), file);
+  const metadataEntries = Object.entries(metadata).map(([key, text]) => [key, parseModelJson(text, `${file}: ${key}`)]);
+  const { cut = lastName(graph.output), ...settings } = thawMetadata(Object.fromEntries(metadataEntries), file);
   return {
     graph,
     weights,

@@ -30,13 +30,13 @@ export async function openTorchModel<File extends { readonly file: string }>(
     processor ?? readImageProcessor(file && (await readModelJson(file.file)), `${what}: preprocessor_config.json`);
   const [height = size, width = size] = inputShape.slice(-3);
   // Reject an unsupported image size before the weights are downloaded.
-  const bare = build({ height, width });
-  const read = await readTensors(fetch, options, (name) => isTorchBuffer(name) || bare.unused?.test(name) === true);
+  const backbone = build({ height, width });
+  const read = await readTensors(fetch, options, (name) => isTorchBuffer(name) || backbone.unused?.test(name) === true);
   const tensors = prefix === undefined ? read.tensors : withPrefix(read.tensors, prefix);
   const isClassifier =
     prefix === undefined ? classes > 0 : [...tensors.keys()].some((name) => !name.startsWith(prefix));
-  const whole = build({ height, width, classes: Math.max(1, classes) });
-  const built = isClassifier ? whole : bare;
+  const withClassifier = build({ height, width, classes: Math.max(1, classes) });
+  const built = isClassifier ? withClassifier : backbone;
   const weights = readTorchWeights(built, tensors, what);
   const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
@@ -45,7 +45,7 @@ export async function openTorchModel<File extends { readonly file: string }>(
     digest: digestOfModel(built.graph, weights, weightDigestCache(options)),
     preprocessing,
     defaultCut: built.cut,
-    torchModules: torchModules(whole),
+    torchModules: torchModules(withClassifier),
     origin: `the ${kind} model ${what}`,
     kind,
     files: [config, ...(file ? [file] : []), ...read.files],

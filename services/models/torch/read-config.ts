@@ -83,10 +83,10 @@ function timmSettings(kind: string, config: unknown, what: string): Pick<TorchCo
     throw new ThawError('NotSupported', `${what}: found ${found}; expected timm's defaults. ${onnxHint}`);
   }
   const { mean, std, crop_pct: cropPct, crop_mode: mode, interpolation, input_size: shape } = pretrained;
-  const whole = mode === 'border' ? 'pad' : 'squash';
+  const uncroppedMode = mode === 'border' ? 'pad' : 'squash';
   // Squashing followed by cropping would be another mode, but images wide enough for that to matter are rare.
   const isCropped = mode === 'center' || (mode === 'squash' && cropPct < 1);
-  const fit = isCropped ? ({ resize: 'crop', cropFraction: cropPct } as const) : ({ resize: whole } as const);
+  const fit = isCropped ? ({ resize: 'crop', cropFraction: cropPct } as const) : ({ resize: uncroppedMode } as const);
   const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean, std, ...fit } as const;
   return { classes, processor: { size: shape[1], preprocessing, interpolation } };
 }

@@ -25,12 +25,12 @@ export interface TorchBuilder extends Pick<LayerBuilder, 'input' | 'shapeOf'> {
 export function torchBuilder(options: BuildOptions): TorchBuilder {
   const net = layerBuilder(options);
   const stored = new Map<string, StoredWeight>();
-  const add: TorchBuilder['add'] = (kind, inputs, { module = '', stored: own, ...settings }) => {
+  const add: TorchBuilder['add'] = (kind, inputs, { module = '', stored: overrides, ...settings }) => {
     const path = net.add(kind, inputs, settings);
     for (const { name } of net.layerAt(path).weights) {
       stored.set(
         name,
-        own?.[lastName(name)] ?? plainWeight(name, typeof module === 'string' ? { name: module } : module),
+        overrides?.[lastName(name)] ?? plainWeight(name, typeof module === 'string' ? { name: module } : module),
       );
     }
     return path;

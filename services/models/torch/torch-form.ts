@@ -46,9 +46,11 @@ export function transformersClassForm(graph: Graph): TorchForm | null {
 }
 
 function formOf(graph: Graph, built: TorchGraph, config: object): TorchForm {
-  const [own = [], theirs = []] = [graph, built.graph].map(({ layers }) => layers.flatMap(({ weights }) => weights));
+  const [actual = [], candidateWeights = []] = [graph, built.graph].map(({ layers }) =>
+    layers.flatMap(({ weights }) => weights),
+  );
   const renamed = (weights: Weights): Weights =>
-    new Map(theirs.map(({ name }, i) => [name, weights.get(own[i]?.name ?? '') as Tensor]));
+    new Map(candidateWeights.map(({ name }, i) => [name, weights.get(actual[i]?.name ?? '') as Tensor]));
   return { config, tensorsOf: (weights) => torchTensors(built, renamed(weights)) };
 }
 
@@ -56,16 +58,16 @@ function formOf(graph: Graph, built: TorchGraph, config: object): TorchForm {
 function builtLike(graph: Graph, build: TorchArchitecture): TorchGraph | null {
   const [[height = 0, width = 0, ...channels], [classes, ...more]] = [inputShapeOf(graph), outputShapeOf(graph)];
   if (String(channels) !== '3' || more.length > 0) return null;
-  const left = graph.layers.filter(computes).reverse();
+  const unmatched = graph.layers.filter(computes).reverse();
   const onLayer = (layer: Layer): void => {
     if (!computes(layer)) return;
-    const own = left.pop();
-    if (own && signatureOf(own, left.length === 0) === signatureOf(layer, left.length === 0)) return;
+    const actual = unmatched.pop();
+    if (actual && signatureOf(actual, unmatched.length === 0) === signatureOf(layer, unmatched.length === 0)) return;
     throw new ThawError('ModelInvalid', `${layer.path} does not match`);
   };
   try {
     const built = build({ height, width, classes, onLayer });
-    return left.length === 0 ? built : null;
+    return unmatched.length === 0 ? built : null;
   } catch (thrown) {
     if (thrown instanceof ThawError) return null;
     throw thrown;

@@ -41,11 +41,11 @@ export function plainWeight(weight: string, module: OriginModule): StoredWeight 
   return {
     tensors: [{ ...module, name: `${module.name}.${parameter}` }],
     read(tensor) {
-      const own = fromOriginLayout(tensor, outputsFirst);
-      return isDepthwise ? swapped(own, 2) : own;
+      const graphWeight = fromOriginLayout(tensor, outputsFirst);
+      return isDepthwise ? swapped(graphWeight, 2) : graphWeight;
     },
-    write(own) {
-      const tensor = toOriginLayout(own, outputsFirst);
+    write(graphWeight) {
+      const tensor = toOriginLayout(graphWeight, outputsFirst);
       return [isDepthwise ? swapped(tensor, 0) : tensor];
     },
   };
@@ -62,18 +62,18 @@ export function sameWeight(tensor: StoredTensor): StoredWeight {
 export function readTorchWeights({ graph, stored, unused }: TorchGraph, file: Weights, what: string): Weights {
   const weights = new Map<string, Tensor>();
   const problems = new Set<string>();
-  const left = new Set([...file.keys()].filter((name) => !unused?.test(name)));
+  const unmatched = new Set([...file.keys()].filter((name) => !unused?.test(name)));
   for (const { name, shape } of graph.layers.flatMap((layer) => layer.weights)) {
     const { tensors, read } = stored.get(name) as StoredWeight;
     const missing = tensors.filter((tensor) => !file.has(tensor.name));
-    for (const tensor of tensors) left.delete(tensor.name);
+    for (const tensor of tensors) unmatched.delete(tensor.name);
     for (const tensor of missing) problems.add(`${tensor.name} is missing`);
     if (missing.length > 0) continue;
     const weight = read(...tensors.map((tensor) => partOf(file.get(tensor.name) as Tensor, tensor)));
     if (weight.shape.join() === shape.join()) weights.set(name, weight);
     else problems.add(`${tensors[0]?.name}: found shape [${weight.shape}] for ${name}; expected [${shape}]`);
   }
-  for (const name of left) problems.add(`${name} matches no layer`);
+  for (const name of unmatched) problems.add(`${name} matches no layer`);
   if (problems.size > 0) throw weightMismatchError(what, [...problems]);
   return weights;
 }

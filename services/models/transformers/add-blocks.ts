@@ -56,18 +56,27 @@ function addBlock(add: Add, name: string, { x, sizes, style }: Block): string {
   const dense = (part: string, input: string, units: number, activation = 'linear'): string =>
     add(name + part, 'Dense', [input], { units, activation });
   const scaled = (part: string, input: string): string => (style.isScaled ? add(name + part, 'Scale', [input]) : input);
-  const seen = norm('before', 'norm1', x);
-  const parts = ['query', 'key', 'value'].map((part) => dense(part, seen, width));
-  const mixed = add(`${name}attention`, 'Attention', style.text === undefined ? parts : [...parts, style.text], {
-    heads,
-    ...(style.causal && { causal: true }),
-    ...(style.grid && { grid: style.grid }),
-  });
+  const attentionInput = norm('before', 'norm1', x);
+  const parts = ['query', 'key', 'value'].map((part) => dense(part, attentionInput, width));
+  const attentionOutput = add(
+    `${name}attention`,
+    'Attention',
+    style.text === undefined ? parts : [...parts, style.text],
+    {
+      heads,
+      ...(style.causal && { causal: true }),
+      ...(style.grid && { grid: style.grid }),
+    },
+  );
   const attended = norm(
     'after',
     'norm1',
-    add(`${name}add1`, 'Add', [x, scaled('scale1', dense('output', mixed, width))]),
+    add(`${name}add1`, 'Add', [x, scaled('scale1', dense('output', attentionOutput, width))]),
   );
-  const wide = dense('mlp1', norm('before', 'norm2', attended), inner, style.activation);
-  return norm('after', 'norm2', add(`${name}add2`, 'Add', [attended, scaled('scale2', dense('mlp2', wide, width))]));
+  const mlpHidden = dense('mlp1', norm('before', 'norm2', attended), inner, style.activation);
+  return norm(
+    'after',
+    'norm2',
+    add(`${name}add2`, 'Add', [attended, scaled('scale2', dense('mlp2', mlpHidden, width))]),
+  );
 }

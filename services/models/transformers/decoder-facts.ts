@@ -92,7 +92,7 @@ type FamilyDefaults = Partial<
   Pick<DecoderFacts, 'keyHeads' | 'headWidth' | 'biases' | 'hasBiasedMlp' | 'hasHeadNorms'>
 >;
 
-export function decoderFacts(config: Config, own: FamilyDefaults): Omit<DecoderFacts, 'family'> {
+export function decoderFacts(config: Config, defaults: FamilyDefaults): Omit<DecoderFacts, 'family'> {
   const { num_attention_heads: heads, hidden_size: width } = config;
   return {
     blocks: config.num_hidden_layers,
@@ -107,9 +107,9 @@ export function decoderFacts(config: Config, own: FamilyDefaults): Omit<DecoderF
     biases: 'none',
     hasBiasedMlp: false,
     hasHeadNorms: false,
-    ...own,
-    keyHeads: config.num_key_value_heads ?? Math.min(own.keyHeads ?? heads, heads),
-    headWidth: config.head_dim ?? own.headWidth ?? width / heads,
+    ...defaults,
+    keyHeads: config.num_key_value_heads ?? Math.min(defaults.keyHeads ?? heads, heads),
+    headWidth: config.head_dim ?? defaults.headWidth ?? width / heads,
     isTied: config.tie_word_embeddings,
     rotary: rotaryFacts(config.rope_parameters ?? config.rope_scaling, config.rope_theta),
   };

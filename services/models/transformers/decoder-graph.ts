@@ -26,8 +26,8 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
   const name = `block_${index}_`;
   const sliding = facts.sliding?.blocks.includes(index) ? facts.sliding : undefined;
   const { rotary } = sliding ?? facts;
-  const norm = (part: string, input: string, own?: object): string =>
-    add(name + part, 'RMSNormalization', [input], { ...normSettings(facts), ...own });
+  const norm = (part: string, input: string, extraSettings?: object): string =>
+    add(name + part, 'RMSNormalization', [input], { ...normSettings(facts), ...extraSettings });
   const dense = (part: string, input: string, units: number, settings: object): string =>
     add(name + part, 'Dense', [input], { units, activation: 'linear', ...settings });
   const outputProjection = (part: string, input: string, hasBias: boolean): string => {
@@ -43,7 +43,7 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
     return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: headCount, places, ...rotary });
   };
   const parts = [withRope('query', heads), withRope('key', keyHeads), project('value', keyHeads)];
-  const mixed = add(`${name}attention`, 'Attention', parts, {
+  const attentionOutput = add(`${name}attention`, 'Attention', parts, {
     heads,
     key_heads: keyHeads,
     causal: true,
@@ -51,7 +51,7 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
     ...(scale && { scale }),
     ...(cap && { cap }),
   });
-  const attended = add(`${name}add1`, 'Add', [x, outputProjection('output', mixed, biases === 'all')]);
+  const attended = add(`${name}add1`, 'Add', [x, outputProjection('output', attentionOutput, biases === 'all')]);
   const mlpInput = norm('norm2', attended);
   const gate = dense('gate', mlpInput, inner, { use_bias: hasBiasedMlp, activation });
   const gated = add(`${name}gated`, 'Multiply', [gate, dense('mlp1', mlpInput, inner, { use_bias: hasBiasedMlp })]);

@@ -26,19 +26,21 @@ export interface ExportedConfig {
  */
 export function exportedConfig(graph: Graph, source: object, labels: readonly string[]): ExportedConfig | null {
   const what = 'the trained model';
-  const before = transformerFacts(source, what);
+  const sourceFacts = transformerFacts(source, what);
   // Video models keep Thaw's own names. Each family's file explains why.
-  if (!before || isVideoTransformer(before)) return null;
+  if (!sourceFacts || isVideoTransformer(sourceFacts)) return null;
   const [height = 0, width = height] = inputShapeOf(graph);
-  if (isImageTransformer(before) && height !== width) return null;
-  const suffix = isImageTransformer(before) ? 'ForImageClassification' : textClassSuffix(before.family, graph, labels);
+  if (isImageTransformer(sourceFacts) && height !== width) return null;
+  const suffix = isImageTransformer(sourceFacts)
+    ? 'ForImageClassification'
+    : textClassSuffix(sourceFacts.family, graph, labels);
   const names = suffix === 'ForQuestionAnswering' ? ['LABEL_0', 'LABEL_1'] : labels;
   const config = {
     ...source,
-    architectures: [`${before.family.className}${suffix}`],
+    architectures: [`${sourceFacts.family.className}${suffix}`],
     dtype: 'float32',
     torch_dtype: 'float32',
-    ...(isImageTransformer(before) && { image_size: height }),
+    ...(isImageTransformer(sourceFacts) && { image_size: height }),
     ...(/For(Sequence|Image)/.test(suffix) && { problem_type: 'single_label_classification' }),
     ...(names.length > 0 && {
       id2label: Object.fromEntries(names.entries()),
@@ -46,7 +48,7 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
     }),
   };
   const facts = transformerFacts(config, what) as Exclude<TransformerFacts, ClipFacts>;
-  const like = isImageTransformer(facts)
+  const referenceGraph = isImageTransformer(facts)
     ? imageGraph(facts, { height, width })
     : textGraph(
         { ...facts, labels },
@@ -57,7 +59,7 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
           separator: separatorIn(graph),
         },
       );
-  return structureOf(graph) === structureOf(like) ? { config, facts } : null;
+  return structureOf(graph) === structureOf(referenceGraph) ? { config, facts } : null;
 }
 
 /** Returns the suffix of the transformers class name for the model's outputs. */

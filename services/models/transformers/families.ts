@@ -40,9 +40,9 @@ export const families: readonly Family[] = [
   videomae,
 ];
 
-function titlesOf(some: readonly Family[], last: 'and' | 'or'): string {
+function titlesOf(some: readonly Family[], conjunction: 'and' | 'or'): string {
   const titles = some.map(({ title }) => title);
-  return `${titles.slice(0, -1).join(', ')} ${last} ${titles.at(-1)}`;
+  return `${titles.slice(0, -1).join(', ')} ${conjunction} ${titles.at(-1)}`;
 }
 
 export const transformerFamilies = titlesOf(families, 'and');
@@ -75,12 +75,12 @@ function rejectUnknownCausalLm(config: unknown, what: string): void {
   const { data } = otherConfig.safeParse(config);
   if (!data) return;
   const causalLms = families.filter((family) => 'causalLmSuffix' in family);
-  const within = causalLms.find(({ type }) => type === data.text_config?.model_type);
+  const textFamily = causalLms.find(({ type }) => type === data.text_config?.model_type);
   const hasExperts = Object.keys(config as object).some((key) => /^(num|n)_\w*experts$/.test(key));
   const other = hasExperts ? 'a mixture of experts' : 'an unsupported architecture';
-  const found = `found ${data.architectures[0]} (${data.model_type}), ${within ? 'a multimodal model' : other}`;
-  const expected = within
-    ? `a text-only ${within.title} model with model_type ${within.type}`
+  const found = `found ${data.architectures[0]} (${data.model_type}), ${textFamily ? 'a multimodal model' : other}`;
+  const expected = textFamily
+    ? `a text-only ${textFamily.title} model with model_type ${textFamily.type}`
     : `a language model with the architecture of ${titlesOf(causalLms, 'or')}`;
   throw new ThawError('NotSupported', `${what}: ${found}; expected ${expected}`);
 }

@@ -35,16 +35,16 @@ export function negativeZeros(shape: readonly number[]): Tensor {
 
 /** Splits a matrix's columns, or a vector, into `count` equal parts. */
 export function splitColumns({ shape, data }: Tensor, count: number): Tensor[] {
-  const all = shape.at(-1) as number;
-  const width = all / count;
-  const rows = data.length / all;
+  const totalColumns = shape.at(-1) as number;
+  const width = totalColumns / count;
+  const rows = data.length / totalColumns;
   return Array.from({ length: count }, (_, part) => {
-    const taken = new Float32Array(rows * width);
+    const partValues = new Float32Array(rows * width);
     for (let row = 0; row < rows; row++) {
-      const from = row * all + part * width;
-      taken.set(data.subarray(from, from + width), row * width);
+      const from = row * totalColumns + part * width;
+      partValues.set(data.subarray(from, from + width), row * width);
     }
-    return { shape: [...shape.slice(0, -1), width], data: taken };
+    return { shape: [...shape.slice(0, -1), width], data: partValues };
   });
 }
 
@@ -52,15 +52,15 @@ export function splitColumns({ shape, data }: Tensor, count: number): Tensor[] {
 export function joinColumns(parts: readonly Tensor[]): Tensor {
   const [first] = parts as readonly [Tensor];
   const width = first.shape.at(-1) as number;
-  const all = width * parts.length;
+  const totalColumns = width * parts.length;
   const fill = (target: Float32Array): void => {
     for (const [index, part] of parts.entries()) {
       let to = index * width;
       for (const rows of rowPieces(part, width)) {
-        for (let from = 0; from < rows.length; from += width, to += all)
+        for (let from = 0; from < rows.length; from += width, to += totalColumns)
           target.set(rows.subarray(from, from + width), to);
       }
     }
   };
-  return filledTensor([...first.shape.slice(0, -1), all], { type: 'F32' }, { isInParts: false, fill });
+  return filledTensor([...first.shape.slice(0, -1), totalColumns], { type: 'F32' }, { isInParts: false, fill });
 }

@@ -41,15 +41,15 @@ export async function openTransformer<File extends { readonly file: string }>(
 ): Promise<Found<File> | null> {
   const { what } = options;
   const config = await fetch('config.json');
-  const read = config && (await readModelJson(config.file));
-  const facts = config && transformerFacts(read, what);
+  const configJson = config && (await readModelJson(config.file));
+  const facts = config && transformerFacts(configJson, what);
   if (!facts) return null;
   const { files, ...model } = await openFamily(fetch, facts, options);
   return {
     ...model,
-    ...(model.tokenizer && { tokenizer: { ...model.tokenizer, ...eosTokenIdIn(read) } }),
+    ...(model.tokenizer && { tokenizer: { ...model.tokenizer, ...eosTokenIdIn(configJson) } }),
     origin: `the ${facts.family.type} model ${what}`,
-    transformersConfig: read as object,
+    transformersConfig: configJson as object,
     dropout: facts.dropout,
     files: [config, ...files],
   };
@@ -142,12 +142,12 @@ async function openForClips<File extends { readonly file: string }>(
   options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
   const { what, inputShape = [] } = options;
-  const [name, older] = ['video_preprocessor_config.json', 'preprocessor_config.json'];
+  const [name, legacyName] = ['video_preprocessor_config.json', 'preprocessor_config.json'];
   const videoConfig = await fetch(name);
-  const file = videoConfig ?? (await fetch(older));
+  const file = videoConfig ?? (await fetch(legacyName));
   const processor = readImageProcessor(
     file && (await readModelJson(file.file)),
-    `${what}: ${videoConfig ? name : older}`,
+    `${what}: ${videoConfig ? name : legacyName}`,
   );
   const { preprocessing, interpolation } = processor;
   const { usual } = facts.family;
@@ -177,9 +177,9 @@ function requireClipPatches(facts: ClipFacts, size: ClipSize): void {
   }
   const found = [size.height, size.width].find((side) => side % patch !== 0 || side === 0);
   if (found === undefined) return;
-  const near = Math.max(1, Math.round(found / patch)) * patch;
+  const nearestMultiple = Math.max(1, Math.round(found / patch)) * patch;
   throw new ThawError(
     'JobInvalid',
-    `spec.model.input: found a height or width of ${found}; expected a multiple of ${patch}, such as ${near}`,
+    `spec.model.input: found a height or width of ${found}; expected a multiple of ${patch}, such as ${nearestMultiple}`,
   );
 }

@@ -13,12 +13,12 @@ interface ResizeOptions {
 export function resizePositionEmbeddings(
   table: Tensor,
   [rows, columns]: readonly [number, number],
-  how: ResizeOptions,
+  options: ResizeOptions,
 ): Tensor {
-  const [all = 0, width = 0] = table.shape;
-  const side = Math.sqrt(all - how.tokens);
+  const [positionCount = 0, width = 0] = table.shape;
+  const side = Math.sqrt(positionCount - options.tokens);
   if ((rows === side && columns === side) || !Number.isInteger(side)) return table;
-  const [prefixLength, tapsOf] = [how.tokens * width, how.antialias ? antialiasedTaps : bicubicTaps];
+  const [prefixLength, tapsOf] = [options.tokens * width, options.antialias ? antialiasedTaps : bicubicTaps];
   const byRow = resizeAxis(
     table.data.subarray(prefixLength),
     { before: 1, from: side, to: rows, after: side * width },
@@ -28,7 +28,7 @@ export function resizePositionEmbeddings(
   const data = new Float32Array(prefixLength + resized.length);
   data.set(table.data.subarray(0, prefixLength));
   data.set(resized, prefixLength);
-  return { shape: [rows * columns + how.tokens, width], data };
+  return { shape: [rows * columns + options.tokens, width], data };
 }
 
 /** Adds the class token to the first row. A token of the wrong width is returned instead, and fails the shape check. */

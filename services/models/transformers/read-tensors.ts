@@ -31,9 +31,9 @@ export async function readTensors<File extends { readonly file: string }>(
   isIgnored = isBuffer,
 ): Promise<ReadTensors<File>> {
   const { what } = options;
-  const reading = { isIgnored, findings: weightDigestCache(options) };
-  const whole = await fetch('model.safetensors');
-  if (whole) return { tensors: tensorsOf(whole, what, reading), files: [whole] };
+  const readOptions = { isIgnored, findings: weightDigestCache(options) };
+  const singleFile = await fetch('model.safetensors');
+  if (singleFile) return { tensors: tensorsOf(singleFile, what, readOptions), files: [singleFile] };
   const index = await fetch(indexName);
   if (!index) throw missing(what, 'model.safetensors');
   const { success, data } = indexSchema.safeParse(await readModelJson(index.file));
@@ -47,10 +47,10 @@ export async function readTensors<File extends { readonly file: string }>(
   const tensors = new Map<string, Tensor>();
   const files = [index];
   for (const name of names) {
-    const part = await fetch(name);
-    if (!part) throw missing(what, name);
-    for (const [tensor, value] of tensorsOf(part, `${what}: ${name}`, reading)) tensors.set(tensor, value);
-    files.push(part);
+    const shardFile = await fetch(name);
+    if (!shardFile) throw missing(what, name);
+    for (const [tensor, value] of tensorsOf(shardFile, `${what}: ${name}`, readOptions)) tensors.set(tensor, value);
+    files.push(shardFile);
   }
   return { tensors, files };
 }

@@ -17,23 +17,23 @@ export interface OriginFile {
 
 /** Builds the weights. Throws ModelInvalid if a tensor is missing or has another shape. */
 export function transformerWeights(graph: Graph, { facts, tensors, what }: OriginFile): Weights {
-  const found: Tensors = new Map([...tensors].map(([name, tensor]) => [canonicalName(facts, name), tensor]));
-  facts.family.fold?.(found, facts, graph);
+  const tensorsByName: Tensors = new Map([...tensors].map(([name, tensor]) => [canonicalName(facts, name), tensor]));
+  facts.family.fold?.(tensorsByName, facts, graph);
   const specs = graph.layers.flatMap(({ weights }) => weights);
   return new Map(
     specs.map((spec) => {
       const name = originName(facts, spec.name) ?? spec.name;
-      const tensor = found.get(name);
-      const own = tensor && ownLayout(facts.family, spec, tensor);
-      if (own?.shape.join() === spec.shape.join()) return [spec.name, own];
-      const shape = own ? `the shape [${own.shape}]` : 'nothing';
+      const tensor = tensorsByName.get(name);
+      const converted = tensor && graphLayout(facts.family, spec, tensor);
+      if (converted?.shape.join() === spec.shape.join()) return [spec.name, converted];
+      const shape = converted ? `the shape [${converted.shape}]` : 'nothing';
       throw new ThawError('ModelInvalid', `${what}: ${name}: found ${shape}; expected [${spec.shape}]`);
     }),
   );
 }
 
 /** Converts a tensor to the graph's layout, in which matrices are [in, out]. */
-function ownLayout({ hasInputsFirst }: Family, { name }: WeightSpec, tensor: Tensor): Tensor {
+function graphLayout({ hasInputsFirst }: Family, { name }: WeightSpec, tensor: Tensor): Tensor {
   if (tensor.shape.length >= 4) return channelsLast(tensor);
   return !hasInputsFirst && name.endsWith('/kernel') ? transposed(tensor) : tensor;
 }

@@ -21,7 +21,7 @@ export interface SentenceOptions extends SnapshotOptions {
 }
 
 const modulesSchema = z.array(z.object({ type: z.string(), path: z.string().regex(/^(\w[\w-]*)?$/) }));
-const readingSchema = z.object({ max_seq_length: z.int().min(8).nullish(), do_lower_case: z.boolean().nullish() });
+const sentenceBertSchema = z.object({ max_seq_length: z.int().min(8).nullish(), do_lower_case: z.boolean().nullish() });
 const tokenizerSchema = z.object({ model_max_length: z.number().min(8).nullish() });
 const promptSchema = z.object({
   default_prompt_name: z.string().nullish(),
@@ -72,12 +72,13 @@ export async function sentenceModules(source: string, options: SentenceOptions):
   const promptsConfig = 'config_sentence_transformers.json';
   const { default_prompt_name: prompt, prompts } = (await read(promptsConfig, promptSchema)) ?? {};
   if (prompt && prompts?.[prompt]) refuse(promptsConfig, `the default prompt "${prompt}"`, 'a model without one');
-  const reading = await read('sentence_bert_config.json', readingSchema);
-  const tokensMax = reading?.max_seq_length ?? (await read('tokenizer_config.json', tokenizerSchema))?.model_max_length;
+  const sentenceBertConfig = await read('sentence_bert_config.json', sentenceBertSchema);
+  const tokensMax =
+    sentenceBertConfig?.max_seq_length ?? (await read('tokenizer_config.json', tokenizerSchema))?.model_max_length;
   return {
     pooling,
     isNormalised: modules.length > 2,
-    texts: reading?.do_lower_case ? 'lowered' : 'trimmed',
+    texts: sentenceBertConfig?.do_lower_case ? 'lowered' : 'trimmed',
     tokensMax: tokensMax ?? undefined,
   };
 }

@@ -15,14 +15,14 @@ const headLayers: Readonly<Record<string, string>> = {
 export function originName({ family, ofTokens }: TransformerFacts, weight: string): string | null {
   const { backbone, block, modules, classifier } = family.names;
   const path = weight.slice(0, weight.lastIndexOf('/'));
-  const own = weight.slice(path.length + 1);
+  const parameterName = weight.slice(path.length + 1);
   const [, index, layer = ''] = /^backbone\/(?:block_(\d+)_)?(\w+)$/.exec(headLayers[path] ?? path) ?? [];
-  const last = own === 'bias' || own === 'beta' ? 'bias' : 'weight';
+  const suffix = parameterName === 'bias' || parameterName === 'beta' ? 'bias' : 'weight';
   const head = ofTokens && layer === 'predictions' ? tokenHead(ofTokens) : classifier[layer];
-  if (head !== undefined) return `${head}.${last}`;
+  if (head !== undefined) return `${head}.${suffix}`;
   const module = modules[layer];
   if (module === undefined) return null;
-  return `${backbone}${index === undefined ? '' : `${block}${index}.`}${module}.${last}`;
+  return `${backbone}${index === undefined ? '' : `${block}${index}.`}${module}.${suffix}`;
 }
 
 /** Module name of the per-token head, which is the same in all families. */

@@ -33,9 +33,9 @@ export async function tokenizerFiles<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   { what, cacheDirectory, isChat }: Pick<TransformerOptions, 'what' | 'cacheDirectory' | 'isChat'>,
 ): Promise<FoundTokenizer<File>> {
-  const stored = await fetch('tokenizer_config.json');
-  if (!stored) throw missing(what, 'tokenizer_config.json');
-  const config = await withChatTemplate(stored, fetch, cacheDirectory);
+  const storedConfig = await fetch('tokenizer_config.json');
+  if (!storedConfig) throw missing(what, 'tokenizer_config.json');
+  const config = await withChatTemplate(storedConfig, fetch, cacheDirectory);
   const tokenizer = await fetch('tokenizer.json');
   if (tokenizer) {
     const { files, ...ends } = isChat ? await stopTokensOf(fetch) : { files: [] };
@@ -55,8 +55,8 @@ async function stopTokensOf<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
 ): Promise<Pick<TokenizerFiles, 'answerEnds'> & { readonly files: readonly File[] }> {
   const generation = await fetch('generation_config.json');
-  const listing = generation ?? (await fetch('config.json'));
-  const answerEnds = listing ? eosTokenIds(await readModelJson(listing.file)) : [];
+  const eosConfig = generation ?? (await fetch('config.json'));
+  const answerEnds = eosConfig ? eosTokenIds(await readModelJson(eosConfig.file)) : [];
   return { answerEnds, files: generation ? [generation] : [] };
 }
 
@@ -79,6 +79,6 @@ async function withChatTemplate<File extends { readonly file: string }>(
     settings.chat_template === undefined && cacheDirectory !== undefined ? await fetch(templateName) : null;
   if (!template || cacheDirectory === undefined) return config;
   const text = (await readModelFile(template.file, templateName)).toString('utf8');
-  const whole = JSON.stringify({ ...settings, chat_template: text });
-  return { ...config, file: await cachedFile(cacheDirectory, 'tokenizer_config.json', whole) };
+  const mergedConfig = JSON.stringify({ ...settings, chat_template: text });
+  return { ...config, file: await cachedFile(cacheDirectory, 'tokenizer_config.json', mergedConfig) };
 }

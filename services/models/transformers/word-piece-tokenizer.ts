@@ -13,14 +13,14 @@ const special = ['[PAD]', requiredTokens.unknown, requiredTokens.first, required
 export function wordPieceTokenizer(vocabText: string, config: unknown, what: string): object {
   const lines = vocabText.replace(/\r?\n$/, '').split(/\r?\n/);
   const vocab = Object.fromEntries(lines.map((word, id) => [word, id]));
-  const lacking = Object.values(requiredTokens).find((name) => !Object.hasOwn(vocab, name));
-  if (lacking !== undefined)
-    throw new ThawError('ModelInvalid', `${what}: found no ${lacking}; expected a BERT vocabulary`);
+  const missingToken = Object.values(requiredTokens).find((name) => !Object.hasOwn(vocab, name));
+  if (missingToken !== undefined)
+    throw new ThawError('ModelInvalid', `${what}: found no ${missingToken}; expected a BERT vocabulary`);
   const { do_lower_case: isLower = true, strip_accents: strip = null } = Object(config) as Readonly<
     Record<string, unknown>
   >;
   const token = (id: string) => ({ SpecialToken: { id, type_id: 0 } });
-  const named = (id: string) => [id, { id, ids: [vocab[id]], tokens: [id] }] as const;
+  const specialTokenEntry = (id: string) => [id, { id, ids: [vocab[id]], tokens: [id] }] as const;
   return {
     version: '1.0',
     truncation: null,
@@ -54,7 +54,10 @@ export function wordPieceTokenizer(vocabText: string, config: unknown, what: str
         { Sequence: { id: 'B', type_id: 1 } },
         { SpecialToken: { id: requiredTokens.last, type_id: 1 } },
       ],
-      special_tokens: Object.fromEntries([named(requiredTokens.first), named(requiredTokens.last)]),
+      special_tokens: Object.fromEntries([
+        specialTokenEntry(requiredTokens.first),
+        specialTokenEntry(requiredTokens.last),
+      ]),
     },
     decoder: { type: 'WordPiece', prefix: '##', cleanup: true },
     model: {

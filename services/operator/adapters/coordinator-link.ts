@@ -14,7 +14,7 @@ export interface CoordinatorLink {
   /** The coordinator's latest status, and whether it is reachable. */
   facts(): CoordinatorFacts;
   /** Resolves when the coordinator has accepted the request. Throws with the reason if it refuses. */
-  ask(what: CoordinatorRequest): Promise<void>;
+  ask(request: CoordinatorRequest): Promise<void>;
   close(): void;
 }
 
@@ -66,14 +66,14 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
 
   return {
     facts: () => ({ reported, isReachable, ...(waitsFor && { waitsFor }) }),
-    ask: (what) =>
+    ask: (request) =>
       new Promise((resolve, reject) => {
         const onReply = (error: ServiceError | null): void => (error ? reject(new Error(error.details)) : resolve());
         const options = { deadline: Date.now() + requestMilliseconds };
-        if (what.kind === 'scale') client.scale({ replicas: what.replicas }, options, onReply);
-        else if (what.kind === 'suspend') client.suspend({ reason: suspendReason }, options, onReply);
-        else if (what.kind === 'resume') client.resume({}, options, onReply);
-        else client.cancel({ reason: what.reason }, options, onReply);
+        if (request.kind === 'scale') client.scale({ replicas: request.replicas }, options, onReply);
+        else if (request.kind === 'suspend') client.suspend({ reason: suspendReason }, options, onReply);
+        else if (request.kind === 'resume') client.resume({}, options, onReply);
+        else client.cancel({ reason: request.reason }, options, onReply);
       }),
     close() {
       isClosed = true;

@@ -37,7 +37,7 @@ export interface HeldLease {
 
 const durationSeconds = 30;
 /** Renewal deadline, which leaves the holder 10 s to exit before the lease expires. */
-const heldMilliseconds = 20_000;
+const renewDeadlineMilliseconds = 20_000;
 const renewMilliseconds = 5000;
 const retryMilliseconds = 2000;
 
@@ -45,15 +45,16 @@ const retryMilliseconds = 2000;
 export async function acquireLease(options: LeaseOptions): Promise<HeldLease> {
   const { identity, log, signal } = options;
   // Expiry is measured on the local clock from the last observed change, to tolerate clock skew.
-  let seen = { version: '', at: 0 };
+  let lastChange = { version: '', at: 0 };
   for (;;) {
     signal.throwIfAborted();
     try {
       const lease = await read(options);
       const version = lease?.metadata.resourceVersion ?? '';
-      if (seen.version !== version) seen = { version, at: performance.now() };
+      if (lastChange.version !== version) lastChange = { version, at: performance.now() };
       const holder = lease?.spec?.holderIdentity ?? '';
-      const isFree = holder === '' || holder === identity || performance.now() - seen.at >= durationSeconds * 1000;
+      const isFree =
+        holder === '' || holder === identity || performance.now() - lastChange.at >= durationSeconds * 1000;
       if (isFree) return keepRenewing(options, await write(options, lease));
       log.debug({ holder }, 'another operator holds the lease');
     } catch (thrown) {
@@ -64,19 +65,19 @@ export async function acquireLease(options: LeaseOptions): Promise<HeldLease> {
   }
 }
 
-function keepRenewing(options: LeaseOptions, taken: Lease): HeldLease {
+function keepRenewing(options: LeaseOptions, acquired: Lease): HeldLease {
   const { signal, log } = options;
-  let held = taken;
+  let current = acquired;
   let lose = (): void => undefined;
   const lost = new Promise<void>((resolve) => {
     lose = resolve;
   });
-  let deadline = setTimeout(lose, heldMilliseconds);
+  let deadline = setTimeout(lose, renewDeadlineMilliseconds);
   const renew = async (): Promise<void> => {
     // The deadline counts from before the request, because it is unknown when the server accepted it.
-    const next = setTimeout(lose, heldMilliseconds);
+    const next = setTimeout(lose, renewDeadlineMilliseconds);
     try {
-      held = await write(options, held);
+      current = await write(options, current);
       clearTimeout(deadline);
       deadline = next;
     } catch (thrown) {
@@ -93,7 +94,7 @@ function keepRenewing(options: LeaseOptions, taken: Lease): HeldLease {
   return {
     lost,
     async release() {
-      await write(options, held, '').catch(() => undefined);
+      await write(options, current, '').catch(() => undefined);
     },
   };
 }

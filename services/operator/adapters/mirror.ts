@@ -30,7 +30,7 @@ export interface Mirror<T> {
 /** Seconds after which the server ends a watch, and another one starts. */
 const watchSeconds = 120;
 /** Idle timeout of a watch. Even without changes, a live server ends the watch before this time. */
-const silentMilliseconds = 150_000;
+const idleTimeoutMilliseconds = 150_000;
 const resyncMilliseconds = 600_000;
 const retryMilliseconds = 1000;
 const retryMillisecondsMax = 30_000;
@@ -51,11 +51,11 @@ interface Copy<T> {
 export function mirror<T extends KubernetesObject>(options: MirrorOptions<T>): Mirror<T> {
   const copy: Copy<T> = { objects: new Map(), syncedVersion: '' };
   const { objects } = copy;
-  let isFilled = (): void => undefined;
+  let resolveFilled = (): void => undefined;
   const filled = new Promise<void>((resolve) => {
-    isFilled = resolve;
+    resolveFilled = resolve;
   });
-  void listAndWatch(options, copy, isFilled);
+  void listAndWatch(options, copy, resolveFilled);
   return {
     objects,
     filled,
@@ -108,29 +108,32 @@ async function readList<T extends KubernetesObject>(
   copy: Copy<T>,
 ): Promise<void> {
   const { objects, syncedVersion } = copy;
-  const found = new Set<string>();
+  const listedKeys = new Set<string>();
   /** Whether a cached object is newer than the list. Always false if the server's resourceVersion has gone back. */
   const isNewerThanList = (object: T | undefined): boolean =>
     !isLater(syncedVersion, version) && isLater(object?.metadata.resourceVersion, version);
   let version = '';
-  let next = '';
+  let continueToken = '';
   do {
-    const query = new URLSearchParams({ limit: String(listPageSize), ...(next !== '' && { continue: next }) });
+    const query = new URLSearchParams({
+      limit: String(listPageSize),
+      ...(continueToken !== '' && { continue: continueToken }),
+    });
     if (labelSelector) query.set('labelSelector', labelSelector);
     const list = await api.get<ListOf<T> & { metadata: { continue?: string } }>(`${path}?${query}`);
     version = list.metadata.resourceVersion;
     for (const item of list.items) {
       const key = keyOf(item);
-      found.add(key);
-      const held = objects.get(key);
-      if (held?.metadata.resourceVersion === item.metadata.resourceVersion || isNewerThanList(held)) continue;
+      listedKeys.add(key);
+      const cached = objects.get(key);
+      if (cached?.metadata.resourceVersion === item.metadata.resourceVersion || isNewerThanList(cached)) continue;
       objects.set(key, item);
       changed(item);
     }
-    next = list.metadata.continue ?? '';
-  } while (next !== '');
+    continueToken = list.metadata.continue ?? '';
+  } while (continueToken !== '');
   for (const [key, object] of [...objects]) {
-    if (found.has(key) || isNewerThanList(object)) continue;
+    if (listedKeys.has(key) || isNewerThanList(object)) continue;
     objects.delete(key);
     changed(object);
   }
@@ -151,7 +154,7 @@ async function follow<T extends KubernetesObject>(
   });
   if (labelSelector) query.set('labelSelector', labelSelector);
   const silence = new AbortController();
-  const timer = setTimeout(() => silence.abort(new Error('the watch timed out')), silentMilliseconds);
+  const timer = setTimeout(() => silence.abort(new Error('the watch timed out')), idleTimeoutMilliseconds);
   try {
     const body = await api.stream(`${path}?${query}`, AbortSignal.any([signal, silence.signal]));
     for await (const line of createInterface({ input: Readable.from(body) })) {

@@ -13,16 +13,16 @@ const perSecond = 20;
 const burst = 40;
 
 export function requestBudget(monotonic: () => number): RequestBudget {
-  let left = burst;
-  let at = monotonic();
+  let tokens = burst;
+  let refilledAt = monotonic();
   let taken = 0;
   return {
     async take() {
       const now = monotonic();
-      left = Math.min(burst, left + ((now - at) / 1000) * perSecond) - 1;
-      at = now;
+      tokens = Math.min(burst, tokens + ((now - refilledAt) / 1000) * perSecond) - 1;
+      refilledAt = now;
       taken += 1;
-      if (left < 0) await delay((-left / perSecond) * 1000);
+      if (tokens < 0) await delay((-tokens / perSecond) * 1000);
     },
     get taken() {
       return taken;

@@ -45,7 +45,7 @@ export function withTransitionTimes(
 }
 
 /** Reasons that start a timeout. */
-const timed: readonly string[] = ['Suspending', 'Cancelling'];
+const timedReasons: readonly string[] = ['Suspending', 'Cancelling'];
 
 /** Sets lastTransitionTime to the last change of `status` or, for timed reasons, of `reason`. */
 function withTransitionTime(
@@ -54,7 +54,7 @@ function withTransitionTime(
   { now, ...stated }: ConditionState & { readonly now: number },
 ): Condition {
   const before = conditionOf(object, type);
-  const isTimed = timed.includes(stated.reason) || type === 'Suspended';
+  const isTimed = timedReasons.includes(stated.reason) || type === 'Suspended';
   const isSame = before?.status === stated.status && (!isTimed || before.reason === stated.reason);
   return {
     type,
@@ -96,7 +96,7 @@ function running(facts: Facts, outcome: Outcome | null): ConditionState {
       ? falseCondition(problem.reason, `${reported.message}; ${problem.message}`)
       : falseCondition(reported.state, reported.message || 'preparing the job');
   }
-  const problem = broker ?? awaited(facts) ?? problemOf(facts, 'coordinator');
+  const problem = broker ?? coordinatorWait(facts) ?? problemOf(facts, 'coordinator');
   if (problem) return falseCondition(problem.reason, problem.message);
   const isUp = podsOf(facts, 'coordinator').some(({ isRunning }) => isRunning);
   if (isKnownToRun(facts)) {
@@ -114,7 +114,7 @@ function running(facts: Facts, outcome: Outcome | null): ConditionState {
 const reachMilliseconds = 10_000;
 
 /** The wait that the coordinator reports. An unreachable broker is ignored while its pod is still starting. */
-function awaited(facts: Facts): Problem | undefined {
+function coordinatorWait(facts: Facts): Problem | undefined {
   const { waitsFor } = facts.coordinator;
   const hasBroker = podsOf(facts, 'broker').some(
     ({ isReady, readyAt = 0 }) => isReady && facts.now - readyAt >= reachMilliseconds,
@@ -141,16 +141,16 @@ function resizing(facts: Facts, outcome: Outcome | null): ConditionState {
     return falseCondition('NotTraining', 'no trainers are needed now');
   }
   const ready = activeTrainers(facts);
-  const counted = `${ready} of ${wanted} trainers are ready`;
+  const readyText = `${ready} of ${wanted} trainers are ready`;
   const { replicas } = facts.job.spec.trainers;
   if (ready === wanted && trainersAdmitted(facts) < replicas) {
-    const message = `${counted}, as many as Kueue has admitted; ${quotaShortfallText(facts)}`;
+    const message = `${readyText}, as many as Kueue has admitted; ${quotaShortfallText(facts)}`;
     return { status: 'True', reason: 'WaitingForQuota', message };
   }
-  if (ready === wanted) return falseCondition('AsWanted', counted);
+  if (ready === wanted) return falseCondition('AsWanted', readyText);
   const problem = ready < wanted ? problemOf(facts, 'trainer') : null;
-  if (problem) return { status: 'True', reason: problem.reason, message: `${counted}; ${problem.message}` };
-  return { status: 'True', reason: ready < wanted ? 'TrainersStarting' : 'TrainersLeaving', message: counted };
+  if (problem) return { status: 'True', reason: problem.reason, message: `${readyText}; ${problem.message}` };
+  return { status: 'True', reason: ready < wanted ? 'TrainersStarting' : 'TrainersLeaving', message: readyText };
 }
 
 function degraded(facts: Facts, outcome: Outcome | null): ConditionState {

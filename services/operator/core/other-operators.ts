@@ -5,9 +5,9 @@
 import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 
-/** Whether one of `operators` runs in `namespace` and watches it, so that the operator in `own` must ignore it. */
-export function isLeftToOther(namespace: string, own: string, operators: Iterable<Deployment>): boolean {
-  if (namespace === own) return false;
+/** Whether one of `operators` runs in `namespace` and watches it, so that the operator in `ownNamespace` must ignore it. */
+export function isLeftToOther(namespace: string, ownNamespace: string, operators: Iterable<Deployment>): boolean {
+  if (namespace === ownNamespace) return false;
   return [...operators].some(
     (operator) =>
       operator.metadata.namespace === namespace &&

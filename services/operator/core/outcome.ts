@@ -48,11 +48,11 @@ function reportedOutcome({ coordinator }: Facts): Outcome | null {
 /** Fails a job whose coordinator exited with a permanent error, such as an invalid job or a missing source. */
 function refused(facts: Facts): Outcome | null {
   if (facts.coordinator.isReachable) return null;
-  const problem = podsOf(facts, 'coordinator').find((pod) => !pod.isRunning && isFinal(pod))?.problem;
+  const problem = podsOf(facts, 'coordinator').find((pod) => !pod.isRunning && hasPermanentError(pod))?.problem;
   return problem ? { type: 'Failed', ...problem } : null;
 }
 
-function isFinal({ problem }: PodFacts): boolean {
+function hasPermanentError({ problem }: PodFacts): boolean {
   if (!problem || !Object.hasOwn(errorCatalogue, problem.reason)) return false;
   const code = errorCodeOf(problem.reason);
   // Another coordinator has taken over the job, which continues.
@@ -62,17 +62,21 @@ function isFinal({ problem }: PodFacts): boolean {
 function trainersLost(facts: Facts): Outcome | null {
   const trainers = podsOf(facts, 'trainer');
   if (trainers.some(({ isReady }) => isReady) || (facts.coordinator.reported?.trainersReady ?? 0) > 0) return null;
-  const worst = trainers.find(
+  const crashLooping = trainers.find(
     ({ restarts, exitedSoonAfterStart, problem }) =>
       restarts >= restartsMax && exitedSoonAfterStart && problem !== null && !transientCodes.includes(problem.reason),
   );
-  if (!worst?.problem) return evictedAgain(facts);
-  const { reason, message } = worst.problem;
-  return { type: 'Failed', reason, message: `${worst.name} was started ${worst.restarts + 1} times: ${message}` };
+  if (!crashLooping?.problem) return repeatedlyEvicted(facts);
+  const { reason, message } = crashLooping.problem;
+  return {
+    type: 'Failed',
+    reason,
+    message: `${crashLooping.name} was started ${crashLooping.restarts + 1} times: ${message}`,
+  };
 }
 
 /** Fails a job whose trainers are repeatedly evicted for exceeding a limit. Node-pressure evictions do not count. */
-function evictedAgain({ gone }: Facts): Outcome | null {
+function repeatedlyEvicted({ gone }: Facts): Outcome | null {
   const last = gone.filter(({ role }) => role === 'trainer').slice(0, restartsMax + 1);
   const [newest] = last;
   const isStreak =

@@ -21,10 +21,10 @@ export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
 
 /** Names the job fields that set the container limits that a ResourceQuota requires. */
 function quotaRemedy(message: string): string {
-  const wanted = [...message.matchAll(/(limits\.[\w-]+) for: /g)].map(([, field]) => field);
-  if (wanted.length === 0 || !message.includes('must specify')) return '';
+  const requiredLimits = [...message.matchAll(/(limits\.[\w-]+) for: /g)].map(([, field]) => field);
+  if (requiredLimits.length === 0 || !message.includes('must specify')) return '';
   const fields = 'spec.coordinator.resources (also used for the broker) and spec.trainers.resources';
-  return `; create the job again with ${wanted.join(' and ')} in ${fields}`;
+  return `; create the job again with ${requiredLimits.join(' and ')} in ${fields}`;
 }
 
 /** Summarizes a pod. Without `now` (Unix milliseconds), slow volume mounts are not reported. */
@@ -73,10 +73,10 @@ export function millisecondsOf(time: string): number {
 }
 
 /** The problem of an init container or sidecar that keeps the pod from being ready. */
-function sidecarProblem(pod: Pod, own: ContainerStatus | undefined): Problem | null {
+function sidecarProblem(pod: Pod, mainContainer: ContainerStatus | undefined): Problem | null {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   for (const container of [...initContainerStatuses, ...containerStatuses]) {
-    if (container === own || container.state?.running) continue;
+    if (container === mainContainer || container.state?.running) continue;
     const problem = waiting(container) ?? ended(pod, container.state) ?? ended(pod, container.lastState);
     if (problem) return { ...problem, message: `container ${container.name}: ${problem.message}` };
   }
@@ -105,11 +105,14 @@ function unscheduled({ metadata, spec, status }: Pod): Problem | null {
   if (scheduled?.status !== 'False') return null;
   const reason = scheduled.reason === 'SchedulingGated' ? 'WaitingForQuota' : 'Unschedulable';
   const message = shortened(scheduled.message ?? 'the pod cannot be scheduled');
-  const [, short] = /Insufficient (cpu|memory|ephemeral-storage)/.exec(message) ?? [];
-  if (metadata.labels?.[labels.role] === 'trainer' && short !== undefined) {
-    const asked = spec?.containers?.find(({ name }) => name === 'trainer')?.resources?.requests?.[short];
-    const remedy = `set spec.trainers.resources.requests.${short} to request less`;
-    return { reason, message: `${message}; each trainer requests ${short}: ${asked ?? 'its limit'}; ${remedy}` };
+  const [, scarceResource] = /Insufficient (cpu|memory|ephemeral-storage)/.exec(message) ?? [];
+  if (metadata.labels?.[labels.role] === 'trainer' && scarceResource !== undefined) {
+    const requested = spec?.containers?.find(({ name }) => name === 'trainer')?.resources?.requests?.[scarceResource];
+    const remedy = `set spec.trainers.resources.requests.${scarceResource} to request less`;
+    return {
+      reason,
+      message: `${message}; each trainer requests ${scarceResource}: ${requested ?? 'its limit'}; ${remedy}`,
+    };
   }
   const missing = missingClaim(message);
   // The operator is about to create this claim.
@@ -124,10 +127,10 @@ function unscheduled({ metadata, spec, status }: Pod): Problem | null {
   // Only the claim's events explain why it is unbound.
   const claims = (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) => (claim ? [claim.claimName] : []));
   const command = `kubectl describe pvc ${claims.join(' ')} -n ${metadata.namespace}`;
-  const classless = /unbound immediate/.test(message)
+  const storageClassHint = /unbound immediate/.test(message)
     ? '. If there is no default StorageClass, set storageClass in the ConfigMap thaw-operator'
     : '';
-  return { reason, message: `${message}; run \`${command}\` for details${classless}` };
+  return { reason, message: `${message}; run \`${command}\` for details${storageClassHint}` };
 }
 
 /** Time after which a pending volume mount is reported. */

@@ -39,14 +39,14 @@ export function trainerQuota({ queue }: Facts): number {
 
 /** Explains why the job has quota for fewer trainers than requested, with a remedy if waiting will not help. */
 export function quotaShortfallText({ job, queue }: Facts): string {
-  const open = queue?.additions.find((addition) => !isUsable(addition));
+  const pending = queue?.additions.find((addition) => !isUsable(addition));
   const remedy = `to queue for ${job.spec.trainers.replicas} trainers, suspend and resume the job`;
   if (!queue?.workload?.canGrow) return remedy;
-  if (!open) return 'requesting more';
-  if (!open.isActive || open.isElsewhere) {
-    return `the request for more (Workload ${open.name}) was deactivated or got quota only on other nodes; ${remedy}`;
+  if (!pending) return 'requesting more';
+  if (!pending.isActive || pending.isElsewhere) {
+    return `the request for more (Workload ${pending.name}) was deactivated or got quota only on other nodes; ${remedy}`;
   }
-  return `request for ${open.trainers} more: ${open.problem.message}`;
+  return `request for ${pending.trainers} more: ${pending.problem.message}`;
 }
 
 /** The action that Kueue expects for an addition. `isEmpty` means that the usable quota covers all pods. */
@@ -68,8 +68,8 @@ function resizing(facts: Facts, workload: WorkloadFacts, inUse: number): QuotaSt
   const isTraining = workload.hasStarted && (facts.coordinator.reported?.trainersReady ?? 0) > 0;
   if (missing > 0) return isTraining ? { kind: 'add', trainers: missing } : null;
   if (missing === 0) return null;
-  const open = additions.findLast(({ state }) => !mayHavePods(state));
-  if (open) return { kind: 'withdraw', name: open.name };
+  const pending = additions.findLast(({ state }) => !mayHavePods(state));
+  if (pending) return { kind: 'withdraw', name: pending.name };
   const spare = trainerQuota(facts) - Math.max(replicas, inUse);
   if (spare <= 0) return null;
   const { name, trainers } = additions.findLast(isUsable) ?? workload;

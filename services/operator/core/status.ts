@@ -32,7 +32,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
   const serving = servingOf(facts);
   const state = stateOf(facts, outcome);
   const paused = pausedOf(facts);
-  const reason = outcome ? outcome.reason : troubleOf(conditions);
+  const reason = outcome ? outcome.reason : waitingReason(conditions);
   return {
     conditions,
     observedGeneration: metadata.generation,
@@ -51,7 +51,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
 }
 
 /** The reason why the job is not running or is resizing, or null. */
-function troubleOf(conditions: readonly Condition[]): string | null {
+function waitingReason(conditions: readonly Condition[]): string | null {
   const found = (wanted: ConditionType) => conditions.find(({ type }) => type === wanted);
   const [running, resizing] = [found('Running'), found('Resizing')];
   if (running && running.status !== 'True') return running.reason;
@@ -134,8 +134,8 @@ function resultOf({ job, coordinator }: Facts, outcome: Outcome | null): FineTun
   if (job.status?.result) return job.status.result;
   const { weightsDigest = '', progress } = coordinator.reported ?? {};
   if (outcome?.type !== 'Complete' || weightsDigest === '') return undefined;
-  const tested = Object.entries(progress?.metrics ?? {}).filter(([name]) => name.startsWith('test'));
-  const metrics = Object.fromEntries(tested.map(([name, value]) => [name, value.toFixed(digits)]));
+  const testMetrics = Object.entries(progress?.metrics ?? {}).filter(([name]) => name.startsWith('test'));
+  const metrics = Object.fromEntries(testMetrics.map(([name, value]) => [name, value.toFixed(digits)]));
   return { weightsDigest, uri: resultUri(job), metrics };
 }
 

@@ -36,14 +36,14 @@ function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
 
 function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
   const { metadata, spec, status = {} } = workload;
-  const given = status.admission?.podSetAssignments.find(isOfTrainers)?.count;
-  const retained = trainersOf(workload) - (status.reclaimablePods?.find(isOfTrainers)?.count ?? 0);
+  const admittedCount = status.admission?.podSetAssignments.find(isTrainerPodSet)?.count;
+  const retained = trainersOf(workload) - (status.reclaimablePods?.find(isTrainerPodSet)?.count ?? 0);
   return {
     name: metadata.name,
     state: stateOf(workload),
     isActive: spec.active !== false,
     hasStarted: isTrue(workload, 'PodsReady'),
-    trainers: Math.min(given ?? retained, retained),
+    trainers: Math.min(admittedCount ?? retained, retained),
     problem: problemOf(workload),
   };
 }
@@ -51,23 +51,26 @@ function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
 /** All trainers share one pod template, so they can use only the flavors assigned to the first Workload. */
 function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
   if (!addition.status?.admission || !first?.status?.admission) return false;
-  const [added = {}, held = {}] = [addition, first].map(
-    ({ status }) => status?.admission?.podSetAssignments.find(isOfTrainers)?.flavors,
+  const [addedFlavors = {}, firstFlavors = {}] = [addition, first].map(
+    ({ status }) => status?.admission?.podSetAssignments.find(isTrainerPodSet)?.flavors,
   );
-  return Object.entries(added).some(([resource, flavor]) => held[resource] !== flavor) || isPlacedByCheck(addition);
+  return (
+    Object.entries(addedFlavors).some(([resource, flavor]) => firstFlavors[resource] !== flavor) ||
+    isPlacedByCheck(addition)
+  );
 }
 
 /** Whether an admission check adds fields to the trainer pods, which ties them to this Workload's capacity. */
 function isPlacedByCheck({ status }: Workload): boolean {
   const updates = status?.admissionChecks?.flatMap(({ podSetUpdates = [] }) => podSetUpdates) ?? [];
-  return updates.some((update) => isOfTrainers(update) && Object.keys(update).length > 1);
+  return updates.some((update) => isTrainerPodSet(update) && Object.keys(update).length > 1);
 }
 
 function trainersOf({ spec }: Workload): number {
-  return spec.podSets.find(isOfTrainers)?.count ?? 0;
+  return spec.podSets.find(isTrainerPodSet)?.count ?? 0;
 }
 
-function isOfTrainers({ name }: { readonly name: string }): boolean {
+function isTrainerPodSet({ name }: { readonly name: string }): boolean {
   return name === 'trainer';
 }
 
@@ -84,9 +87,9 @@ function problemOf(workload: Workload): Problem {
   const isHeldBack = workload.spec.active === false || isTrue(workload, 'QuotaReserved');
   if (evicted && isHeldBack) return { reason: evicted.reason || 'Evicted', message: evicted.message ?? '' };
   const waits = `waiting in the queue ${queueName}`;
-  const open = workload.status?.admissionChecks?.find(({ state }) => state !== 'Ready');
-  const detail = open
-    ? `${open.name}: ${open.message || open.state}`
+  const pendingCheck = workload.status?.admissionChecks?.find(({ state }) => state !== 'Ready');
+  const detail = pendingCheck
+    ? `${pendingCheck.name}: ${pendingCheck.message || pendingCheck.state}`
     : findCondition(workload, 'QuotaReserved')?.message;
   return { reason: 'WaitingForQuota', message: detail ? `${waits}: ${detail}` : waits };
 }

@@ -102,7 +102,7 @@ function environment(job: FineTuneJob): readonly EnvironmentVariable[] {
     THAW_VIEW_LISTEN: `127.0.0.1:${ports.view}`,
     THAW_PAGE_LISTEN: `127.0.0.1:${ports.page}`,
     THAW_METRICS_LISTEN: `[::]:${ports.metrics}`,
-    [overrides]: overridesOf(job),
+    [overridesVariable]: overridesOf(job),
   };
   return [
     ...Object.entries(values).map(([key, value]) => ({ name: key, value })),
@@ -112,7 +112,7 @@ function environment(job: FineTuneJob): readonly EnvironmentVariable[] {
   ];
 }
 
-const overrides = 'THAW_JOB_OVERRIDES';
+const overridesVariable = 'THAW_JOB_OVERRIDES';
 
 function overridesOf(job: FineTuneJob): string {
   const pause = pauseOf(job);
@@ -122,12 +122,12 @@ function overridesOf(job: FineTuneJob): string {
 /**
  * The strategic merge patch that gives a restarted coordinator its next pause point. Null if the Deployment is current.
  */
-export function pausingTemplate(job: FineTuneJob, held: Deployment | undefined): object | null {
-  const container = held?.spec.template?.spec.containers.find(({ name }) => name === 'coordinator');
-  const { value = '' } = container?.env?.find(({ name }) => name === overrides) ?? {};
+export function pausingTemplate(job: FineTuneJob, existing: Deployment | undefined): object | null {
+  const container = existing?.spec.template?.spec.containers.find(({ name }) => name === 'coordinator');
+  const { value = '' } = container?.env?.find(({ name }) => name === overridesVariable) ?? {};
   const wanted = overridesOf(job);
   if (!container || value === wanted) return null;
-  return { spec: { containers: [{ name: 'coordinator', env: [{ name: overrides, value: wanted }] }] } };
+  return { spec: { containers: [{ name: 'coordinator', env: [{ name: overridesVariable, value: wanted }] }] } };
 }
 
 /** The job file as `thaw run` would read it. Later changes are sent to the coordinator instead. */

@@ -27,10 +27,10 @@ export function eventsOf(
   const isOver = status.conditions.some(({ type }) => type === 'Complete' || type === 'Failed');
   return status.conditions
     .filter(({ type, status: is, reason }) => {
-      const known = before.find((one) => one.type === type);
-      const hasChanged = known?.status !== is || known.reason !== reason;
+      const previous = before.find((one) => one.type === type);
+      const hasChanged = previous?.status !== is || previous.reason !== reason;
       // Skip Running if another condition reports the outcome, or if only its reason changes, as it does every epoch.
-      const isRedundant = type === 'Running' && (isOver || (is === 'True' && known?.status === 'True'));
+      const isRedundant = type === 'Running' && (isOver || (is === 'True' && previous?.status === 'True'));
       return hasChanged && !routineReasons.includes(reason) && !isRedundant;
     })
     .map((condition) => eventOf(job, condition, now.toISOString()));
@@ -39,14 +39,14 @@ export function eventsOf(
 function eventOf({ apiVersion, kind, metadata }: InvolvedObject, condition: Condition, at: string): KubernetesObject {
   const { name, namespace, uid, resourceVersion } = metadata;
   const { type, status, reason, message } = condition;
-  const isWrong = type === 'Degraded' || status === 'Unknown' || !normalReasons.includes(reason);
+  const isWarning = type === 'Degraded' || status === 'Unknown' || !normalReasons.includes(reason);
   return {
     apiVersion: 'v1',
     kind: 'Event',
     // The name deduplicates Events with the same reason and time.
     metadata: { name: `${name}.${reason.toLowerCase()}.${Date.parse(at).toString(16)}`, namespace },
     involvedObject: { apiVersion, kind, name, namespace, uid, resourceVersion },
-    type: isWrong ? 'Warning' : 'Normal',
+    type: isWarning ? 'Warning' : 'Normal',
     reason,
     message: message.slice(0, 1000),
     source: { component: managerName },

@@ -34,12 +34,12 @@ export function placedTemplate(workload: Workload, { role, flavors, held }: Plac
   const merged = (part: 'labels' | 'annotations' | 'nodeSelector') =>
     Object.assign({}, ...updates.map((update) => update[part])) as Readonly<Record<string, string>>;
   const wanted = { ...nodeSelector, ...merged('nodeSelector') };
-  const earlier = Object.keys(held?.spec.template?.spec.nodeSelector ?? {}).filter((key) => !(key in wanted));
+  const staleKeys = Object.keys(held?.spec.template?.spec.nodeSelector ?? {}).filter((key) => !(key in wanted));
   return {
     metadata: { labels: merged('labels'), annotations: merged('annotations') },
     spec: {
       // Null removes a key. A `$patch: replace` directive would be dropped if the map does not exist.
-      nodeSelector: { ...Object.fromEntries(earlier.map((key) => [key, null])), ...wanted },
+      nodeSelector: { ...Object.fromEntries(staleKeys.map((key) => [key, null])), ...wanted },
       tolerations: [...tolerations, ...updates.flatMap((update) => update.tolerations ?? [])],
     },
   };

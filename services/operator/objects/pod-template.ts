@@ -74,7 +74,7 @@ export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserField
       nodeSelector: { ...architectureSelector(ownArchitecture), ...nodeSelector },
       ...(priorityClassName !== undefined && { priorityClassName }),
       ...(serviceAccountName !== undefined && { serviceAccountName }),
-      tolerations: [...['not-ready', 'unreachable'].map(lostNode), ...tolerations],
+      tolerations: [...['not-ready', 'unreachable'].map(lostNodeToleration), ...tolerations],
       containers: [container(parts, fields)],
       volumes: volumes.map(({ name, source }) => ({ name, ...source })),
     },
@@ -106,9 +106,9 @@ function container({ role, image, command, env, ports, volumes, resources, ready
   };
 }
 
-function lostNode(what: string) {
+function lostNodeToleration(taint: string) {
   return {
-    key: `node.kubernetes.io/${what}`,
+    key: `node.kubernetes.io/${taint}`,
     operator: 'Exists',
     effect: 'NoExecute',
     tolerationSeconds: lostNodeSeconds,

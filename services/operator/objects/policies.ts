@@ -10,17 +10,20 @@ import type { Settings } from './settings.ts';
 
 export function policyObjects(job: FineTuneJob, { namespace }: Settings): readonly KubernetesObject[] {
   const pods = (role: PodRole) => ({ podSelector: { matchLabels: selectorOf(job, role) } });
-  const toCoordinator = open(ports.coordinator, [pods('trainer'), operatorIn(namespace)]);
+  const toCoordinator = ingressRule(ports.coordinator, [pods('trainer'), operatorIn(namespace)]);
   return [
-    policy(job, 'coordinator', [toCoordinator, open(ports.metrics)]),
-    policy(job, 'broker', [open(ports.broker, [pods('coordinator'), pods('trainer')])]),
-    policy(job, 'trainer', [open(ports.blobs, [pods('trainer'), pods('coordinator')]), open(ports.metrics)]),
+    policy(job, 'coordinator', [toCoordinator, ingressRule(ports.metrics)]),
+    policy(job, 'broker', [ingressRule(ports.broker, [pods('coordinator'), pods('trainer')])]),
+    policy(job, 'trainer', [
+      ingressRule(ports.blobs, [pods('trainer'), pods('coordinator')]),
+      ingressRule(ports.metrics),
+    ]),
   ];
 }
 
 /** Lets an operator reach the coordinator of a job that it takes over, whose own policy may name another namespace. */
 export function takeoverPolicy(job: FineTuneJob, namespace: string): KubernetesObject {
-  const base = policy(job, 'coordinator', [open(ports.coordinator, [operatorIn(namespace)])]);
+  const base = policy(job, 'coordinator', [ingressRule(ports.coordinator, [operatorIn(namespace)])]);
   return { ...base, metadata: { ...base.metadata, name: `${base.metadata.name}-from-${namespace}` } };
 }
 
@@ -37,7 +40,7 @@ function policy(
   };
 }
 
-function open(port: number, from?: readonly unknown[]): unknown {
+function ingressRule(port: number, from?: readonly unknown[]): unknown {
   return { ports: [{ port }], ...(from && { from }) };
 }
 

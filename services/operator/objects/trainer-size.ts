@@ -25,21 +25,23 @@ const memoryDefault = '2Gi';
 export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output | null): TrainerSize {
   const { gpus, threads, resources = {}, template } = spec.trainers;
   const { requests = {}, limits = {} } = resources;
-  const asked = {
+  const estimates = {
     cpu: needs?.processors ?? threads,
     memory: needs ? mebibytes(needs.memoryBytes) : memoryDefault,
     ...(needs && { 'ephemeral-storage': mebibytes(needs.scratchBytes) }),
   };
   const disk = bytesInQuantity(limits['ephemeral-storage'] ?? requests['ephemeral-storage']);
   // Kubernetes takes a limit without a request as the request too.
-  const left = Object.entries(asked).filter(([name]) => requests[name] === undefined && limits[name] === undefined);
+  const defaultRequests = Object.entries(estimates).filter(
+    ([name]) => requests[name] === undefined && limits[name] === undefined,
+  );
   // A slice of a GPU (MIG), or a share of one, has a resource name of its own, and excludes whole GPUs.
-  const hasOther = Object.keys({ ...requests, ...limits }).some(
+  const hasPartialGpu = Object.keys({ ...requests, ...limits }).some(
     (name) => /^nvidia\.com\//.test(name) && name !== gpuName,
   );
-  const needsLimit = gpus > 0 && !hasOther && !hasClaims(template);
+  const needsLimit = gpus > 0 && !hasPartialGpu && !hasClaims(template);
   return {
-    resources: { requests: Object.fromEntries(left), ...(needsLimit && { limits: { [gpuName]: gpus } }) },
+    resources: { requests: Object.fromEntries(defaultRequests), ...(needsLimit && { limits: { [gpuName]: gpus } }) },
     environment: {
       ...inBytes('THAW_FEATURE_BYTES', featureBytes(bytesInQuantity(limits.memory ?? requests.memory), needs)),
       ...inBytes('THAW_DISK_BYTES', disk && disk * diskShare),
@@ -59,8 +61,8 @@ function hasClaims(template: FineTuneJob['spec']['trainers']['template']): boole
 /** Memory budget of the feature cache, reduced if training itself needs the memory. */
 function featureBytes(memory: number | undefined, needs: TrainerNeeds__Output | null): number | undefined {
   if (memory === undefined) return needs?.featureBytes;
-  const others = needs ? needs.memoryBytes - needs.featureBytes : 0;
-  return Math.max(0, Math.min(memory * memoryShare, memory - others));
+  const nonCacheBytes = needs ? needs.memoryBytes - needs.featureBytes : 0;
+  return Math.max(0, Math.min(memory * memoryShare, memory - nonCacheBytes));
 }
 
 function inBytes(name: string, bytes: number | undefined): Readonly<Record<string, string>> {
@@ -73,20 +75,20 @@ function inBytes(name: string, bytes: number | undefined): Readonly<Record<strin
  */
 export function resizedTemplate(deployment: Deployment, job: FineTuneJob, needs: TrainerNeeds__Output): object {
   const container = deployment.spec.template?.spec.containers.find(({ name }) => name === 'trainer');
-  const [before, now] = [trainerSize(job, null), trainerSize(job, needs)];
-  const requests = untouched(container?.resources?.requests, before.resources.requests, now.resources.requests);
-  const held = Object.fromEntries((container?.env ?? []).map(({ name, value = '' }) => [name, value]));
-  const environment = untouched(held, before.environment, now.environment);
+  const [before, desired] = [trainerSize(job, null), trainerSize(job, needs)];
+  const requests = untouched(container?.resources?.requests, before.resources.requests, desired.resources.requests);
+  const current = Object.fromEntries((container?.env ?? []).map(({ name, value = '' }) => [name, value]));
+  const environment = untouched(current, before.environment, desired.environment);
   const env = Object.entries(environment).map(([name, value]) => ({ name, value: String(value) }));
   const changed: Container = { name: 'trainer', resources: { requests }, env: env as NonNullable<Container['env']> };
   return { spec: { containers: [changed] } };
 }
 
-/** The entries of `now` whose values in `held` are absent or still the operator's defaults. */
-function untouched(held: Quantities = {}, defaults: Quantities = {}, now: Quantities = {}): Quantities {
+/** The entries of `desired` whose values in `current` are absent or still the operator's defaults. */
+function untouched(current: Quantities = {}, defaults: Quantities = {}, desired: Quantities = {}): Quantities {
   const isOurs = ([name]: [string, unknown]): boolean =>
-    held[name] === undefined || String(held[name]) === String(defaults[name]);
-  return Object.fromEntries(Object.entries(now).filter(isOurs));
+    current[name] === undefined || String(current[name]) === String(defaults[name]);
+  return Object.fromEntries(Object.entries(desired).filter(isOurs));
 }
 
 function bytesInQuantity(given: string | number | undefined): number | undefined {

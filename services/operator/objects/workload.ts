@@ -157,7 +157,7 @@ export function finished(workload: Workload, now: Date, end: { isComplete: boole
 }
 
 /** Reasons of an eviction after which a job returns to the queue at once; for the others Kueue decides when. */
-const requeued = ['Preempted', 'NodeFailures'];
+const requeueReasons = ['Preempted', 'NodeFailures'];
 
 /** Releases the quota of an evicted job, once its pods are gone. */
 export function withQuotaReleased(workload: Workload, now: Date): Workload {
@@ -165,7 +165,7 @@ export function withQuotaReleased(workload: Workload, now: Date): Workload {
   const { reason = 'Pending', message = '' } = evicted ?? {};
   const { admission: _given, reclaimablePods: _spare, ...status } = workload.status ?? {};
   return withConditions({ ...workload, status }, now, [
-    condition('Requeued', requeued.includes(reason), reason, message),
+    condition('Requeued', requeueReasons.includes(reason), reason, message),
     condition('QuotaReserved', false, 'Pending', message),
     condition('Admitted', false, 'NoReservation', 'The workload has no reservation'),
     condition('PodsReady', false, 'WaitForStart', 'the job has no pods'),

@@ -16,16 +16,19 @@ export interface Shutdown {
  * Exits on SIGTERM and SIGINT. Even a standby operator needs the handlers, because PID 1 in a container ignores
  * unhandled signals.
  */
-export function handleShutdown(own: Pick<NodeJS.Process, 'once' | 'exit'>, log: Pick<Logger, 'info'>): Shutdown {
+export function handleShutdown(
+  currentProcess: Pick<NodeJS.Process, 'once' | 'exit'>,
+  log: Pick<Logger, 'info'>,
+): Shutdown {
   const ending = new AbortController();
   let lease: HeldLease | null = null;
   const end = async (reason: string, status: number): Promise<void> => {
     log.info({ reason }, 'the operator is shutting down');
     ending.abort();
     if (lease && status === 0) await lease.release();
-    own.exit(status);
+    currentProcess.exit(status);
   };
-  for (const name of ['SIGTERM', 'SIGINT'] as const) own.once(name, () => void end(name, 0));
+  for (const name of ['SIGTERM', 'SIGINT'] as const) currentProcess.once(name, () => void end(name, 0));
   return {
     signal: ending.signal,
     hold(held) {

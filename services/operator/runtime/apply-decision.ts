@@ -69,10 +69,10 @@ async function templateOf(
   { deployments, workloads }: Dependencies,
 ): Promise<unknown> {
   const needs = coordinator.reported?.trainerNeeds;
-  const held = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
-  const resized = role === 'trainer' && needs && held ? resizedTemplate(held, job, needs) : null;
-  const pausing = role === 'coordinator' ? pausingTemplate(job, held) : null;
-  const placed = await workloads.template(job, role, held);
+  const roleDeployment = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
+  const resized = role === 'trainer' && needs && roleDeployment ? resizedTemplate(roleDeployment, job, needs) : null;
+  const pausing = role === 'coordinator' ? pausingTemplate(job, roleDeployment) : null;
+  const placed = await workloads.template(job, role, roleDeployment);
   return [placed, resized, pausing].reduce<unknown>(
     (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
     null,

@@ -11,7 +11,7 @@ export interface CoordinatorLinks {
   /** Returns the coordinator's status. `isWanted` is whether a coordinator pod exists or is about to. */
   facts(job: FineTuneJob, isWanted: boolean): Promise<CoordinatorFacts>;
   /** Sends a request to the coordinator. Repeats are suppressed until its reported state changes. */
-  ask(job: FineTuneJob, what: CoordinatorRequest): Promise<void>;
+  ask(job: FineTuneJob, request: CoordinatorRequest): Promise<void>;
   /** Whether the connection is too new for a missing response to mean anything. */
   isConnecting(key: string): boolean;
   /** Closes a job's connection. Every `key` in this file is a job's `namespace/name`. */
@@ -35,7 +35,7 @@ export interface LinksOptions {
   readonly changed: (key: string) => void;
 }
 
-const silent: CoordinatorFacts = { reported: null, isReachable: false };
+const noCoordinator: CoordinatorFacts = { reported: null, isReachable: false };
 const connectingMilliseconds = 3000;
 
 export function coordinatorLinks({ access, log, changed }: LinksOptions): CoordinatorLinks {
@@ -52,33 +52,33 @@ export function coordinatorLinks({ access, log, changed }: LinksOptions): Coordi
       ...(await access(job)),
       changed: () => changed(key),
     });
-    const held: OpenLink = { uid: job.metadata.uid, link, openedAt: performance.now(), asked: '' };
-    links.set(key, held);
-    return held;
+    const connection: OpenLink = { uid: job.metadata.uid, link, openedAt: performance.now(), asked: '' };
+    links.set(key, connection);
+    return connection;
   };
   return {
     async facts(job, isWanted) {
       const key = keyOf(job);
-      const held = links.get(key);
-      if (held && (!isWanted || held.uid !== job.metadata.uid)) drop(key);
-      if (!isWanted) return silent;
+      const connection = links.get(key);
+      if (connection && (!isWanted || connection.uid !== job.metadata.uid)) drop(key);
+      if (!isWanted) return noCoordinator;
       return (links.get(key) ?? (await open(job))).link.facts();
     },
-    async ask(job, what) {
-      const held = links.get(keyOf(job));
-      if (!held) return;
-      const asked = JSON.stringify([what, held.link.facts().reported?.state]);
-      if (held.asked === asked) return;
-      held.asked = asked;
-      await held.link.ask(what).catch((error: unknown) => {
-        held.asked = '';
-        log.warn({ job: keyOf(job), what, err: error }, 'the coordinator rejected a request');
+    async ask(job, request) {
+      const connection = links.get(keyOf(job));
+      if (!connection) return;
+      const asked = JSON.stringify([request, connection.link.facts().reported?.state]);
+      if (connection.asked === asked) return;
+      connection.asked = asked;
+      await connection.link.ask(request).catch((error: unknown) => {
+        connection.asked = '';
+        log.warn({ job: keyOf(job), what: request, err: error }, 'the coordinator rejected a request');
       });
     },
     isConnecting(key) {
-      const held = links.get(key);
-      if (!held || held.link.facts().reported !== null) return false;
-      return performance.now() - held.openedAt < connectingMilliseconds;
+      const connection = links.get(key);
+      if (!connection || connection.link.facts().reported !== null) return false;
+      return performance.now() - connection.openedAt < connectingMilliseconds;
     },
     drop,
     close() {

@@ -71,7 +71,7 @@ export function runOperator(options: OperatorOptions): Operator {
       log,
       signal,
     });
-  const changedPart = ({ metadata }: KubernetesObject): void => {
+  const enqueueOwningJob = ({ metadata }: KubernetesObject): void => {
     const job = metadata.labels?.[labels.job];
     if (job) queue.add(`${metadata.namespace}/${job}`);
   };
@@ -80,16 +80,16 @@ export function runOperator(options: OperatorOptions): Operator {
     (job) => {
       queue.add(keyOf(job));
       sweeps.jobChanged(job);
-      const repeating = job.metadata.labels?.[labels.runOf];
-      if (repeating) queue.add(`${job.metadata.namespace}/${repeating}`);
+      const parentName = job.metadata.labels?.[labels.runOf];
+      if (parentName) queue.add(`${job.metadata.namespace}/${parentName}`);
     },
     false,
   );
-  const deployments = watched<Deployment>('Deployment', changedPart);
-  const pods = watched<Pod>('Pod', changedPart);
+  const deployments = watched<Deployment>('Deployment', enqueueOwningJob);
+  const pods = watched<Pod>('Pod', enqueueOwningJob);
   const { isOwn, own, filled } = ownJobs(options);
   const ready = Promise.all([jobs.filled, deployments.filled, pods.filled, filled]).then(() => undefined);
-  const watch = () => watched<Workload>('Workload', changedPart);
+  const watch = () => watched<Workload>('Workload', enqueueOwningJob);
   const workloads = kueueWorkloads({ api, settings, onlyNamespace, clock, watch });
   const watchSweeps = (changed: (sweep: HeldSweep) => void) => watched<HeldSweep>(sweepKind, changed, false);
   const sweeps = runSweeps({ api, clock, log, jobs, ready, isOwn, watch: watchSweeps });
@@ -143,14 +143,14 @@ export function runOperator(options: OperatorOptions): Operator {
   };
 
   const factsOf = async (job: FineTuneJob): Promise<Facts> => {
-    const held = ownedBy(deployments, job).map((one): [PodRole, Deployment] => {
+    const deploymentsByRole = ownedBy(deployments, job).map((one): [PodRole, Deployment] => {
       return [one.metadata.labels?.[labels.role] as PodRole, one];
     });
-    const factsByRole = new Map(held.map(([role, one]) => [role, deploymentFacts(one)]));
+    const factsByRole = new Map(deploymentsByRole.map(([role, one]) => [role, deploymentFacts(one)]));
     const now = clock.wall();
     const earlierPods = [...pods.objects.values()].filter(({ metadata: { namespace, labels: found } }) => {
-      const isOfName = namespace === job.metadata.namespace && found?.[labels.job] === job.metadata.name;
-      return isOfName && found[labels.uid] !== job.metadata.uid;
+      const hasSameName = namespace === job.metadata.namespace && found?.[labels.job] === job.metadata.name;
+      return hasSameName && found[labels.uid] !== job.metadata.uid;
     });
     const isForeign = taken.isForeign(job);
     return {
@@ -198,6 +198,6 @@ function ownedBy<T extends KubernetesObject>({ objects }: Mirror<T>, { metadata 
 /** The errors to show in a job's status: API server rejections and invalid operator settings. */
 function refusalOf(thrown: unknown): Refusal | null {
   if (thrown instanceof ApiRefusal) return thrown;
-  const isOfSettings = thrown instanceof ThawError && thrown.code === 'SettingInvalid';
-  return isOfSettings ? { reason: thrown.code, message: thrown.message } : null;
+  const isSettingsError = thrown instanceof ThawError && thrown.code === 'SettingInvalid';
+  return isSettingsError ? { reason: thrown.code, message: thrown.message } : null;
 }

@@ -15,20 +15,20 @@ export interface SweepReader {
 }
 
 export function sweepReader(): SweepReader {
-  const held = new Map<string, { readonly generation: number; readonly found: Promise<SweepFacts['read']> }>();
+  const plansByUid = new Map<string, { readonly generation: number; readonly found: Promise<SweepFacts['read']> }>();
   return {
     read(sweep) {
       const { uid, generation } = sweep.metadata;
-      const known = held.get(uid);
-      if (known?.generation === generation) return known.found;
+      const cached = plansByUid.get(uid);
+      if (cached?.generation === generation) return cached.found;
       const found = planOf(sweep).catch((thrown: unknown) => {
         const { code, message } = toThawError(thrown);
         return { reason: code, message };
       });
-      held.set(uid, { generation, found });
+      plansByUid.set(uid, { generation, found });
       return found;
     },
-    forget: (uid) => void held.delete(uid),
+    forget: (uid) => void plansByUid.delete(uid),
   };
 }
 

@@ -60,14 +60,14 @@ export function statusWriter({ api, log, monotonic, wall, written }: StatusWrite
     write,
     async refused(job, { reason, message }, now) {
       const before = job.status?.conditions.filter(({ type }) => type !== 'Running') ?? [];
-      const known = conditionOf(job, 'Running');
+      const previous = conditionOf(job, 'Running');
       const running: Condition = {
         type: 'Running',
         status: 'False',
         reason: /exceeded quota/.test(message) ? 'QuotaExceeded' : reason || 'Refused',
         message,
         observedGeneration: job.metadata.generation,
-        lastTransitionTime: known?.status === 'False' ? known.lastTransitionTime : now.toISOString(),
+        lastTransitionTime: previous?.status === 'False' ? previous.lastTransitionTime : now.toISOString(),
       };
       const selector = trainerSelector(job.metadata.uid);
       const trainers = { replicas: 0, ready: 0, readyOfWanted: `0/${job.spec.trainers.replicas}`, selector };

@@ -39,8 +39,8 @@ const quietMilliseconds = 300_000;
 export function takeovers(options: TakeoverOptions): Takeovers {
   const { api, fingerprint, ownNamespace, deploymentsOf, written, monotonic } = options;
   /** The jobs that this operator has owned, with each one's resourceVersion and when it was first seen. */
-  const had = new Map<string, { readonly version: string; readonly since: number }>();
-  const isOther = ({ metadata }: Deployment): boolean => metadata.annotations?.[annotations.key] !== fingerprint;
+  const ownedJobs = new Map<string, { readonly version: string; readonly since: number }>();
+  const hasForeignKey = ({ metadata }: Deployment): boolean => metadata.annotations?.[annotations.key] !== fingerprint;
   const coordinatorOf = (job: FineTuneJob): Deployment | undefined =>
     deploymentsOf(job).find(({ metadata }) => metadata.labels?.[labels.role] === 'coordinator');
   const holderOf = (job: FineTuneJob): string | undefined => {
@@ -52,16 +52,16 @@ export function takeovers(options: TakeoverOptions): Takeovers {
     written(await api.patch<Deployment>(pathOf('Deployment', namespace, name), change));
   };
   return {
-    isForeign: (job) => deploymentsOf(job).some(isOther) || (holderOf(job) ?? fingerprint) !== fingerprint,
+    isForeign: (job) => deploymentsOf(job).some(hasForeignKey) || (holderOf(job) ?? fingerprint) !== fingerprint,
     isLost(job) {
       const { namespace, name, resourceVersion: version } = job.metadata;
       const [key, holder] = [`${namespace}/${name}`, holderOf(job)];
-      if (holder === undefined) had.delete(key);
-      const known = had.get(key);
+      if (holder === undefined) ownedJobs.delete(key);
+      const known = ownedJobs.get(key);
       if (holder !== fingerprint && !known) return false;
-      if (holder === fingerprint || known?.version !== version) had.set(key, { version, since: monotonic() });
-      else if (monotonic() - known.since >= quietMilliseconds) had.delete(key);
-      return holder !== fingerprint && had.has(key);
+      if (holder === fingerprint || known?.version !== version) ownedJobs.set(key, { version, since: monotonic() });
+      else if (monotonic() - known.since >= quietMilliseconds) ownedJobs.delete(key);
+      return holder !== fingerprint && ownedJobs.has(key);
     },
     async begin(job) {
       const coordinator = coordinatorOf(job);
@@ -69,8 +69,8 @@ export function takeovers(options: TakeoverOptions): Takeovers {
     },
     async finish(job) {
       await api.create(takeoverPolicy(job, ownNamespace));
-      for (const deployment of deploymentsOf(job).filter(isOther)) await mark(deployment, annotations.key);
+      for (const deployment of deploymentsOf(job).filter(hasForeignKey)) await mark(deployment, annotations.key);
     },
-    forget: (key) => void had.delete(key),
+    forget: (key) => void ownedJobs.delete(key),
   };
 }

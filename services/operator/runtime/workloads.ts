@@ -49,14 +49,14 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
   let absentUntil = 0;
   const find = async (): Promise<Mirror<Workload> | null> => {
     if (mirror || clock.monotonic() < absentUntil) return mirror;
-    const isThere = await api.get(`${pathOf('Workload', onlyNamespace)}?limit=1`).then(
+    const isKueueInstalled = await api.get(`${pathOf('Workload', onlyNamespace)}?limit=1`).then(
       () => true,
       (thrown: unknown) => {
         if (thrown instanceof ApiRefusal && thrown.status === 404) return false;
         throw thrown;
       },
     );
-    if (isThere) mirror ??= watch();
+    if (isKueueInstalled) mirror ??= watch();
     else absentUntil = clock.monotonic() + absentMilliseconds;
     return mirror;
   };

@@ -2,7 +2,7 @@
 // even if the video cannot be played.
 
 /** Maximum distance in pixels at which a mouse click or a touch selects a segment. */
-const [nearMouse, nearFinger] = [6, 14];
+const [mouseTolerancePixels, touchTolerancePixels] = [6, 14];
 /** For this many seconds after a selected segment starts, the keys step from that segment instead of the playhead. */
 const graceSeconds = 1.5;
 
@@ -75,7 +75,7 @@ function watch(section) {
 
   line.element.addEventListener('click', (event) => {
     if (event.target.matches('b')) return;
-    const near = event.pointerType === 'touch' ? ${nearFinger} : ${nearMouse};
+    const near = event.pointerType === 'touch' ? ${touchTolerancePixels} : ${mouseTolerancePixels};
     const distance = ({ bar }) => {
       if (bar === event.target) return -1;
       const { left, right } = bar.getBoundingClientRect();

@@ -14,18 +14,18 @@ import type { VideoSegments } from './video-segments.ts';
 
 /** Returns the HTML document. `title` is the model's name. */
 export function segmentsPage(title: string, videos: readonly VideoSegments[]): string {
-  const watched = videos.filter(({ moments, truths = [] }) => moments.length + truths.length > 0);
-  const empty = videos.filter((one) => !watched.includes(one));
-  const found = plural(
+  const withSegments = videos.filter(({ moments, truths = [] }) => moments.length + truths.length > 0);
+  const empty = videos.filter((one) => !withSegments.includes(one));
+  const segmentCountText = plural(
     videos.reduce((sum, { moments }) => sum + moments.length, 0),
     'action segment',
   );
-  const links = watched.map(({ video, moments }, index) => {
+  const links = withSegments.map(({ video, moments }, index) => {
     return markup`<li><a href="#${idOf(index)}">${video.name}</a> ${moments.length}</li>`;
   });
-  const body = markup`<header><h1>${title}</h1><p class="lead">${found} in ${plural(videos.length, 'video')}</p></header>
-${watched.length > 1 ? markup`<nav class="videos" aria-label="Videos"><ul>${links}</ul></nav>` : null}
-<main>${watched.map(videoSection)}${empty.length > 0 ? emptySection(empty) : null}</main>
+  const body = markup`<header><h1>${title}</h1><p class="lead">${segmentCountText} in ${plural(videos.length, 'video')}</p></header>
+${withSegments.length > 1 ? markup`<nav class="videos" aria-label="Videos"><ul>${links}</ul></nav>` : null}
+<main>${withSegments.map(videoSection)}${empty.length > 0 ? emptySection(empty) : null}</main>
 <footer>Keys: <kbd>N</kbd> and <kbd>P</kbd> go to the next and the previous segment, <kbd>+</kbd> and <kbd>−</kbd> zoom. The
 arrow keys step through the rows of the table; on the timeline they move by five seconds, and the space bar plays and pauses.</footer>`;
   return standalonePage({

@@ -2,7 +2,7 @@
 
 /** Candidate tick intervals in seconds. The smallest that leaves room for the labels is used. */
 const scaleSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 43_200];
-const pixelsOfTime = 76;
+const tickSpacingPixels = 76;
 /** Seconds visible at maximum zoom. */
 const shownSeconds = 20;
 
@@ -29,7 +29,7 @@ function openLine(section) {
   const isShown = (time) => offsetOf(time) >= 0 && offsetOf(time) <= shown();
 
   const drawScale = () => {
-    const step = ${JSON.stringify(scaleSteps)}.find((one) => one * pixels() >= ${pixelsOfTime}) ?? 86400;
+    const step = ${JSON.stringify(scaleSteps)}.find((one) => one * pixels() >= ${tickSpacingPixels}) ?? 86400;
     const times = [];
     const last = Math.min(seconds, (box.scrollLeft + shown()) / pixels());
     for (let time = step * Math.floor(box.scrollLeft / pixels() / step); time <= last; time += step) {

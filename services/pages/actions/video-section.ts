@@ -26,8 +26,8 @@ export function videoSection({ video, moments, truths = [] }: VideoSegments, ind
     return markup`<div class="track"><b title="${name}">${name}</b><div class="lane stripe-${1 + (track % 6)}"></div></div>`;
   });
   const columns = columnsOf(classes);
-  const known = segmentTable(`Ground-truth segments in ${video.name}`, truths, columns);
-  const found =
+  const groundTruthTable = segmentTable(`Ground-truth segments in ${video.name}`, truths, columns);
+  const predictionTable =
     moments.length > 0
       ? segmentTable<PredictedSegment>(`Action segments in ${video.name}`, moments, [...columns, scoreColumn])
       : note('No actions were detected.');
@@ -39,7 +39,7 @@ ${playerMarkup(video)}
 <p class="playing" role="status"></p>
 <div class="line"><div class="long" role="slider" tabindex="0" aria-label="Time in ${video.name}" aria-valuemin="0" aria-valuemax="${Math.round(seconds)}" aria-valuenow="0">
 <div class="track"><b></b><div class="scale"></div></div>${tracks}<div class="over"><div class="head"></div></div></div></div></div>
-<div class="listed">${found}${truths.length > 0 ? collapsible('Ground truth', known) : null}</div>
+<div class="listed">${predictionTable}${truths.length > 0 ? collapsible('Ground truth', groundTruthTable) : null}</div>
 </section>`;
 }
 

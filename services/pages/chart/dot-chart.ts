@@ -63,9 +63,9 @@ function endsOf(positions: readonly number[]): readonly [number, number] {
 }
 
 function columnTicks(columns: readonly string[], x: (value: number) => number): Insert {
-  const room = Math.max(3, Math.floor(columnCharactersMax / columns.length));
+  const charactersPerLabel = Math.max(3, Math.floor(columnCharactersMax / columns.length));
   return columns.map((name, column) => {
-    const shown = name.length > room ? `${name.slice(0, room - 1)}…` : name;
+    const shown = name.length > charactersPerLabel ? `${name.slice(0, charactersPerLabel - 1)}…` : name;
     return markup`<text class="tick" x="${px(x(column))}" y="${plot.bottom + 16}" text-anchor="middle"><title>${name}</title>${shown}</text>`;
   });
 }

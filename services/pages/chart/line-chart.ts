@@ -81,9 +81,15 @@ function extentOf({ bands, series }: LineChart): readonly [number, number] {
 
 function bandMarkup({ name, from, to }: Band, index: number, { x }: Frame): Markup {
   const [left, right] = [x(from - 0.5), x(to + 0.5)];
-  const fits = Math.floor((right - left - 4) / bandCharacterWidth);
+  const charactersMax = Math.floor((right - left - 4) / bandCharacterWidth);
   const label =
-    fits >= name.length ? name : fits >= 4 ? `${name.slice(0, fits - 1)}…` : fits >= 2 ? `${index + 1}` : '';
+    charactersMax >= name.length
+      ? name
+      : charactersMax >= 4
+        ? `${name.slice(0, charactersMax - 1)}…`
+        : charactersMax >= 2
+          ? `${index + 1}`
+          : '';
   const [width, middle] = [px(right - left), px((left + right) / 2)];
   return markup`<g><title>stage ${index + 1}: ${name}</title><rect class="band-${index % 2}" x="${px(left)}" y="${plot.top - 20}" width="${width}" height="${plot.bottom - plot.top + 20}"/>
 <text class="band-name" x="${middle}" y="${plot.top - 7}" text-anchor="middle">${label}</text></g>`;

@@ -10,20 +10,20 @@ export interface Point {
 export function thinPoints(points: readonly Point[], pointsMax: number): readonly Point[] {
   if (points.length <= pointsMax) return points;
   const inner = points.slice(1, -1);
-  const runs = Math.max(1, Math.floor((pointsMax - 2) / 2));
-  const kept = Array.from({ length: runs }, (_, run) => {
-    const from = Math.floor((inner.length * run) / runs);
-    return extremes(inner.slice(from, Math.floor((inner.length * (run + 1)) / runs)));
+  const buckets = Math.max(1, Math.floor((pointsMax - 2) / 2));
+  const kept = Array.from({ length: buckets }, (_, bucket) => {
+    const from = Math.floor((inner.length * bucket) / buckets);
+    return extremes(inner.slice(from, Math.floor((inner.length * (bucket + 1)) / buckets)));
   });
   return [points[0] as Point, ...kept.flat(), points.at(-1) as Point];
 }
 
-function extremes(run: readonly Point[]): Point[] {
-  if (run.length === 0) return [];
+function extremes(bucket: readonly Point[]): Point[] {
+  if (bucket.length === 0) return [];
   let [low, high] = [0, 0];
-  for (const [i, { y }] of run.entries()) {
-    if (y < (run[low] as Point).y) low = i;
-    if (y > (run[high] as Point).y) high = i;
+  for (const [i, { y }] of bucket.entries()) {
+    if (y < (bucket[low] as Point).y) low = i;
+    if (y > (bucket[high] as Point).y) high = i;
   }
-  return [...new Set([Math.min(low, high), Math.max(low, high)])].map((i) => run[i] as Point);
+  return [...new Set([Math.min(low, high), Math.max(low, high)])].map((i) => bucket[i] as Point);
 }

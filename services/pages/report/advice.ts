@@ -42,16 +42,16 @@ export function adviceFor(job: ResolvedJob, metrics: RunMetrics): Advice | null 
 /** Minimum gap between training and validation accuracy that indicates overfitting. */
 const gapMin = 0.1;
 /** Training accuracy above which the training set counts as memorized. */
-const learnedMin = 0.9;
+const memorizedAccuracyMin = 0.9;
 
 function overfittingAdvice({ job, best }: Finished): Advice | null {
   const { accuracy = 0, validation } = best;
-  const known = validation?.accuracy ?? 1;
+  const validationAccuracy = validation?.accuracy ?? 1;
   const count = validation?.count ?? 1;
-  const gap = accuracy - known;
+  const gap = accuracy - validationAccuracy;
   // Allow two standard errors, because accuracy is noisy on few samples.
-  const chance = 2 * Math.sqrt((known * (1 - known)) / count);
-  if (accuracy < learnedMin || gap < Math.max(gapMin, chance)) return null;
+  const noiseMargin = 2 * Math.sqrt((validationAccuracy * (1 - validationAccuracy)) / count);
+  if (accuracy < memorizedAccuracyMin || gap < Math.max(gapMin, noiseMargin)) return null;
   const points = Math.round(100 * gap);
   const reason = `the model is overfitting: training accuracy is ${points} points above validation accuracy`;
   const isAugmented = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
@@ -94,11 +94,11 @@ function unfreezingAdvice({ job, stage, best }: Finished, { test, samples }: Run
   });
   // A backbone that processes long videos in windows stays frozen.
   const canUnfreeze = !modalityOf(job.task).windows;
-  const isHeadAlone =
+  const isHeadOnly =
     canUnfreeze && job.stages.length === 1 && stage.select.every((pattern) => pattern.startsWith('head/'));
   const { train = 0, validation = 0, test: tested = 0 } = samples;
   const heldOut = validation + tested;
-  if (!isHeadAlone || (isPerfect && heldOut >= perfectMin)) return null;
+  if (!isHeadOnly || (isPerfect && heldOut >= perfectMin)) return null;
   const doubt = isPerfect ? `a perfect score on ${heldOut} held-out samples may be chance: ` : '';
   const reason = `${doubt}only the head was trained;`;
   return modalityOf(job.task).canBeInline && train <= fewTexts
@@ -127,17 +127,17 @@ function confusedClassesAdvice(
 ): Advice | null {
   if (classes.length < 3) return null;
   const total = confusedPairs.reduce((sum, { count }) => sum + count, 0);
-  const between = new Map<string, number>();
+  const confusionsByPair = new Map<string, number>();
   for (const { truth, prediction, count } of confusedPairs) {
-    const both = [truth, prediction]
+    const pair = [truth, prediction]
       .sort()
       .map((name) => JSON.stringify(name))
       .join(' and ');
-    between.set(both, (between.get(both) ?? 0) + count);
+    confusionsByPair.set(pair, (confusionsByPair.get(pair) ?? 0) + count);
   }
-  const [[both, count] = ['', 0]] = [...between].sort(([, one], [, other]) => other - one);
+  const [[pair, count] = ['', 0]] = [...confusionsByPair].sort(([, one], [, other]) => other - one);
   if (count < confusionsMin || count < shareMin(classes.length) * total) return null;
-  const reason = `${count} of ${total} test errors confuse ${both} (see the report)`;
+  const reason = `${count} of ${total} test errors confuse ${pair} (see the report)`;
   return { reason: `${reason}; check for wrong labels, and add samples of both classes` };
 }
 

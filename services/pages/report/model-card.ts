@@ -176,21 +176,21 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
 
 /** Returns inference examples for other frameworks. Only image classifiers have them. */
 function codeLines({ task, model, output, train }: ResolvedJob, possible: readonly Format[]): string[] {
-  const isOfImages = modalityOf(task).inputShape(model.preprocessing).length === 3;
-  if (!isOfImages || objectiveOf(task).labels !== 'classes') return [];
+  const isImageModel = modalityOf(task).inputShape(model.preprocessing).length === 3;
+  if (!isImageModel || objectiveOf(task).labels !== 'classes') return [];
   const ending = train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
   return imageCode(model.preprocessing as ImageSettings, { written: output.formats, possible, ending });
 }
 
 function calibrationLines({ test: { calibrated } }: Report, formats: ResolvedJob['output']['formats']): string[] {
   if (calibrated === undefined) return [];
-  const withIt = formats.filter((format) => format === 'onnx' || format === 'savedModel');
+  const calibratedFormats = formats.filter((format) => format === 'onnx' || format === 'savedModel');
   const { temperature, samples, errorBefore, errorAfter } = calibrated;
   return [
     '',
     `**Calibration.** Temperature scaling with T = ${temperature} (\`calibration.json\`), fitted on ${samples} validation samples. ` +
       'Divide the logits by T before the softmax, or raise the probabilities to the power 1/T and renormalize. ' +
-      `It is applied by \`thaw predict\`${withIt.length > 0 ? ` and by ${withIt.join(' and ')} exports` : ''}, but is not folded into the exported weights. ` +
+      `It is applied by \`thaw predict\`${calibratedFormats.length > 0 ? ` and by ${calibratedFormats.join(' and ')} exports` : ''}, but is not folded into the exported weights. ` +
       'Expected calibration error on the test set: ' +
       `${errorBefore.toFixed(4)} before scaling, ${errorAfter.toFixed(4)} after.`,
   ];

@@ -36,34 +36,34 @@ const pollMilliseconds = 20;
 export async function* blocksToFill(toFill: FillRequest, options: FeatureSourceOptions): AsyncGenerator<BlockToFill> {
   const { level } = toFill;
   const { store, board, checkCanceled } = options;
-  const left = rowsLeft(toFill, options);
+  const pending = rowsLeft(toFill, options);
   // Only rows that will be written to disk are claimed, since other processes cannot read the rest.
   const claim = (refs: readonly SampleRef[], seconds = 0): void =>
     store.claims?.claim(level, store.disk?.roomFor(level) ? refs : [], seconds);
   let claimSeconds = firstClaimSeconds;
   try {
-    let block = await left.take();
-    while (block.length > 0 || left.areClaimed()) {
+    let block = await pending.take();
+    while (block.length > 0 || pending.areClaimed()) {
       if (block.length === 0) {
         claim([]);
         await delay(pollMilliseconds);
         board.tick(0);
         await checkCanceled();
-        block = await left.take();
+        block = await pending.take();
         continue;
       }
       // The next block is read while this one is computed, so both are claimed.
-      const next = await left.take();
+      const next = await pending.take();
       claim([...block, ...next], claimSeconds);
       const started = performance.now();
-      yield { block, following: [...next, ...left.untouched(followingMax - next.length)] };
+      yield { block, following: [...next, ...pending.untouched(followingMax - next.length)] };
       claimSeconds = Math.max(claimSecondsMin, (claimBlocks * (performance.now() - started)) / 1000);
       block = next;
     }
   } finally {
     claim([]);
   }
-  yield* blocksToRecompute(level, left.unproven, options);
+  yield* blocksToRecompute(level, pending.unproven, options);
 }
 
 /** Tracks the rows of a fill that are not yet assigned to a block. */
@@ -82,14 +82,14 @@ function rowsLeft({ level, refs, spare }: FillRequest, { store, blockSize, board
     const isClaimed = (!store.disk?.isDisabled(level) && store.claims?.ofOthers(level)) || (() => false);
     await store.disk?.rescan(level);
     const block: SampleRef[] = [];
-    const before = claimed;
+    const previouslyClaimed = claimed;
     claimed = [];
-    while (block.length < blockSize && (before.length > 0 || next < refs.length)) {
-      const ref = before.shift() ?? (refs[next++] as SampleRef);
+    while (block.length < blockSize && (previouslyClaimed.length > 0 || next < refs.length)) {
+      const ref = previouslyClaimed.shift() ?? (refs[next++] as SampleRef);
       if (isCached(ref)) addToTotal(-1);
       else (isUnverified(ref) ? unverified : isClaimed(ref) ? claimed : block).push(ref);
     }
-    claimed.push(...before);
+    claimed.push(...previouslyClaimed);
     if (block.length === 0 || block.length === blockSize) return block;
     // Verifying rows costs an extra block, whereas recomputing them in unused positions is free.
     if (block.length + unverified.length <= blockSize) block.push(...unverified.splice(0));
@@ -117,10 +117,10 @@ async function* blocksToRecompute(
   if (unverified.length === 0) return;
   const { store, board, blockSize } = options;
   await discoverRows(unverified, options);
-  const refused = unverified.filter((ref) => store.tierOf(level, ref) === null);
-  board.set({ total: board.get('total') - unverified.length + refused.length });
-  for (let start = 0; start < refused.length; start += blockSize) {
+  const stillMissing = unverified.filter((ref) => store.tierOf(level, ref) === null);
+  board.set({ total: board.get('total') - unverified.length + stillMissing.length });
+  for (let start = 0; start < stillMissing.length; start += blockSize) {
     const end = start + blockSize;
-    yield { block: refused.slice(start, end), following: refused.slice(end, end + followingMax) };
+    yield { block: stillMissing.slice(start, end), following: stillMissing.slice(end, end + followingMax) };
   }
 }

@@ -81,13 +81,13 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
 
   /** Computes one block along a route. Returns the boundary's rows and caches the rows for later stages. */
   const runBlock = (route: Route, block: readonly SampleRef[], { input, present }: InputBlock): Entry[] => {
-    const [own, ...passed] = runAtPositions(route.run, block, input, options).map((features) =>
+    const [boundaryEntries, ...intermediateEntries] = runAtPositions(route.run, block, input, options).map((features) =>
       entriesOf(block, present, features, blockSize),
     );
-    for (const [i, entries] of passed.entries()) store.write(route.passes[i] as Level, entries);
+    for (const [i, entries] of intermediateEntries.entries()) store.write(route.passes[i] as Level, entries);
     if (level) addComputed(counts, route.from?.name ?? inputLevelName, present.filter(Boolean).length);
     options.board.tick(block.length);
-    return own as Entry[];
+    return boundaryEntries as Entry[];
   };
 
   /** Runs the prefix over refs block by block; the block after the last one is the first of `upcoming`. */
@@ -122,8 +122,8 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     if (damaged.length > 0) await compute(damaged, keep);
   };
 
-  const reportIfFull = (refs: readonly SampleRef[], filled: Level): void => {
-    const fit = fitOf(store, filled, refs);
+  const reportIfFull = (refs: readonly SampleRef[], targetLevel: Level): void => {
+    const fit = fitOf(store, targetLevel, refs);
     if (reportedFull || fit.held === fit.wanted) return;
     reportedFull = true;
     options.onFull?.({ ...fit, what: level ? 'features' : 'pixels' });
@@ -138,12 +138,12 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     const demanded = [...(level ? [level] : []), ...passes, ...(inputLevel ? [inputLevel] : [])];
     const demands = demanded.map((wanted) => ({ level: wanted, refs: all }));
     store.reserveLevels(demands, isForOthers);
-    const filled = level ?? inputLevel;
-    if (!filled) return;
-    await replicateRows(filled, refs, options);
-    const room = store.roomFor(filled);
-    const lacking = (some: readonly SampleRef[]) => some.filter((ref) => store.tierOf(filled, ref) === null);
-    const absent = lacking(refs).slice(0, room);
+    const targetLevel = level ?? inputLevel;
+    if (!targetLevel) return;
+    await replicateRows(targetLevel, refs, options);
+    const room = store.roomFor(targetLevel);
+    const uncached = (batch: readonly SampleRef[]) => batch.filter((ref) => store.tierOf(targetLevel, ref) === null);
+    const absent = uncached(refs).slice(0, room);
     if (absent.length > 0) board.enter('features', absent.length);
     try {
       const spare = extra.slice(0, room - absent.length);
@@ -153,7 +153,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       // Publish partial results too if the fill was interrupted.
       await store.shared?.publish();
     }
-    if (!isForOthers) reportIfFull(refs, filled);
+    if (!isForOthers) reportIfFull(refs, targetLevel);
   };
 
   return {
@@ -162,11 +162,11 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     async prepare(refs, upcoming = []) {
       transient = new Map();
       const absent = await absentOf(refs);
-      const asked = new Set(absent.map(refKey));
+      const requestedKeys = new Set(absent.map(refKey));
       const keep = (entries: readonly Entry[]): void => {
         if (level) store.write(level, entries);
         for (const [ref, row] of entries) {
-          if (!asked.has(refKey(ref)) || (level && store.tierOf(level, ref) === 'memory')) continue;
+          if (!requestedKeys.has(refKey(ref)) || (level && store.tierOf(level, ref) === 'memory')) continue;
           counts.misses += level ? 1 : 0;
           transient.set(refKey(ref), row === 'bad' ? row : row.slice());
         }
@@ -232,13 +232,13 @@ async function replicateRows(
   const costs = boundary && costsOf(counts.costs, boundary);
   const rows = store.toReplicate(level, refs);
   if (rows.length > 0) board.enter('features', rows.length);
-  const atOnce = Math.max(1, Math.min(replicateRowsMax, Math.floor(replicateBytes / level.rowBytes)));
-  for (let start = 0; start < rows.length; start += atOnce) {
+  const batchRows = Math.max(1, Math.min(replicateRowsMax, Math.floor(replicateBytes / level.rowBytes)));
+  for (let start = 0; start < rows.length; start += batchRows) {
     const started = performance.now();
-    const some = rows.slice(start, start + atOnce);
-    await store.replicate(level, some);
+    const batch = rows.slice(start, start + batchRows);
+    await store.replicate(level, batch);
     if (costs) costs.readSeconds += (performance.now() - started) / 1000;
-    board.tick(some.length);
+    board.tick(batch.length);
     await checkCanceled();
   }
 }

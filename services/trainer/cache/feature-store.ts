@@ -95,11 +95,13 @@ export function featureStore(
   const read: FeatureStore['read'] = async (level, refs) => {
     const rows = refs.map((ref) => memory.get(level, ref));
     for (const folder of folders) {
-      const held = [...rows.keys()].filter((i) => rows[i] === undefined && folder.has(level, refs[i] as SampleRef));
-      if (held.length === 0) continue;
-      const wanted = held.map((i) => refs[i] as SampleRef);
+      const hitIndices = [...rows.keys()].filter(
+        (i) => rows[i] === undefined && folder.has(level, refs[i] as SampleRef),
+      );
+      if (hitIndices.length === 0) continue;
+      const wanted = hitIndices.map((i) => refs[i] as SampleRef);
       const found = await folder.read(level, wanted);
-      for (const [n, i] of held.entries()) rows[i] = found[n];
+      for (const [n, i] of hitIndices.entries()) rows[i] = found[n];
       memory.put(level, entriesOf(wanted, found));
     }
     return rows;
@@ -138,8 +140,8 @@ export function featureStore(
       const isShared = (ref: SampleRef): boolean => shared.has(level, ref) || shared.hasUnverified(level, ref);
       const room = Math.max(memory.roomFor(level), disk?.roomFor(level) ?? 0);
       const remote = refs.filter((ref) => !isLocal(ref) && shared.has(level, ref));
-      const own = shared.roomFor(level) > 0 ? refs.filter((ref) => isLocal(ref) && !isShared(ref)) : [];
-      return [...shared.inOrder(level, remote).slice(0, room), ...own];
+      const localOnly = shared.roomFor(level) > 0 ? refs.filter((ref) => isLocal(ref) && !isShared(ref)) : [];
+      return [...shared.inOrder(level, remote).slice(0, room), ...localOnly];
     },
     async replicate(level, refs) {
       write(level, entriesOf(refs, await read(level, refs)));

@@ -57,9 +57,9 @@ export function savingsOf(costs: CostsByLevel): Savings {
   let seconds = 0;
   for (const { fromInput, fromCached, readSeconds, served, filled } of costs.values()) {
     const saved = Math.max(0, served - filled);
-    const each = rowSeconds(fromInput.rows > 0 ? fromInput : fromCached);
+    const secondsPerRow = rowSeconds(fromInput.rows > 0 ? fromInput : fromCached);
     samples += saved;
-    seconds += Math.max(0, saved * each - readSeconds);
+    seconds += Math.max(0, saved * secondsPerRow - readSeconds);
   }
   return { samples, seconds };
 }

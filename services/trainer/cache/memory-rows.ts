@@ -50,12 +50,12 @@ export function memoryRows(budgetBytes: number): MemoryRows {
     },
     reserveLevels(demands) {
       let left = budgetBytes;
-      const named = demands.map(({ level, refs }) => {
+      const demanded = demands.map(({ level, refs }) => {
         const held = cachedLevelOf(level);
         return { held, lacking: refs.filter((ref) => !held.rows.has(refKey(ref))).length };
       });
-      const others = [...levels.values()].filter((held) => !named.some((one) => one.held === held));
-      for (const { held, lacking } of [...named, ...others.map((held) => ({ held, lacking: 0 }))]) {
+      const others = [...levels.values()].filter((held) => !demanded.some((one) => one.held === held));
+      for (const { held, lacking } of [...demanded, ...others.map((held) => ({ held, lacking: 0 }))]) {
         held.shareBytes = Math.min(left, held.bytes + lacking * held.rowBytes);
         dropBeyondShare(held);
         left -= held.shareBytes;

@@ -42,28 +42,31 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   const { memoryBytes = options.memoryBytes } = job.trainers.cache ?? {};
   const root = path.join(cacheDirectory, featureFolder);
   const keyOf = sampleKeys({ manifest, data: job.data, seed: job.train.seed });
-  const opening = { keyOf, counts, log, now: () => new Date() };
-  const shared = openShared(options, opening);
+  const tierOptions = { keyOf, counts, log, now: () => new Date() };
+  const shared = openShared(options, tierOptions);
   const budgetBytes = Math.max(0, diskBudget(options) - otherBytes);
   const sharedDevice = shared && deviceOf(context.sharedFolder);
   const isOneDisk = sharedDevice !== null && sharedDevice === deviceOf(cacheDirectory);
   // If the shared cache is on the same disk, a second copy is useless, so the local cache is read-only.
   const disk =
-    budgetBytes > 0 ? diskRows({ ...opening, root, writer, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
-  return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...opening, root }));
+    budgetBytes > 0 ? diskRows({ ...tierOptions, root, writer, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
+  return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...tierOptions, root }));
 }
 
 /** Opens the shared feature cache. Returns null if the job has none, or this machine cannot access the folder. */
 function openShared(
   { context: { sharedFolder: folder }, bucket }: StoreOptions,
-  opening: Omit<SharedRowsOptions, 'files'>,
+  tierOptions: Omit<SharedRowsOptions, 'files'>,
 ): SharedRows | null {
   if (folder === undefined) return null;
-  if (bucket && folder.startsWith('s3:')) return sharedRows({ ...opening, files: sharedBucket(folder, bucket) });
+  if (bucket && folder.startsWith('s3:')) return sharedRows({ ...tierOptions, files: sharedBucket(folder, bucket) });
   if (existsSync(folder)) {
-    return sharedRows({ ...opening, files: sharedFolder(path.join(folder, featureFolder), opening.now) });
+    return sharedRows({ ...tierOptions, files: sharedFolder(path.join(folder, featureFolder), tierOptions.now) });
   }
-  opening.log.warn({ folder }, `features are not shared: ${folder} does not exist on this machine; the job continues`);
+  tierOptions.log.warn(
+    { folder },
+    `features are not shared: ${folder} does not exist on this machine; the job continues`,
+  );
   return null;
 }
 

@@ -19,7 +19,7 @@ export interface SampleKeyInputs {
 
 /** Creates the key function for a job. Without augmentation, a key is independent of the split and the seed. */
 export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInputs, identify = identityOf): SampleKeyOf {
-  const known = new Map<string, string>();
+  const keyCache = new Map<string, string>();
   return (ref) => {
     const columns = columnsOf(manifest, ref.set);
     const content = identify(columns, ref.index);
@@ -29,11 +29,11 @@ export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInput
     // `framing` is the temporal offset and crop position of a test-time view. The property name is part of the key.
     const { framing } = ref;
     const name = isAugmented || timeRange || framing ? refKey(ref) : content;
-    const found = known.get(name);
+    const found = keyCache.get(name);
     if (found !== undefined) return found;
     const augmentation = isAugmented ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
     const key = keyOf([content, augmentation, ...(timeRange ? [timeRange] : []), ...(framing ? [{ framing }] : [])]);
-    known.set(name, key);
+    keyCache.set(name, key);
     return key;
   };
 }

@@ -13,7 +13,7 @@ export interface SampleWindows {
 }
 
 export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count }: Windowing): SampleWindows {
-  const known = new Map<SetName, ReadonlyMap<string, number>>();
+  const firstRowsBySplit = new Map<SetName, ReadonlyMap<string, number>>();
   const spanOf = (set: SetName, index: number) => {
     const { start, end = start + count * seconds } = timeRangeOf(columnsOf(manifest, set), index) ?? { start: 0 };
     return { first: Math.round(start / seconds), length: lengthOf((end - start) / seconds, count) };
@@ -21,8 +21,8 @@ export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count
   /** The first manifest row with the sample's file. All windows of that file use it as their index. */
   const firstRowOf = ({ set, index }: SampleRef): number => {
     const { paths } = columnsOf(manifest, set);
-    const rows = known.get(set) ?? new Map([...paths].map((path, row) => [path, row] as const).reverse());
-    known.set(set, rows);
+    const rows = firstRowsBySplit.get(set) ?? new Map([...paths].map((path, row) => [path, row] as const).reverse());
+    firstRowsBySplit.set(set, rows);
     return rows.get(paths.at(index) as string) as number;
   };
   const windowsFrom = ({ set, view }: SampleRef, row: number, { first, length }: ReturnType<typeof spanOf>) =>

@@ -105,10 +105,10 @@ async function open(state: State, options: OpenOptions): Promise<void> {
   const words = bufferWords(memory, generation.number);
   const shared = { opening, generation, stage, self, layout, tensorSet, shards, bits, sender, memory };
   const machine = await request(state, state.opening, { kind: 'open', opening: shared });
-  const isOther = state.memory !== null && state.memory.kernel !== memory.kernel;
+  const isNewMemory = state.memory !== null && state.memory.kernel !== memory.kernel;
   state.memory = memory;
   state.opened = { ...options, machine, opening, memory, words };
-  if (isOther) collectGarbage();
+  if (isNewMemory) collectGarbage();
 }
 
 function gradientAt({ opened, exchange: pending }: State, number: number): Float32Array {

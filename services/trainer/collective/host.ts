@@ -70,11 +70,11 @@ export async function startCollectiveHost(
   ports: readonly MessagePort[],
   options: CollectiveHostOptions,
 ): Promise<CollectiveHost> {
-  const open = new Map<MessagePort, OpenExchange>();
+  const exchanges = new Map<MessagePort, OpenExchange>();
   let failed = false;
   const leaveAll = (): void => {
-    for (const one of open.values()) one.leave();
-    open.clear();
+    for (const one of exchanges.values()) one.leave();
+    exchanges.clear();
   };
   const fail = (thrown: unknown): ThawError => {
     const error = toThawError(thrown);
@@ -92,7 +92,7 @@ export async function startCollectiveHost(
         name: options.name,
         onLost: fail,
         onDrain() {
-          for (const one of open.values()) one.drained();
+          for (const one of exchanges.values()) one.drained();
         },
         ...(options.reconnectMilliseconds === undefined
           ? {}
@@ -127,8 +127,8 @@ export async function startCollectiveHost(
     if (failed) return;
     switch (message.kind) {
       case 'open': {
-        open.get(port)?.leave();
-        open.delete(port);
+        exchanges.get(port)?.leave();
+        exchanges.delete(port);
         await client.flush();
         const { opening } = message;
         const { length } = opening.memory;
@@ -140,16 +140,16 @@ export async function startCollectiveHost(
           opening,
           machineMemory: localMemory,
         });
-        open.set(port, opened);
+        exchanges.set(port, opened);
         await client.flush();
         const reply: FromHost = { kind: 'opened', opening: opening.opening, machine: opened.machine };
         return port.postMessage(reply);
       }
       case 'begin':
-        return open.get(port)?.begin(message);
+        return exchanges.get(port)?.begin(message);
       case 'close':
-        open.get(port)?.leave();
-        open.delete(port);
+        exchanges.get(port)?.leave();
+        exchanges.delete(port);
         collectGarbageLater();
         // Without a connection there is no need to unsubscribe: reconnecting restores only active subscriptions.
         await Promise.race([client.flush().catch(() => {}), delay(leaveMilliseconds, undefined, { ref: false })]);

@@ -53,23 +53,23 @@ interface MappedWindow {
 }
 
 function peerMemory(region: Uint8Array, chunkBytes?: number): PeerMemory {
-  const each = windowBytes(chunkBytes);
+  const bytesPerWindow = windowBytes(chunkBytes);
   const files = new Map<bigint, OpenFile>();
-  const used: MappedWindow[] = [];
+  const windows: MappedWindow[] = [];
   /** Windows are reused in FIFO order. */
   let next = 0;
 
   const mapWindow = (file: OpenFile, position: number, bytes: number): Int32Array => {
     if (position + bytes > file.bytes)
       throw new Error(`the file has ${file.bytes} bytes; expected ${position + bytes}`);
-    const before = used[next];
-    before?.file.views.delete(before.position);
-    used[next] = { file, position };
-    const window = region.subarray(next * each, (next + 1) * each);
-    next = (next + 1) % Math.floor(region.length / each);
-    const lead = position % pageBytes;
-    mapFileAt(window.subarray(0, wholePages(lead + bytes)), file.descriptor, position - lead, false);
-    return new Int32Array(window.buffer, window.byteOffset + lead, bytes / 4);
+    const evicted = windows[next];
+    evicted?.file.views.delete(evicted.position);
+    windows[next] = { file, position };
+    const window = region.subarray(next * bytesPerWindow, (next + 1) * bytesPerWindow);
+    next = (next + 1) % Math.floor(region.length / bytesPerWindow);
+    const pageOffset = position % pageBytes;
+    mapFileAt(window.subarray(0, wholePages(pageOffset + bytes)), file.descriptor, position - pageOffset, false);
+    return new Int32Array(window.buffer, window.byteOffset + pageOffset, bytes / 4);
   };
   return {
     view(loan, position, bytes) {
@@ -82,8 +82,8 @@ function peerMemory(region: Uint8Array, chunkBytes?: number): PeerMemory {
       return view;
     },
     close() {
-      if (used.length > 0) unmapFile(region);
-      used.length = 0;
+      if (windows.length > 0) unmapFile(region);
+      windows.length = 0;
       for (const { descriptor } of files.values()) closeSync(descriptor);
       files.clear();
     },
@@ -106,8 +106,8 @@ function openFile(loan: Loan): OpenFile {
 function thisMachine(): bigint | null {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-    const seen = ['pid', 'mnt'].map((namespace) => readlinkSync(`/proc/self/ns/${namespace}`));
-    const digest = digestOf([boot, ...seen, process.getuid?.()].join(' '));
+    const namespaces = ['pid', 'mnt'].map((namespace) => readlinkSync(`/proc/self/ns/${namespace}`));
+    const digest = digestOf([boot, ...namespaces, process.getuid?.()].join(' '));
     return BigInt(`0x${digest.slice(-16)}`) | 1n;
   } catch {
     return null;

@@ -31,7 +31,7 @@ const closeOnExec = 1;
 const access = { read: 1, write: 2 } as const;
 const flags = { shared: 0x01, private: 0x02, fixed: 0x10, anonymous: 0x20 } as const;
 
-let known: SystemCalls | null | undefined;
+let cachedSystemCalls: SystemCalls | null | undefined;
 
 /**
  * Loads the system calls ahead of their use, because it takes 20 ms. Returns false where this system has no memory
@@ -42,8 +42,8 @@ export function loadMemoryFiles(): boolean {
 }
 
 function systemCalls(): SystemCalls | null {
-  if (known === undefined) known = process.platform === 'linux' ? loadSystemCalls() : null;
-  return known;
+  if (cachedSystemCalls === undefined) cachedSystemCalls = process.platform === 'linux' ? loadSystemCalls() : null;
+  return cachedSystemCalls;
 }
 
 function loadSystemCalls(): SystemCalls | null {
@@ -102,8 +102,20 @@ export function unmapFile(bytes: Uint8Array): void {
   map(bytes, access.read | access.write, flags.private | flags.anonymous, { descriptor: -1, position: 0 });
 }
 
-function map(bytes: Uint8Array, allowed: number, kind: number, from: { descriptor: number; position: number }): void {
-  const found = systemCalls()?.mmap(bytes, bytes.length, allowed, kind | flags.fixed, from.descriptor, from.position);
+function map(
+  bytes: Uint8Array,
+  protection: number,
+  kind: number,
+  from: { descriptor: number; position: number },
+): void {
+  const found = systemCalls()?.mmap(
+    bytes,
+    bytes.length,
+    protection,
+    kind | flags.fixed,
+    from.descriptor,
+    from.position,
+  );
   if (found === undefined || Number(found) === -1) {
     throw new Error(`mmap failed for ${bytes.length} bytes of file ${from.descriptor} at offset ${from.position}`);
   }

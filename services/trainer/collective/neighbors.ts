@@ -45,7 +45,7 @@ export function neighborsOf(options: NeighborsOptions): Neighbors {
   const { file } = memory;
   if (machineMemory === null || file === null) return noNeighbors;
   const { machine } = machineMemory;
-  const others = machineMemory.open(windowsIn(memory), chunkElements * elementBytes);
+  const peerMemory = machineMemory.open(windowsIn(memory), chunkElements * elementBytes);
 
   const isLocal = (member: number): boolean => member === self || machineOf(member) === machine;
   const areLocal = (to: Sending['to']): boolean => {
@@ -53,8 +53,8 @@ export function neighborsOf(options: NeighborsOptions): Neighbors {
     for (let member = 0; member < members; member++) if (!isLocal(member)) return false;
     return true;
   };
-  const isIn = (loan: Loan, { generation, stage, step }: Frame): boolean => {
-    const label = others.view(loan, labels.position(step), labels.words * elementBytes);
+  const holdsStep = (loan: Loan, { generation, stage, step }: Frame): boolean => {
+    const label = peerMemory.view(loan, labels.position(step), labels.words * elementBytes);
     return Atomics.load(label, 0) === generation && label[1] === stage && label[2] === step;
   };
   return {
@@ -74,17 +74,17 @@ export function neighborsOf(options: NeighborsOptions): Neighbors {
     borrow(frame) {
       return orRefusal(frame, () => {
         const loan = decodeLoan(frame.payload);
-        if (!isIn(loan, frame)) throw new Error(`step ${frame.step} has been overwritten`);
+        if (!holdsStep(loan, frame)) throw new Error(`step ${frame.step} has been overwritten`);
         return {
           chunk({ start, end }) {
             const position = loan.position + (start - frame.offset) * elementBytes;
-            return orRefusal(frame, () => others.view(loan, position, (end - start) * elementBytes));
+            return orRefusal(frame, () => peerMemory.view(loan, position, (end - start) * elementBytes));
           },
-          isStillValid: () => isIn(loan, frame),
+          isStillValid: () => holdsStep(loan, frame),
         };
       });
     },
-    close: () => others.close(),
+    close: () => peerMemory.close(),
   };
 }
 

@@ -52,7 +52,7 @@ export interface OpenExchange {
 
 const tickMilliseconds = 50;
 
-const ownTimer: ExchangeTimer = {
+const systemTimer: ExchangeTimer = {
   now: () => performance.now(),
   every(milliseconds, callback) {
     const timer = setInterval(callback, milliseconds);
@@ -61,7 +61,7 @@ const ownTimer: ExchangeTimer = {
 };
 
 export function openExchange(client: NatsClient, options: OpenExchangeOptions): OpenExchange {
-  const { opening, uid, runToken, incarnation, tell: post, fail, timer = ownTimer } = options;
+  const { opening, uid, runToken, incarnation, tell: post, fail, timer = systemTimer } = options;
   const { generation, stage, self, memory, layout, tensorSet, shards, bits, sender } = opening;
   attachKernelMemory(memory.kernel, 1);
   const subjects = generationSubjects(uid, generation.number, stage);
@@ -85,12 +85,12 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   });
   const order = sendOrder(geometry, self);
   const frames = frameSender(client, { ...scope, incarnation, source: self, subjects, bits }, neighbors);
-  const words = bufferWords(memory, generation.number);
+  const bufferStates = bufferWords(memory, generation.number);
   const refusals = refusalCounter(options.onRefused);
   const started = { begun: 0, scaled: 0, sentBytes: 0, receivedBytes: 0 };
   let receivedBytes = 0;
   let gradients: readonly Float32Array[] = [];
-  let shardsGiven: readonly number[] = [];
+  let gradientShards: readonly number[] = [];
   /** The sum being quantized, once the step has a scale. `chunks` counts the finished chunks in send order. */
   let quantizing: (GradientSum & { readonly step: number; chunks: number }) | null = null;
   let waiting = '';
@@ -102,7 +102,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
       else if (effect.kind === 'scaled') {
         started.scaled = timer.now();
         const { step, exponents } = effect;
-        const keys = bits === 16 ? shardsGiven.map((shard) => roundingKey(step, shard)) : null;
+        const keys = bits === 16 ? gradientShards.map((shard) => roundingKey(step, shard)) : null;
         quantizing = { step, chunks: 0, layout, exponents, gradients, keys, target: stepBuffers(memory, step).parts };
       } else finished(effect);
     }
@@ -116,7 +116,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
       applyEffects(exchange.quantized(quantizing.step, quantizing.chunks));
     }
   };
-  const act = (effects: readonly Effect[]): void => {
+  const applyAndFlush = (effects: readonly Effect[]): void => {
     applyEffects(effects);
     quantizeDueChunks();
     frames.flush();
@@ -124,8 +124,8 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   const finished = ({ outcome }: Extract<Effect, { kind: 'done' }>): void => {
     const now = timer.now();
     const scaled = started.scaled || now;
-    words.free(buffers.given, outcome.step);
-    words.share(buffers.sums, outcome.step);
+    bufferStates.free(buffers.given, outcome.step);
+    bufferStates.share(buffers.sums, outcome.step);
     post({
       kind: 'done',
       opening: opening.opening,
@@ -139,7 +139,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
       const frame = decodeFrame(bytes, { ...scope, incarnations });
       if ('refused' in frame) return void refusals.add(frame.refused);
       receivedBytes += headerBytes + (frame.isLent ? frame.count * 4 : frame.payload.length);
-      act(exchange.receive(frame, neighbors.borrow));
+      applyAndFlush(exchange.receive(frame, neighbors.borrow));
     } catch (thrown) {
       fail(thrown);
     }
@@ -147,7 +147,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   const tick = (): void => {
     try {
       const now = timer.now();
-      act(exchange.tick(now));
+      applyAndFlush(exchange.tick(now));
       refusals.tick(now);
       const names = exchange.waitingFor().map((member) => generation.members[member]?.name ?? `member ${member}`);
       const who = names.join(', ');
@@ -164,15 +164,15 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   const stopTicking = timer.every(tickMilliseconds, tick);
   return {
     machine: neighbors.machine,
-    begin({ opening: number, step, announcement, gradients: given, shards: ofShards }) {
+    begin({ opening: number, step, announcement, gradients: vectorIndices, shards: shardIndices }) {
       if (number !== opening.opening) return;
       quantizing = null;
-      gradients = given.map((vector) => gradientVector(memory, vector));
-      shardsGiven = ofShards;
+      gradients = vectorIndices.map((vector) => gradientVector(memory, vector));
+      gradientShards = shardIndices;
       Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
-      words.free(buffers.sums, step);
-      words.fill(buffers.sums, step);
-      act(exchange.begin(step, announcement, stepBuffers(memory, step)));
+      bufferStates.free(buffers.sums, step);
+      bufferStates.fill(buffers.sums, step);
+      applyAndFlush(exchange.begin(step, announcement, stepBuffers(memory, step)));
     },
     drained: () => frames.drained(),
     leave() {

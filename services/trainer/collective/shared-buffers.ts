@@ -77,14 +77,14 @@ export function allocate(
   if (reuse?.length === length && reuse.shards >= shards) return { ...reuse, words };
   const bytes = vectorBytes(length);
   const count = slots.gradients + shards;
-  const reached = Math.min(count, Math.floor((reachableBytes - vectorsAt(length)) / Math.max(1, bytes)));
+  const addressableVectors = Math.min(count, Math.floor((reachableBytes - vectorsAt(length)) / Math.max(1, bytes)));
   const file = bytes > reachableBytesMax ? null : createFile(pageBytes + slots.gradients * bytes);
-  const overflow = Array.from({ length: count - reached }, (_, i) => {
+  const overflow = Array.from({ length: count - addressableVectors }, (_, i) => {
     // Mappings must be page-aligned, which only WebAssembly memory guarantees.
-    const isShared = file !== null && reached + i < slots.gradients;
+    const isShared = file !== null && addressableVectors + i < slots.gradients;
     return isShared ? kernelMemory(bytes).buffer : new SharedArrayBuffer(bytes);
   });
-  const kernel = kernelMemory(vectorsAt(length) + reached * bytes);
+  const kernel = kernelMemory(vectorsAt(length) + addressableVectors * bytes);
   const memory = { length, shards, kernel, overflow, words, file };
   if (file === null) return memory;
   files.register(kernel, file.descriptor);
@@ -129,8 +129,8 @@ function memoryOfVector(
   { length, shards, kernel, overflow }: SharedMemory,
   vector: number,
 ): [SharedArrayBuffer, number, number] {
-  const reached = slots.gradients + shards - overflow.length;
-  const other = overflow[vector - reached];
+  const addressableVectors = slots.gradients + shards - overflow.length;
+  const other = overflow[vector - addressableVectors];
   return other ? [other, 0, length] : [kernel.buffer, vectorsAt(length) + vector * vectorBytes(length), length];
 }
 

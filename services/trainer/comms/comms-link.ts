@@ -108,8 +108,8 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
   const post = (message: ToComms, transfer: (ArrayBuffer | MessagePort)[] = []) =>
     worker.postMessage(message, transfer);
   const request = <Name extends keyof CommsRequests>(name: Name): CommsRequests[Name] => {
-    const ask = (...given: unknown[]) =>
-      inbox.request((id) => post({ kind: 'request', id, name, given }, transferListOf(given)));
+    const ask = (...args: unknown[]) =>
+      inbox.request((id) => post({ kind: 'request', id, name, given: args }, transferListOf(args)));
     return ask as CommsRequests[Name];
   };
   return {

@@ -24,20 +24,20 @@ interface SignedUrl {
   readonly until: number;
 }
 
-export function featureBucket(client: FeaturesClient, patience: () => RetryWindow): BucketFiles {
+export function featureBucket(client: FeaturesClient, retryWindow: () => RetryWindow): BucketFiles {
   const urls = new Map<string, SignedUrl>();
-  const atOnce = concurrencyLimiter(requestsMax);
+  const limitConcurrency = concurrencyLimiter(requestsMax);
   const readUrl = (level: string, name: string): Promise<string> => {
     const key = `${level}/${name}`;
     const known = urls.get(key);
     if (known && performance.now() < known.until) return known.url;
-    const url = locateFeatures(client, { level, name, isWritten: false }, patience());
+    const url = locateFeatures(client, { level, name, isWritten: false }, retryWindow());
     url.catch(() => urls.delete(key));
     urls.set(key, { url, until: performance.now() + urlReuseMilliseconds });
     return url;
   };
   return {
-    list: (level) => listFeatures(client, level, patience()),
+    list: (level) => listFeatures(client, level, retryWindow()),
     read(level, name, ranges) {
       const attempt = async (range: ByteRange): Promise<Uint8Array> => {
         try {
@@ -48,11 +48,11 @@ export function featureBucket(client: FeaturesClient, patience: () => RetryWindo
           throw thrown;
         }
       };
-      return Promise.all(ranges.map((range) => atOnce(() => retry(() => attempt(range)))));
+      return Promise.all(ranges.map((range) => limitConcurrency(() => retry(() => attempt(range)))));
     },
     write(level, name, bytes) {
       return retry(async () => {
-        const url = await locateFeatures(client, { level, name, isWritten: true }, patience());
+        const url = await locateFeatures(client, { level, name, isWritten: true }, retryWindow());
         const response = await fetchOk(url, { method: 'PUT', body: bytes });
         await response.body?.cancel();
       });
@@ -97,12 +97,12 @@ function causeOf(thrown: unknown): unknown {
   return cause instanceof Error ? cause : thrown;
 }
 
-/** Creates a concurrency limiter that runs at most `most` tasks at once. */
-function concurrencyLimiter(most: number): <T>(work: () => Promise<T>) => Promise<T> {
+/** Creates a concurrency limiter that runs at most `limit` tasks at once. */
+function concurrencyLimiter(limit: number): <T>(work: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = [];
   let running = 0;
   return async (work) => {
-    if (running >= most) await new Promise<void>((resolve) => waiting.push(resolve));
+    if (running >= limit) await new Promise<void>((resolve) => waiting.push(resolve));
     running += 1;
     try {
       return await work();

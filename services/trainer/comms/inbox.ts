@@ -89,9 +89,9 @@ export function createInbox(): Inbox {
     },
     welcome: () => (welcome ? Promise.resolve(welcome) : wait(welcomeWaiters)),
     nextDirective() {
-      const held = directive;
+      const pending = directive;
       directive = null;
-      return held && !failure ? Promise.resolve(held) : wait(directiveWaiters);
+      return pending && !failure ? Promise.resolve(pending) : wait(directiveWaiters);
     },
     plan: () => plan,
     interruptible<T>(work: Promise<T>) {

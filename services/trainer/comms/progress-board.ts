@@ -64,7 +64,7 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
   const values = new Float64Array(buffer);
   const at = (field: (typeof fields)[number]): number => fields.indexOf(field);
   const [phaseAt, sinceAt, ticksAt, doneAt, totalAt] = [at('phase'), at('since'), at('ticks'), at('done'), at('total')];
-  const [waitedAt, allWaitedAt, preparedAt] = [at('waitedSeconds'), at('featureWaitSeconds'), at('prepared')];
+  const [waitedAt, featureWaitAt, preparedAt] = [at('waitedSeconds'), at('featureWaitSeconds'), at('prepared')];
   const value = (index: number): number => values[index] ?? 0;
   const current = (): Phase => phases[value(phaseAt)] ?? 'loading';
   /** Milliseconds since the present phase was entered. */
@@ -87,7 +87,7 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
     },
     waited(seconds) {
       values[waitedAt] = value(waitedAt) + seconds;
-      if (current() === 'features') values[allWaitedAt] = value(allWaitedAt) + seconds;
+      if (current() === 'features') values[featureWaitAt] = value(featureWaitAt) + seconds;
     },
     set(changes) {
       for (const [field, changed] of Object.entries(changes)) values[at(field as BoardField)] = changed;

@@ -19,10 +19,10 @@ export interface FetcherObserver {
   unreachable(host: string, reason: string): void;
 }
 
-type Fetch = (wanted: WantedSamples, patience?: RetryWindow) => Promise<readonly FetchedSample[]>;
+type Fetch = (request: WantedSamples, retryWindow?: RetryWindow) => Promise<readonly FetchedSample[]>;
 
 /** How many samples of a call are read at once. */
-const readingMax = 16;
+const concurrentReadsMax = 16;
 const readMilliseconds = 60_000;
 const pauseMilliseconds = 60_000;
 
@@ -40,9 +40,9 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
         redirect: 'manual',
         signal: AbortSignal.timeout(readMilliseconds),
       });
-      const isSame = look === '' || etagStamp(response.headers.get('etag') ?? '') === look;
+      const isUnchanged = look === '' || etagStamp(response.headers.get('etag') ?? '') === look;
       const isPart = response.status === 206;
-      if (response.ok && isSame && isPart === bytes > 0) return new Uint8Array(await response.arrayBuffer());
+      if (response.ok && isUnchanged && isPart === bytes > 0) return new Uint8Array(await response.arrayBuffer());
       await response.body?.cancel();
     } catch (thrown) {
       const { name, message, cause } = thrown as Error;
@@ -53,19 +53,19 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
     }
     return null;
   };
-  return async (wanted, patience) => {
-    const located = await fetchOrLocate(client, { ...wanted, wantsBytes: !isReachable() }, patience);
+  return async (request, retryWindow) => {
+    const located = await fetchOrLocate(client, { ...request, wantsBytes: !isReachable() }, retryWindow);
     const found: (FetchedSample | null)[] = [];
     const queue = located.entries();
     const work = async (): Promise<void> => {
       for (const [i, one] of queue) found[i] = 'url' in one ? await readAt(one) : one;
     };
-    await Promise.all(Array.from({ length: Math.min(readingMax, located.length) }, work));
-    const left = [...found.keys()].filter((i) => found[i] === null);
-    if (left.length > 0) {
-      const rows = left.map((i) => wanted.rows[i] as number);
-      const relayed = await fetchSamples(client, { ...wanted, rows }, patience);
-      for (const [i, index] of left.entries()) found[index] = relayed[i] as FetchedSample;
+    await Promise.all(Array.from({ length: Math.min(concurrentReadsMax, located.length) }, work));
+    const missing = [...found.keys()].filter((i) => found[i] === null);
+    if (missing.length > 0) {
+      const rows = missing.map((i) => request.rows[i] as number);
+      const relayed = await fetchSamples(client, { ...request, rows }, retryWindow);
+      for (const [i, index] of missing.entries()) found[index] = relayed[i] as FetchedSample;
     }
     return found as FetchedSample[];
   };

@@ -31,7 +31,7 @@ export interface OpenStream {
 export function keepSessionOpen(client: SessionClient, session: Session, events: StreamEvents): OpenStream {
   let closing = false;
   let call: ReturnType<SessionClient['open']> | null = null;
-  let awaySince = performance.now();
+  let disconnectedAt = performance.now();
   let retryMilliseconds = firstRetryMilliseconds;
   let retry: NodeJS.Timeout | undefined;
 
@@ -40,13 +40,13 @@ export function keepSessionOpen(client: SessionClient, session: Session, events:
     call = null;
     if (session.connected()) {
       session.lost();
-      awaySince = performance.now();
+      disconnectedAt = performance.now();
       if (!closing) events.lost(reason);
     }
     if (closing) return;
-    const awaySeconds = (performance.now() - awaySince) / 1000;
-    if (awaySeconds > events.patienceSeconds()) {
-      events.givenUp(Math.round(awaySeconds), reason);
+    const disconnectedSeconds = (performance.now() - disconnectedAt) / 1000;
+    if (disconnectedSeconds > events.patienceSeconds()) {
+      events.givenUp(Math.round(disconnectedSeconds), reason);
       return;
     }
     retry = setTimeout(open, retryMilliseconds);

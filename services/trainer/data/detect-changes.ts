@@ -15,13 +15,13 @@ const contentBytes = contentDigits / 2;
 
 /** Wraps a sample reader. Samples with content digests in the manifest are verified elsewhere. */
 export function detectChanges(samples: SampleReader, { manifest, root }: SampleRoot): SampleReader {
-  const known = new Map<string, Buffer>();
+  const digestsBySplit = new Map<string, Buffer>();
   /** Throws if a sample has changed. `fingerprint` returns bytes that identify its content, derived the same way each time. */
   const requireSame = (location: SamplePosition, fingerprint: () => Uint8Array): void => {
     const { looks, ids } = columnsOf(manifest, location.set);
     if (!looks) return;
-    const splitDigests = known.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
-    known.set(location.set, splitDigests);
+    const splitDigests = digestsBySplit.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
+    digestsBySplit.set(location.set, splitDigests);
     const start = location.index * contentBytes;
     const before = splitDigests.toString('hex', start, start + contentBytes);
     if (/[^0]/.test(before))

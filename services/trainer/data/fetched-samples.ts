@@ -90,7 +90,7 @@ class FetchedSamples implements SampleReader {
       this.#expected.set(key, before + 1);
       if (before === 0 && !this.#held.has(key)) this.#queue.push(location);
     }
-    for (const [key, held] of this.#held) if (!this.#expected.has(key)) this.#endAhead(held);
+    for (const [key, cached] of this.#held) if (!this.#expected.has(key)) this.#endAhead(cached);
     this.#fetchAhead();
   }
 
@@ -100,17 +100,17 @@ class FetchedSamples implements SampleReader {
 
   async read(location: SamplePosition): Promise<Uint8Array> {
     const key = this.#keyOf(location);
-    const held = this.#held.get(key) ?? this.#ask([location]);
-    if (this.#endAhead(held)) this.#pace.record(held.bytes);
+    const cached = this.#held.get(key) ?? this.#ask([location]);
+    if (this.#endAhead(cached)) this.#pace.record(cached.bytes);
     try {
-      return await this.#checked(location, await held.sample);
+      return await this.#checked(location, await cached.sample);
     } finally {
       const left = (this.#expected.get(key) ?? 1) - 1;
       if (left > 0) this.#expected.set(key, left);
       else this.#expected.delete(key);
-      if (this.#held.get(key) === held) {
+      if (this.#held.get(key) === cached) {
         this.#held.delete(key);
-        this.#held.set(key, held);
+        this.#held.set(key, cached);
       }
       this.#fetchAhead();
     }
@@ -132,10 +132,10 @@ class FetchedSamples implements SampleReader {
   }
 
   /** Clears the sample's prefetch flag and returns its previous value. */
-  #endAhead(held: CachedSample): boolean {
-    const { isAhead, bytes } = held;
+  #endAhead(cached: CachedSample): boolean {
+    const { isAhead, bytes } = cached;
     if (isAhead) this.#aheadBytes -= bytes;
-    held.isAhead = false;
+    cached.isAhead = false;
     return isAhead;
   }
 
@@ -153,24 +153,24 @@ class FetchedSamples implements SampleReader {
     const locations: SamplePosition[] = [];
     let bytes = 0;
     for (let next = this.#queue[0]; next; next = this.#queue[0]) {
-      const own = this.#bytesListed(next);
+      const sampleBytes = this.#bytesListed(next);
       const isFull =
-        locations.length === callRows || bytes + own > callBytes || next.set !== (locations[0] ?? next).set;
+        locations.length === callRows || bytes + sampleBytes > callBytes || next.set !== (locations[0] ?? next).set;
       if (locations.length > 0 && isFull) break;
-      const isHeld = this.#held.has(this.#keyOf(next));
-      if (!isHeld && !(this.#isSoon(bytes, own) && this.#makeRoom(bytes + own))) break;
+      const isCached = this.#held.has(this.#keyOf(next));
+      if (!isCached && !(this.#isSoon(bytes, sampleBytes) && this.#makeRoom(bytes + sampleBytes))) break;
       this.#queue.shift();
-      if (isHeld) continue;
+      if (isCached) continue;
       locations.push(next);
-      bytes += own;
+      bytes += sampleBytes;
     }
     return locations;
   }
 
   /** Whether a sample fits in the prefetch budget after `bytes` more bytes. One sample is always allowed. */
-  #isSoon(bytes: number, own: number): boolean {
+  #isSoon(bytes: number, sampleBytes: number): boolean {
     const before = this.#aheadBytes + bytes;
-    return before === 0 || before + own <= Math.max(this.#limits.aheadBytes, this.#pace.recentBytes);
+    return before === 0 || before + sampleBytes <= Math.max(this.#limits.aheadBytes, this.#pace.recentBytes);
   }
 
   /** Requests and caches these samples, and returns the first one's cache entry. */
@@ -186,13 +186,13 @@ class FetchedSamples implements SampleReader {
     const all = locations.map((location, i): CachedSample => {
       const key = this.#keyOf(location);
       const sample = response.then((samples) => requireBytes(samples[i]));
-      const held = { bytes: this.#bytesListed(location), sample, isAhead: true };
-      this.#held.set(key, held);
-      this.#heldBytes += held.bytes;
-      this.#aheadBytes += held.bytes;
+      const cached = { bytes: this.#bytesListed(location), sample, isAhead: true };
+      this.#held.set(key, cached);
+      this.#heldBytes += cached.bytes;
+      this.#aheadBytes += cached.bytes;
       // The error goes to whoever reads the sample now; a later reader asks again.
       sample.catch(() => this.#forget(key));
-      return held;
+      return cached;
     });
     return all[0] as CachedSample;
   }
@@ -208,10 +208,10 @@ class FetchedSamples implements SampleReader {
   }
 
   #forget(key: string): void {
-    const held = this.#held.get(key);
-    if (!held) return;
-    this.#heldBytes -= held.bytes;
-    this.#endAhead(held);
+    const cached = this.#held.get(key);
+    if (!cached) return;
+    this.#heldBytes -= cached.bytes;
+    this.#endAhead(cached);
     this.#held.delete(key);
   }
 

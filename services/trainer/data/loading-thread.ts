@@ -10,10 +10,17 @@ import { createRowSource } from './row-source.ts';
 import { localSamples } from './sample-reader.ts';
 import type { FromLoader, LoaderOptions, LoadRequest } from './threaded-row-source.ts';
 
-const { task, settings, augment, manifest: written, cacheDirectory, ...options } = workerData as LoaderOptions;
+const {
+  task,
+  settings,
+  augment,
+  manifest: serializedManifest,
+  cacheDirectory,
+  ...options
+} = workerData as LoaderOptions;
 const post = (message: FromLoader, transfer: ArrayBuffer[] = []): void => parentPort?.postMessage(message, transfer);
 
-const manifest = readManifest(written);
+const manifest = readManifest(serializedManifest);
 const rows = modalityOf(task)
   .open({ settings, augment })
   .then((reader) =>

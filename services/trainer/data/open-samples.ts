@@ -50,13 +50,13 @@ export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSa
   const remote = await remoteSplits(context);
   if (remote.size === 0) return { samples: local, areLocal: true, cacheBytes: 0 };
   log.info({ folder: root, sets: [...remote] }, 'samples that are not on this machine come from the coordinator');
-  const wanted = identitiesOf(manifest, remote);
+  const wanted = sizesByContentId(manifest, remote);
   const cacheBytes = Math.min(bytesToCache(wanted.values()), Math.floor(diskBudget(options) * diskShare));
   const cache = await sampleCache({ cacheDirectory, budgetBytes: cacheBytes, wanted, log });
   const served = { manifest, root: servedRoot };
   const fetched = detectChanges(fetchedSamples({ ...served, fetch: cachingFetch(cache, options) }), served);
   const samples: SampleReader = {
-    expect: (soon) => fetched.expect(soon.filter(({ set }) => remote.has(set))),
+    expect: (upcoming) => fetched.expect(upcoming.filter(({ set }) => remote.has(set))),
     read: (location) => (remote.has(location.set) ? fetched : local).read(location),
     fileOf: (location) => (remote.has(location.set) ? fetched : local).fileOf(location),
   };
@@ -77,13 +77,13 @@ function cachingFetch(cache: SampleCache, { context: { manifest }, link }: OpenS
     const absent = rows.filter((row) => !found.has(row));
     const downloaded =
       absent.length === 0 ? [] : await link.fetchSamples({ dataDigest: manifest.digest, set, rows: absent });
-    const whole: NamedSample[] = [];
+    const toCache: NamedSample[] = [];
     for (const [i, sample] of downloaded.entries()) {
       const row = absent[i] as number;
       found.set(row, sample);
-      if (sample instanceof Uint8Array) whole.push([nameOf(row), sample]);
+      if (sample instanceof Uint8Array) toCache.push([nameOf(row), sample]);
     }
-    await cache.write(whole);
+    await cache.write(toCache);
     return rows.map((row) => found.get(row) as FetchedSample);
   };
 }
@@ -95,7 +95,7 @@ function cachingFetch(cache: SampleCache, { context: { manifest }, link }: OpenS
 async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' | 'dataRoot'>): Promise<Set<SetName>> {
   const remote = new Set<SetName>();
   for (const set of setNames) {
-    if (!manifest.sets[set]?.ids.length || !isKnown(manifest.sets[set])) continue;
+    if (!manifest.sets[set]?.ids.length || !hasContentIds(manifest.sets[set])) continue;
     const { file } = sampleFile(manifest, dataRoot, { set, index: 0 });
     const isHere = await access(file).then(
       () => true,
@@ -106,12 +106,12 @@ async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' 
   return remote;
 }
 
-function isKnown({ contents, looks }: SampleColumns): boolean {
+function hasContentIds({ contents, looks }: SampleColumns): boolean {
   return contents !== undefined || looks !== undefined;
 }
 
 /** The size in bytes of each sample file, by content ID. */
-function identitiesOf(manifest: DataManifest, sets: ReadonlySet<SetName>): Map<string, number> {
+function sizesByContentId(manifest: DataManifest, sets: ReadonlySet<SetName>): Map<string, number> {
   const found = new Map<string, number>();
   for (const set of sets) {
     const columns = columnsOf(manifest, set);

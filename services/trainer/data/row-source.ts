@@ -57,11 +57,11 @@ export function createRowSource(given: RowSourceOptions): RowSource {
       const reasons = new Map<number, string>();
       const isOpenable = (ref: SampleRef): boolean => bytesListed(manifest, ref) <= sampleBytesMax;
       options.samples.expect([...refs, ...following].filter(isOpenable));
-      const atOnce = readConcurrency(
+      const concurrency = readConcurrency(
         reader,
         refs.map((ref) => bytesListed(manifest, ref)),
       );
-      await eachOf([...refs.entries()], atOnce, async ([row, ref]) => {
+      await forEachConcurrently([...refs.entries()], concurrency, async ([row, ref]) => {
         try {
           input.set(await loadSample(options, ref), row * rowBytes);
         } catch (thrown) {
@@ -90,7 +90,7 @@ async function loadSample(
   const file = reader.opensFiles ? await samples.fileOf(ref) : null;
   if (file === null) requireOpenable(bytesListed(manifest, ref));
   const bytes = file ?? (await samples.read(ref));
-  const blame = {
+  const retryOptions = {
     code: 'Internal',
     what: `${sampleFile(manifest, root, ref).file} cannot be decoded here, for a reason unrelated to its content`,
     isFinal: (thrown: unknown) => thrown instanceof BadSample,
@@ -100,7 +100,7 @@ async function loadSample(
   const timeRange = ref.window?.stretch ?? timeRangeOf(columns, index);
   const { secondsOf } = reader;
   const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
-  return withRetries(blame, () =>
+  return withRetries(retryOptions, () =>
     reader.read(
       { bytes, stretch: timeRange, fileSeconds, framing },
       set === 'train' ? viewStream(seed, view, id) : null,
@@ -114,7 +114,11 @@ function bytesListed(manifest: DataManifest, { set, index }: SampleRef): number 
 }
 
 /** Runs `work` for every item, at most `limit` at once. */
-async function eachOf<T>(items: readonly T[], limit: number, work: (item: T) => Promise<void>): Promise<void> {
+async function forEachConcurrently<T>(
+  items: readonly T[],
+  limit: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
   const queue = items.values();
   const worker = async (): Promise<void> => {
     for (const item of queue) await work(item);

@@ -63,7 +63,7 @@ export async function sampleCache({
   const folder = path.join(cacheDirectory, sampleCacheFolder);
   const locations = await locationsIn(folder, wanted);
   await makeRoom(folder, { budgetBytes, locations, wanted });
-  let writes = true;
+  let isWritable = true;
   return {
     async read(content) {
       const location = locations.get(content);
@@ -74,7 +74,7 @@ export async function sampleCache({
       return null;
     },
     async write(samples) {
-      if (!writes || samples.length === 0) return;
+      if (!isWritable || samples.length === 0) return;
       const parts = fileParts(samples);
       const size = parts.reduce((sum, { length }) => sum + length, 0);
       try {
@@ -86,7 +86,7 @@ export async function sampleCache({
         await rename(`${file}.part`, file);
         for (const [content, location] of samplesOfPack(file, parts[0] as Buffer)) locations.set(content, location);
       } catch (thrown) {
-        writes = false;
+        isWritable = false;
         const reason = thrown instanceof Error ? thrown.message : String(thrown);
         log.warn({ folder }, `stopped caching downloaded samples on disk: ${reason}; the job continues`);
       }
@@ -105,9 +105,9 @@ function fileParts(samples: readonly NamedSample[]): Uint8Array[] {
   return [Buffer.concat([length, text]), ...samples.map(([, bytes]) => bytes)];
 }
 
-function samplesOfPack(file: string, begin: Buffer): [content: string, CachedLocation][] {
-  const list = JSON.parse(begin.toString('utf8', lengthBytes)) as FileIndex;
-  let offset = begin.length;
+function samplesOfPack(file: string, header: Buffer): [content: string, CachedLocation][] {
+  const list = JSON.parse(header.toString('utf8', lengthBytes)) as FileIndex;
+  let offset = header.length;
   return list.map(([name, bytes, digest]) => {
     const location = { file, offset, bytes, digest };
     offset += bytes;

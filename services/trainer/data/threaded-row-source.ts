@@ -61,7 +61,7 @@ function startLoader({ manifest, onBad, ...options }: ThreadedRowSourceOptions):
   const data: LoaderOptions = { ...options, manifest: writeManifest(manifest) };
   const thread = startThread(programFile('loading'), { workerData: data });
   const waiting = new Map<number, Waiting>();
-  let last = 0;
+  let lastRequestId = 0;
   let failure: Error | null = null;
   const fail = (reason: Error): void => {
     failure ??= reason;
@@ -70,22 +70,22 @@ function startLoader({ manifest, onBad, ...options }: ThreadedRowSourceOptions):
   };
   thread.on('message', (message: FromLoader) => {
     if ('bad' in message) return onBad(message.bad);
-    const asked = waiting.get(message.id);
+    const waiter = waiting.get(message.id);
     waiting.delete(message.id);
     if (waiting.size === 0) thread.unref();
-    if ('code' in message) asked?.reject(new ThawError(errorCodeOf(message.code), message.message));
-    else asked?.resolve(message);
+    if ('code' in message) waiter?.reject(new ThawError(errorCodeOf(message.code), message.message));
+    else waiter?.resolve(message);
   });
   thread.on('error', fail).on('exit', () => fail(new Error('the data loader thread has exited')));
   return {
     loadBlock(refs, following = []) {
       return new Promise((resolve, reject) => {
         if (failure) return reject(failure);
-        last += 1;
-        waiting.set(last, { resolve, reject });
+        lastRequestId += 1;
+        waiting.set(lastRequestId, { resolve, reject });
         // The thread keeps the process from ending, but only while it reads.
         thread.ref();
-        thread.postMessage({ id: last, refs, following } satisfies LoadRequest);
+        thread.postMessage({ id: lastRequestId, refs, following } satisfies LoadRequest);
       });
     },
   };

@@ -24,8 +24,8 @@ export function splitBoundary({ layers }: Graph, { boundary }: Partition, rows: 
   for (const path of boundary) {
     const shape = shapes.get(path) ?? [];
     const floats = shape.reduce((product, size) => product * size, 1);
-    const whole = boundary.length === 1 ? rows : tf.slice(rows, [0, column], [batch, floats]);
-    tensors.set(path, tf.reshape(whole, [batch, ...shape]));
+    const flat = boundary.length === 1 ? rows : tf.slice(rows, [0, column], [batch, floats]);
+    tensors.set(path, tf.reshape(flat, [batch, ...shape]));
     column += floats;
   }
   return tensors;

@@ -92,7 +92,7 @@ function loadIntoTensorflow(tensor: Tensor): tf.Tensor {
 }
 
 function loadModel(graph: Graph, weights: Weights, options: ModelOptions): EngineModel {
-  const held = new Map<string, tf.Tensor>();
+  const tensors = new Map<string, tf.Tensor>();
   const programs = programCache();
   /** Graphs that programs were made for; a graph's index is part of a program's key. */
   const graphs: Graph[] = [];
@@ -102,8 +102,8 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
   };
   const write = (values: Weights, upload: Upload): void => {
     for (const [name, tensor] of values) {
-      held.get(name)?.dispose();
-      held.set(name, tf.keep(upload(tensor)));
+      tensors.get(name)?.dispose();
+      tensors.set(name, tf.keep(upload(tensor)));
     }
     programs.changed(values.keys());
   };
@@ -115,21 +115,21 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     return form && `${form.type}${form.isTransposed ? ' transposed' : ''}`;
   };
   const value = (name: string): tf.Tensor => {
-    const tensor = held.get(name);
+    const tensor = tensors.get(name);
     invariant(tensor !== undefined, `no value for ${name}`);
     return tensor;
   };
-  const modelOf = (graph: Graph, how: ModelOptions): EngineModel => ({
+  const modelOf = (graph: Graph, modelOptions: ModelOptions): EngineModel => ({
     graph,
-    onGraph(other, toInput = how.toInput) {
-      return modelOf(other, { ...how, toInput });
+    onGraph(other, toInput = modelOptions.toInput) {
+      return modelOf(other, { ...modelOptions, toInput });
     },
     stageProgram(options) {
       const changing = [...options.trainable, ...statisticsNames(options.statistics ?? noStatistics)];
       return programs.open({
         key: keyOf(graph, options),
         folded: namesOf(graph.layers, changing),
-        make: () => createStageProgram({ ...options, ...how, graph, value }),
+        make: () => createStageProgram({ ...options, ...modelOptions, graph, value }),
       });
     },
     canPass: ({ from, targets }) => haveSameOperations(graph, from, targets),
@@ -137,19 +137,19 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
       programs.open({
         key: keyOf(graph, options),
         folded: namesOf(graph.layers.filter(({ path }) => options.targets.some(({ prefix }) => prefix.includes(path)))),
-        make: () => createPrefixProgram({ ...options, ...how, graph, value }),
+        make: () => createPrefixProgram({ ...options, ...modelOptions, graph, value }),
       }),
-    momentsProgram: (options) => createMomentsProgram({ ...options, ...how, graph, value }),
-    generator: (options) => createGenerator({ ...options, ...how, graph, value, formOf }),
+    momentsProgram: (options) => createMomentsProgram({ ...options, ...modelOptions, graph, value }),
+    generator: (options) => createGenerator({ ...options, ...modelOptions, graph, value, formOf }),
     readWeights: (names) => new Map(names.map((name) => [name, mapped.get(name) ?? readBack(value(name))])),
     writeWeights(values) {
       for (const name of values.keys()) invariant(!mapped.has(name), `${name} is memory-mapped and read-only`);
-      write(values, how.upload);
+      write(values, modelOptions.upload);
     },
     dispose() {
       programs.dispose();
-      for (const tensor of held.values()) tensor.dispose();
-      held.clear();
+      for (const tensor of tensors.values()) tensor.dispose();
+      tensors.clear();
     },
   });
   return modelOf(graph, options);

@@ -24,11 +24,11 @@ export function measureMoments(layout: StatisticsLayout, feed: Feed<Weighted>): 
   if (layout.entries.length === 0) return { of: null, take: () => [] };
   const presence = feed(({ weights }) => tf.tensor2d(presenceOf(weights), [1, weights.length])) as tf.Tensor2D;
   const present = feed(({ weights }) => tf.scalar(presentIn(weights)));
-  const wanted = new Set(layout.entries.map(({ path }) => path));
+  const measuredPaths = new Set(layout.entries.map(({ path }) => path));
   const measured = new Map<string, Moments>();
   return {
     of({ path }, x) {
-      if (!wanted.has(path)) return null;
+      if (!measuredPaths.has(path)) return null;
       const moments = batchMoments(x, presence, present);
       const copy = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
       measured.set(path, { mean: copy(moments.mean), variance: copy(moments.variance) });

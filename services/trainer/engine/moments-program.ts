@@ -46,9 +46,9 @@ interface Block {
 
 /** Paths of the layers to measure and of all layers that they read from. */
 function withAncestors({ layers }: Graph, measured: ReadonlySet<string>): string[] {
-  const wanted = new Set(measured);
+  const requiredPaths = new Set(measured);
   for (const { path, inputs } of [...layers].reverse()) {
-    if (wanted.has(path)) for (const input of inputs) wanted.add(input);
+    if (requiredPaths.has(path)) for (const input of inputs) requiredPaths.add(input);
   }
-  return layers.filter(({ path }) => wanted.has(path)).map(({ path }) => path);
+  return layers.filter(({ path }) => requiredPaths.has(path)).map(({ path }) => path);
 }

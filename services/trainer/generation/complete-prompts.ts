@@ -27,20 +27,20 @@ export interface Prompts {
   readonly checkCanceled: () => Promise<void>;
 }
 
-export async function completePrompts(model: EngineModel, asked: Prompts): Promise<Completion[]> {
-  const { prompts, seed, settings, self, members, board, checkCanceled } = asked;
-  const most = settings.chat ? quotedTokens(settings) : completionTokens;
-  const ends = settings.chat ? stopTokensOf(settings.chat) : [];
+export async function completePrompts(model: EngineModel, request: Prompts): Promise<Completion[]> {
+  const { prompts, seed, settings, self, members, board, checkCanceled } = request;
+  const maxNewTokens = settings.chat ? quotedTokens(settings) : completionTokens;
+  const stopTokens = settings.chat ? stopTokensOf(settings.chat) : [];
   const completions: Completion[] = [];
-  for (const [prompt, { tokens: given }] of prompts.entries()) {
+  for (const [prompt, { tokens: promptTokens }] of prompts.entries()) {
     if (prompt % members !== self) continue;
     const stream = keyedStream(seed, 'generate', prompt);
     const tokens: number[] = [];
-    for (const token of generateTokens(model, given, { ...defaultSampling, tokens: most, stream })) {
+    for (const token of generateTokens(model, promptTokens, { ...defaultSampling, tokens: maxNewTokens, stream })) {
       tokens.push(token);
       board.tick(0);
       await checkCanceled();
-      if (ends.includes(token)) break;
+      if (stopTokens.includes(token)) break;
     }
     completions.push({ prompt, tokens });
   }

@@ -38,12 +38,12 @@ export function* generateTokens(
 
 /** Feeds tokens to the generator. When the context is full, it restarts with the last half of the tokens. */
 function withContextShift(generator: Reader, sequenceLength: number): (tokens: readonly number[]) => Float32Array {
-  let known: readonly number[] = [];
+  let context: readonly number[] = [];
   return (tokens) => {
-    const isFull = known.length + tokens.length > sequenceLength;
+    const isFull = context.length + tokens.length > sequenceLength;
     if (isFull) generator.restart();
-    const reading = isFull ? [...known.slice(-Math.floor(sequenceLength / 2)), ...tokens] : tokens;
-    known = isFull ? reading : [...known, ...tokens];
-    return generator.read(reading);
+    const inputTokens = isFull ? [...context.slice(-Math.floor(sequenceLength / 2)), ...tokens] : tokens;
+    context = isFull ? inputTokens : [...context, ...tokens];
+    return generator.read(inputTokens);
   };
 }

@@ -51,23 +51,23 @@ export function withKvCache(model: EngineModel, { isChat }: { readonly isChat: b
     ...model,
     cachedTokens: () => cachedTokens,
     generator({ places: sequenceLength }) {
-      let before: readonly number[] = [];
+      let previousTokens: readonly number[] = [];
       return {
         read(tokens) {
-          const text = [...before, ...tokens];
-          const now = generatorFor(isChat ? text.length : sequenceLength);
+          const sequence = [...previousTokens, ...tokens];
+          const current = generatorFor(isChat ? sequence.length : sequenceLength);
           // The last token is always read, for its logits.
-          const common = isChat ? commonLength(now.known, text.slice(0, -1)) : before.length;
-          if (before.length === 0) cachedTokens = common;
-          now.generator.restart(common);
-          now.known = text.slice(0, common);
-          const logits = now.generator.read(text.slice(common));
-          now.known = text;
-          before = text;
+          const common = isChat ? commonPrefixLength(current.known, sequence.slice(0, -1)) : previousTokens.length;
+          if (previousTokens.length === 0) cachedTokens = common;
+          current.generator.restart(common);
+          current.known = sequence.slice(0, common);
+          const logits = current.generator.read(sequence.slice(common));
+          current.known = sequence;
+          previousTokens = sequence;
           return logits;
         },
         restart(common = 0) {
-          before = before.slice(0, common);
+          previousTokens = previousTokens.slice(0, common);
         },
         dispose: () => undefined,
       };
@@ -75,7 +75,7 @@ export function withKvCache(model: EngineModel, { isChat }: { readonly isChat: b
   };
 }
 
-function commonLength(one: readonly number[], other: readonly number[]): number {
+function commonPrefixLength(one: readonly number[], other: readonly number[]): number {
   const first = one.findIndex((token, position) => token !== other[position]);
   return first < 0 ? one.length : first;
 }

@@ -24,18 +24,18 @@ export function sampleToken(logits: Float32Array, { temperature, topP }: Samplin
     if ((logits[token] as number) > (logits[best] as number)) best = token;
   }
   if (temperature === 0) return best;
-  const most = logits[best] as number;
+  const maxLogit = logits[best] as number;
   // Iterators over a vocabulary would take a fifth of the time that a small model needs for a token.
-  const powers = new Float64Array(logits.length);
+  const expLogits = new Float64Array(logits.length);
   let total = 0;
   for (let token = 0; token < logits.length; token++) {
-    const power = Math.exp(((logits[token] as number) - most) / temperature);
-    powers[token] = power;
-    total += power;
+    const expLogit = Math.exp(((logits[token] as number) - maxLogit) / temperature);
+    expLogits[token] = expLogit;
+    total += expLogit;
   }
-  const candidates = nucleus(powers, total, topP);
-  const reached = candidates.reduce((sum, { probability }) => sum + probability, 0);
-  let left = stream.uniform() * reached;
+  const candidates = nucleus(expLogits, total, topP);
+  const cumulativeProbability = candidates.reduce((sum, { probability }) => sum + probability, 0);
+  let left = stream.uniform() * cumulativeProbability;
   for (const { token, probability } of candidates) {
     left -= probability;
     if (left < 0) return token;
@@ -44,19 +44,19 @@ export function sampleToken(logits: Float32Array, { temperature, topP }: Samplin
 }
 
 /** The most probable tokens that together reach `topP`, the most probable first (Holtzman et al., 2020). */
-function nucleus(powers: Float64Array, total: number, topP: number): Candidate[] {
+function nucleus(expLogits: Float64Array, total: number, topP: number): Candidate[] {
   // Tokens below this probability sum to less than 1 - topP, so they can be dropped before sorting.
-  const least = (1 - topP) / powers.length;
+  const minProbability = (1 - topP) / expLogits.length;
   const candidates: Candidate[] = [];
-  for (let token = 0; token < powers.length; token++) {
-    const probability = (powers[token] as number) / total;
-    if (probability >= least) candidates.push({ token, probability });
+  for (let token = 0; token < expLogits.length; token++) {
+    const probability = (expLogits[token] as number) / total;
+    if (probability >= minProbability) candidates.push({ token, probability });
   }
   candidates.sort((a, b) => b.probability - a.probability || a.token - b.token);
-  let reached = 0;
+  let cumulativeProbability = 0;
   const end = candidates.findIndex(({ probability }) => {
-    reached += probability;
-    return reached >= topP;
+    cumulativeProbability += probability;
+    return cumulativeProbability >= topP;
   });
   return end < 0 ? candidates : candidates.slice(0, end + 1);
 }

@@ -29,9 +29,9 @@ export function topLogprobs(model: EngineModel, { question, answer, listed }: Ge
 /** Ties are ordered by token ID, as in sampleToken(). */
 function topLogprobsOf(logits: Float32Array, listed: number): TopLogprobs {
   const sorted = logits.toSorted();
-  const [least = 0, most = 0] = [sorted.at(-Math.min(listed, sorted.length)), sorted.at(-1)];
-  const total = most + Math.log(logits.reduce((sum, logit) => sum + Math.exp(logit - most), 0));
+  const [cutoffLogit = 0, maxLogit = 0] = [sorted.at(-Math.min(listed, sorted.length)), sorted.at(-1)];
+  const logSumExp = maxLogit + Math.log(logits.reduce((sum, logit) => sum + Math.exp(logit - maxLogit), 0));
   const found: [number, number][] = [];
-  for (const [token, logit] of logits.entries()) if (logit >= least) found.push([token, logit - total]);
+  for (const [token, logit] of logits.entries()) if (logit >= cutoffLogit) found.push([token, logit - logSumExp]);
   return found.sort((a, b) => b[1] - a[1]).slice(0, listed);
 }

@@ -89,10 +89,10 @@ export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSi
   // Texts are keyed by their tokens, so the tokenizer is not part of the level key.
   const settings = canBeInline ? { known: 'by tokens' } : model.preprocessing;
   const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
-  const findings = weightDigestCache(cacheDirectory === null ? {} : { cacheDirectory });
+  const digestCache = weightDigestCache(cacheDirectory === null ? {} : { cacheDirectory });
   const key = prefixKey({ graph, preprocessing, engineClass, blockSize, rules }, partition, (name) => {
     const tensor = weights.get(name);
-    return tensor ? tensorDigest(tensor, findings) : '';
+    return tensor ? tensorDigest(tensor, digestCache) : '';
   });
   const name = isPooled ? `${place.layer} (${place.pooling})` : place.layer;
   return { key, name, rowBytes: width * Float32Array.BYTES_PER_ELEMENT };

@@ -35,23 +35,23 @@ export async function evaluateSamples(
   const manifest = manifestOf(samples);
   const all = samples.ids.map((_, index) => index);
   if (!models.hasVariableSize) return evaluate(models.usual, { manifest, indices: all }, options);
-  const sizes = new Map<SizedModel, number[]>();
-  let [truncated, most] = [0, 0];
+  const indicesByModel = new Map<SizedModel, number[]>();
+  let [truncated, maxTokensRead] = [0, 0];
   for (const index of all) {
     const [file, piece] = [samples.files[index] as string, samples.pieces?.[index]];
     const row = await readSampleInput(models, piece ? { file, ...piece } : file);
     // Unreadable samples are reported later, during evaluation.
     const model = typeof row === 'string' ? models.usual : models.sized(row.bytes.length);
-    const sameSize = sizes.get(model) ?? [];
-    sizes.set(model, sameSize);
+    const sameSize = indicesByModel.get(model) ?? [];
+    indicesByModel.set(model, sameSize);
     sameSize.push(index);
     if (typeof row === 'string' || !row.cut) continue;
     truncated += 1;
-    most = Math.max(most, row.cut.read);
+    maxTokensRead = Math.max(maxTokensRead, row.cut.read);
   }
-  if (truncated > 0) options.notify({ kind: 'textsCut', texts: truncated, of: all.length, read: most });
+  if (truncated > 0) options.notify({ kind: 'textsCut', texts: truncated, of: all.length, read: maxTokensRead });
   const evaluated: Evaluated__Output[] = [];
-  for (const [model, indices] of sizes) evaluated.push(await evaluate(model, { manifest, indices }, options));
+  for (const [model, indices] of indicesByModel) evaluated.push(await evaluate(model, { manifest, indices }, options));
   const counts = addTotals(evaluated.map(({ counts }) => ({ sums: {}, counts, kept: {} })));
   return { parts: evaluated.flatMap(({ parts }) => parts), counts: counts.counts };
 }

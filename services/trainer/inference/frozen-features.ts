@@ -88,9 +88,9 @@ function timed(program: StageProgram, seconds: number[], isOnGpu: boolean): Stag
     features(rows) {
       const [began, usedBefore] = [performance.now(), process.cpuUsage()];
       const features = program.features(rows);
-      const passed = (performance.now() - began) / 1000;
+      const elapsedSeconds = (performance.now() - began) / 1000;
       const { user, system } = process.cpuUsage(usedBefore);
-      seconds.push(isOnGpu ? passed : Math.min(passed, (user + system) / 1e6));
+      seconds.push(isOnGpu ? elapsedSeconds : Math.min(elapsedSeconds, (user + system) / 1e6));
       return features;
     },
   };

@@ -22,9 +22,9 @@ export function heldWeights(map = mappedWeights): HeldWeights {
   let weights = new Map<string, Tensor>();
   let mappedFiles: readonly OpenFile[] = [];
   const withWeights = <Given>(given: Given): Weighted<Given> => {
-    const taken = { ...given, weights };
+    const weighted = { ...given, weights };
     weights = new Map();
-    return taken;
+    return weighted;
   };
   return {
     add: (name, tensor) => void weights.set(name, tensor),

@@ -10,7 +10,7 @@ import type { SizedModel } from './sized-models.ts';
 export interface LongSample {
   readonly content: Content;
   /** Called with the number of windows processed so far, and the total. */
-  readonly tell: (seen: number, windows: number) => void;
+  readonly tell: (decodedWindows: number, windows: number) => void;
 }
 
 /** Returns the model's concatenated outputs for all time steps of the sample. Throws BadSample. */
@@ -34,12 +34,12 @@ async function featuresOf(
   if (typeof fileSeconds !== 'number') throw new BadSample('its header has no duration; copy the file again');
   const count = Math.max(1, Math.round(fileSeconds / seconds));
   const features: Float32Array[] = [];
-  let fault: BadSample | null = null;
+  let firstError: BadSample | null = null;
   const read = async (number: number): Promise<Uint8Array | null> => {
     const timeRange = { start: number * seconds, end: (number + 1) * seconds };
     return reader.read({ bytes: content, stretch: timeRange, fileSeconds }, null).catch((thrown) => {
       if (!(thrown instanceof BadSample)) throw thrown;
-      fault ??= thrown;
+      firstError ??= thrown;
       return null;
     });
   };
@@ -47,7 +47,7 @@ async function featuresOf(
     const length = Math.max(0, Math.min(blockSize, count - first));
     return Promise.all(Array.from({ length }, (_, i) => read(first + i)));
   };
-  let seen = 0;
+  let decodedWindows = 0;
   let next = blockAt(0);
   for (let first = 0; first < count; first += blockSize) {
     const rows = await next;
@@ -60,12 +60,12 @@ async function featuresOf(
     const computed = program().features(input);
     const floats = computed.length / blockSize;
     for (const [row, bytes] of rows.entries()) {
-      seen += bytes ? 1 : 0;
+      decodedWindows += bytes ? 1 : 0;
       features.push(bytes ? computed.slice(row * floats, (row + 1) * floats) : new Float32Array(floats));
     }
     tell(features.length, count);
   }
-  if (seen === 0 && fault) throw fault;
+  if (decodedWindows === 0 && firstError) throw firstError;
   return features;
 }
 
@@ -79,26 +79,29 @@ interface WindowFeatures {
 /** Computes the outputs for each time step from the features of all windows. */
 export function predictWindows(program: StageProgram, { features, blockSize, count }: WindowFeatures): Float32Array {
   const floats = features[0]?.length ?? 0;
-  const step = Math.ceil(count / 2);
-  const parts = Math.max(1, Math.ceil((features.length - count) / step) + 1);
+  const stride = Math.ceil(count / 2);
+  const parts = Math.max(1, Math.ceil((features.length - count) / stride) + 1);
   let joined = new Float32Array();
   for (let first = 0; first < parts; first += blockSize) {
     const rows = new Float32Array(blockSize * count * floats);
-    const held = Math.min(blockSize, parts - first);
-    for (let part = 0; part < held; part++) {
-      const windows = features.slice((first + part) * step, (first + part) * step + count);
+    const partsInBlock = Math.min(blockSize, parts - first);
+    for (let part = 0; part < partsInBlock; part++) {
+      const windows = features.slice((first + part) * stride, (first + part) * stride + count);
       for (const [i, window] of windows.entries()) rows.set(window, (part * count + i) * floats);
     }
     const outputs = program.answers(rows);
     const outputsPerWindow = outputs.length / blockSize / count;
     if (joined.length === 0) joined = new Float32Array(features.length * outputsPerWindow);
-    for (let part = 0; part < held; part++) {
-      const at = (first + part) * step;
+    for (let part = 0; part < partsInBlock; part++) {
+      const at = (first + part) * stride;
       // The first part is used from its start; later parts take over where their center is nearer than the last.
-      const from = first + part === 0 ? 0 : Math.floor((count - step) / 2);
+      const from = first + part === 0 ? 0 : Math.floor((count - stride) / 2);
       const until = Math.min(count, features.length - at);
-      const own = outputs.subarray((part * count + from) * outputsPerWindow, (part * count + until) * outputsPerWindow);
-      joined.set(own, (at + from) * outputsPerWindow);
+      const partOutputs = outputs.subarray(
+        (part * count + from) * outputsPerWindow,
+        (part * count + until) * outputsPerWindow,
+      );
+      joined.set(partOutputs, (at + from) * outputsPerWindow);
     }
   }
   return joined;

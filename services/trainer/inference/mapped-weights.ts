@@ -39,17 +39,17 @@ export function mappedWeights(
   const mayBeTransposed = !isExact || isFusedTransposeExact(processor);
   const weights = new Map(given);
   const mapped = new Map<number, { readonly file: OpenFile; readonly whole: Uint8Array }>();
-  const refused = new Set<number>();
+  const unmappable = new Set<number>();
   for (const name of fedWeights(graph)) {
     const tensor = given.get(name) as Tensor;
     const { type, place: location, origin } = storedFormOf(tensor) ?? {};
-    if (!type || !location || !isUsable(location, type) || refused.has(location.file.descriptor)) continue;
+    if (!type || !location || !isUsable(location, type) || unmappable.has(location.file.descriptor)) continue;
     const { file, range, layouts } = location;
     const isTransposed = layouts.length > 0;
     if (isTransposed && !mayBeTransposed) continue;
     const whole = mapped.get(file.descriptor)?.whole ?? tryMap(file, map, warn);
     if (!whole) {
-      refused.add(file.descriptor);
+      unmappable.add(file.descriptor);
       continue;
     }
     mapped.set(file.descriptor, { file, whole });

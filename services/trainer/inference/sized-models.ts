@@ -38,15 +38,15 @@ type Described = Pick<InferenceModel, 'graph' | 'task' | 'loss' | 'preprocessing
 export async function openSizedModels(loaded: EngineModel, model: Described): Promise<SizedModels> {
   const { graph, task, preprocessing: settings } = model;
   const modality = modalityOf(task);
-  const whole = (await modality.openFullLength?.(settings, graph)) ?? null;
+  const fullLength = (await modality.openFullLength?.(settings, graph)) ?? null;
   const reader = await modality.open({ settings, augment: [] });
   const { rowBytes } = reader;
   const defaultModel = sizedModel(loaded, model, {
-    reader: whole?.sized(rowBytes).reader ?? reader,
+    reader: fullLength?.sized(rowBytes).reader ?? reader,
     blockSize: blockSizeOf(graph),
   });
   const opened = new Map<number, SizedModel>([[rowBytes, defaultModel]]);
-  if (!whole) {
+  if (!fullLength) {
     const read = async (sample: Sample): Promise<FullLengthRow> => ({
       bytes: await defaultModel.reader.read(sample, null),
     });
@@ -55,11 +55,11 @@ export async function openSizedModels(loaded: EngineModel, model: Described): Pr
   return {
     usual: defaultModel,
     hasVariableSize: true,
-    read: whole.read,
+    read: fullLength.read,
     sized(rowBytes) {
       const found = opened.get(rowBytes);
       if (found) return found;
-      const { graph, toInput, reader } = whole.sized(rowBytes);
+      const { graph, toInput, reader } = fullLength.sized(rowBytes);
       const [tokens = 1] = inputShapeOf(graph);
       const blockSize = Math.max(1, Math.min(blockSizeOf(graph), Math.floor(largeTokensMax / tokens)));
       const resized = sizedModel(loaded.onGraph(graph, toInput), model, { reader, blockSize });

@@ -9,9 +9,9 @@ export function batchMoments(x: tf.Tensor, presence: tf.Tensor2D, present: tf.Te
   const [batch = 0] = x.shape;
   const channels = x.shape.at(-1) as number;
   const flat = tf.reshape(x, [batch, -1, channels]);
-  const share = tf.div(presence, tf.mul(present, flat.shape[1] as number)) as tf.Tensor2D;
+  const rowWeights = tf.div(presence, tf.mul(present, flat.shape[1] as number)) as tf.Tensor2D;
   const average = (values: tf.Tensor): tf.Tensor =>
-    tf.reshape(tf.matMul(share, tf.sum(values, 1) as tf.Tensor2D), [channels]);
+    tf.reshape(tf.matMul(rowWeights, tf.sum(values, 1) as tf.Tensor2D), [channels]);
   const mean = average(flat);
   return { mean, variance: average(tf.square(tf.sub(flat, mean))) };
 }

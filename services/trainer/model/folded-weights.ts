@@ -28,7 +28,7 @@ export function foldWeights(operations: readonly Operation[], options: FoldOptio
   });
   const normalized = frozen.filter(({ normalization }) => normalization !== null);
   const computed = new Map(inGroups(normalized).flatMap((group) => [...computeAll(group, { value, compile })]));
-  const kept = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
+  const keepClone = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
   return new Map(
     frozen.map((operation) => {
       const found = computed.get(operation);
@@ -36,7 +36,10 @@ export function foldWeights(operations: readonly Operation[], options: FoldOptio
       const { kernel, bias } = affineOf(operation.layer, null, value);
       const isSmallest = kindOf(operation.layer).affine?.smaller === undefined;
       const read = (): Tensor => ({ shape: kernel.shape, data: kernel.dataSync() as Float32Array });
-      return [operation, { kernel: isSmallest ? kept(kernel) : smallest(operation, read()), bias: bias && kept(bias) }];
+      return [
+        operation,
+        { kernel: isSmallest ? keepClone(kernel) : smallest(operation, read()), bias: bias && keepClone(bias) },
+      ];
     }),
   );
 }
@@ -48,15 +51,15 @@ function smallest({ layer }: Operation, kernel: Tensor): tf.Tensor {
 }
 
 /** Maximum total floats of the kernels in a group. An engine may hold several copies of them while folding. */
-const floatsAtOnce = 2 ** 22;
+const groupFloatsMax = 2 ** 22;
 
 function inGroups(operations: readonly Operation[]): Operation[][] {
   const groups: Operation[][] = [];
   let floats = Number.POSITIVE_INFINITY;
   for (const operation of operations) {
-    const own = parametersOf([operation.layer]);
-    if (floats + own > floatsAtOnce) groups.push([]);
-    floats = floats + own > floatsAtOnce ? own : floats + own;
+    const layerFloats = parametersOf([operation.layer]);
+    if (floats + layerFloats > groupFloatsMax) groups.push([]);
+    floats = floats + layerFloats > groupFloatsMax ? layerFloats : floats + layerFloats;
     groups.at(-1)?.push(operation);
   }
   return groups;

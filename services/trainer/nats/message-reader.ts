@@ -34,7 +34,7 @@ export function messageReader(payloadBytesMax: number, events: ReaderEvents): Me
   let line = '';
   let subscription = 0;
   /** Size of the current payload including its line ending; 0 while a line is being read. */
-  let wanted = 0;
+  let expectedBytes = 0;
   let filled = 0;
   let isDirect = false;
 
@@ -49,12 +49,12 @@ export function messageReader(payloadBytesMax: number, events: ReaderEvents): Me
         `the broker sent "${header.slice(0, 80)}"; the payload limit is ${payloadBytesMax}`,
       );
     }
-    wanted = size + lineEndBytes;
+    expectedBytes = size + lineEndBytes;
     filled = 0;
   };
   const endMessage = (): void => {
-    const size = wanted - lineEndBytes;
-    wanted = 0;
+    const size = expectedBytes - lineEndBytes;
+    expectedBytes = 0;
     events.message(subscription, new Uint8Array(payload.buffer, 0, size));
   };
   const endLine = (): void => {
@@ -64,36 +64,36 @@ export function messageReader(payloadBytesMax: number, events: ReaderEvents): Me
     else if (whole !== '') events.line(whole);
   };
   const readPayload = (bytes: Buffer): number => {
-    const taken = Math.min(wanted - filled, bytes.length);
-    bytes.copy(payload, filled, 0, taken);
-    filled += taken;
-    if (filled === wanted) endMessage();
-    return taken;
+    const consumed = Math.min(expectedBytes - filled, bytes.length);
+    bytes.copy(payload, filled, 0, consumed);
+    filled += consumed;
+    if (filled === expectedBytes) endMessage();
+    return consumed;
   };
   const readLine = (bytes: Buffer): number => {
     const end = bytes.indexOf(lineFeed);
-    const taken = end < 0 ? bytes.length : end + 1;
-    line += bytes.toString('latin1', 0, taken);
+    const consumed = end < 0 ? bytes.length : end + 1;
+    line += bytes.toString('latin1', 0, consumed);
     if (line.length > lineBytesMax)
       throw new ThawError('BrokerLost', `the broker sent a line over ${lineBytesMax} bytes`);
     if (end >= 0) endLine();
-    return taken;
+    return consumed;
   };
 
   return {
     nextBuffer() {
-      isDirect = wanted - filled >= directBytesMin;
-      return isDirect ? payload.subarray(filled, wanted) : scratch;
+      isDirect = expectedBytes - filled >= directBytesMin;
+      return isDirect ? payload.subarray(filled, expectedBytes) : scratch;
     },
     received(bytes) {
       if (isDirect) {
         filled += bytes;
-        if (filled === wanted) endMessage();
+        if (filled === expectedBytes) endMessage();
         return;
       }
       for (let at = 0; at < bytes; ) {
         const rest = scratch.subarray(at, bytes);
-        at += wanted > 0 ? readPayload(rest) : readLine(rest);
+        at += expectedBytes > 0 ? readPayload(rest) : readLine(rest);
       }
     },
   };

@@ -19,7 +19,7 @@ export interface ShutdownOptions {
 
 /** Waits for the outcome of the training, and closes the link. Returns the exit status. */
 export async function shutDownAfter(
-  own: NodeJS.Process,
+  trainerProcess: NodeJS.Process,
   training: Promise<string>,
   options: ShutdownOptions,
 ): Promise<number> {
@@ -30,12 +30,12 @@ export async function shutDownAfter(
     if (outcome === 'Released') yieldProcessor();
     await link.close();
     // A pod that already received SIGTERM is terminating, and gets no further signal before SIGKILL.
-    if (isReplaced && !wasAsked()) await awaitPodDeletion(own, outcome === 'Released');
+    if (isReplaced && !wasAsked()) await awaitPodDeletion(trainerProcess, outcome === 'Released');
     return exitStatus.finished;
   } catch (thrown) {
     const error = toThawError(thrown);
     log.error({ code: error.code, err: error }, error.message);
-    own.stderr.write(`error [${error.code}] ${error.message}\n`);
+    trainerProcess.stderr.write(`error [${error.code}] ${error.message}\n`);
     link.send({ failure: { code: error.code, message: error.message, ...failureLocation(error) } });
     await link.close();
     return exitStatus.failed;

@@ -21,10 +21,13 @@ type SignalTarget = Pick<NodeJS.Process, 'on' | 'once' | 'off' | 'exit' | 'stdin
  * On a cluster, exits immediately on SIGTERM until the returned function is called. PID 1 in a container ignores
  * signals without a handler, so Kubernetes would otherwise wait out the grace period.
  */
-export function exitOnEarlySigterm(own: SignalTarget, { isReplaced }: Pick<Environment, 'isReplaced'>): () => void {
-  const leave = (): never => own.exit(exitStatus.asked);
-  if (isReplaced) own.once('SIGTERM', leave);
-  return () => void own.off('SIGTERM', leave);
+export function exitOnEarlySigterm(
+  trainerProcess: SignalTarget,
+  { isReplaced }: Pick<Environment, 'isReplaced'>,
+): () => void {
+  const leave = (): never => trainerProcess.exit(exitStatus.asked);
+  if (isReplaced) trainerProcess.once('SIGTERM', leave);
+  return () => void trainerProcess.off('SIGTERM', leave);
 }
 
 /**
@@ -34,7 +37,7 @@ export function exitOnEarlySigterm(own: SignalTarget, { isReplaced }: Pick<Envir
  * Returns a function that reports whether a signal was received.
  */
 export function leaveOnSignal(
-  own: SignalTarget,
+  trainerProcess: SignalTarget,
   link: CommsLink,
   { launched, graceSeconds }: Pick<Environment, 'launched' | 'graceSeconds'>,
 ): () => boolean {
@@ -44,27 +47,27 @@ export function leaveOnSignal(
     isLeaving = true;
     link.send({ goodbye: { appliedStep: link.board.get('step'), reason } });
     await link.close();
-    own.exit(exitStatus.asked);
+    trainerProcess.exit(exitStatus.asked);
   };
-  const ask = async (reason: string): Promise<void> => {
-    const isHeard = await link.askToLeave(reason).catch(() => false);
-    if (!isHeard) return leave(reason);
+  const requestRelease = async (reason: string): Promise<void> => {
+    const isRequestSent = await link.askToLeave(reason).catch(() => false);
+    if (!isRequestSent) return leave(reason);
     const milliseconds = (graceSeconds - Math.min(goodbyeSeconds, graceSeconds / 2)) * 1000;
     setTimeout(() => void leave(`${reason}, not released within ${milliseconds / 1000} s`), milliseconds).unref();
   };
   let signals = 0;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    own.on(signal, () => {
-      if (signals > 0) own.exit(exitStatus.asked);
+    trainerProcess.on(signal, () => {
+      if (signals > 0) trainerProcess.exit(exitStatus.asked);
       signals += 1;
-      void ask(signal);
+      void requestRelease(signal);
     });
   }
   if (launched) {
     const gone = (): void => void leave('the launcher is gone');
-    if (own.stdin.closed) gone();
-    else own.stdin.once('close', gone);
-    own.stdin.resume();
+    if (trainerProcess.stdin.closed) gone();
+    else trainerProcess.stdin.once('close', gone);
+    trainerProcess.stdin.resume();
   }
   return () => signals > 0;
 }
@@ -73,7 +76,8 @@ export function leaveOnSignal(
  * Waits for the pod to be deleted. A released trainer may be needed again before that, so it exits after a timeout and
  * is restarted.
  */
-export async function awaitPodDeletion(own: SignalTarget, isReleased: boolean): Promise<void> {
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) own.on(signal, () => own.exit(exitStatus.finished));
+export async function awaitPodDeletion(trainerProcess: SignalTarget, isReleased: boolean): Promise<void> {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const)
+    trainerProcess.on(signal, () => trainerProcess.exit(exitStatus.finished));
   await new Promise((resolve) => setTimeout(resolve, isReleased ? releasedMilliseconds : doneMilliseconds));
 }

@@ -27,8 +27,8 @@ const newline = 10;
 
 export function openChannel(input: Readable, output: Writable): Channel {
   const chunks = input[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
-  let rest: Buffer = Buffer.alloc(0);
-  const more = async (): Promise<Buffer> => {
+  let buffered: Buffer = Buffer.alloc(0);
+  const nextChunk = async (): Promise<Buffer> => {
     const { value, done } = await chunks.next();
     if (!done) return value;
     throw new ThawError('ClusterFailed', 'the connection to the workspace was lost; rerun the command to resume');
@@ -38,13 +38,13 @@ export function openChannel(input: Readable, output: Writable): Channel {
   };
   const send = (message: object): Promise<void> => write(`${JSON.stringify(message)}\n`);
   const receive = async <Message>(): Promise<Message> => {
-    while (!rest.includes(newline)) {
-      if (rest.length > lineBytesMax) throw new ThawError('ProtocolViolation', 'received an unterminated message');
-      rest = Buffer.concat([rest, await more()]);
+    while (!buffered.includes(newline)) {
+      if (buffered.length > lineBytesMax) throw new ThawError('ProtocolViolation', 'received an unterminated message');
+      buffered = Buffer.concat([buffered, await nextChunk()]);
     }
-    const end = rest.indexOf(newline);
-    const text = rest.toString('utf8', 0, end);
-    rest = rest.subarray(end + 1);
+    const end = buffered.indexOf(newline);
+    const text = buffered.toString('utf8', 0, end);
+    buffered = buffered.subarray(end + 1);
     const message = parsed(text) as { readonly failed?: { readonly code: string; readonly message: string } };
     if (message.failed) throw new ThawError(errorCodeOf(message.failed.code), message.failed.message);
     return message as Message;
@@ -65,9 +65,9 @@ export function openChannel(input: Readable, output: Writable): Channel {
     async *bytes(count) {
       let left = count;
       while (left > 0) {
-        if (rest.length === 0) rest = await more();
-        const chunk = rest.subarray(0, left);
-        rest = rest.subarray(chunk.length);
+        if (buffered.length === 0) buffered = await nextChunk();
+        const chunk = buffered.subarray(0, left);
+        buffered = buffered.subarray(chunk.length);
         left -= chunk.length;
         yield chunk;
       }

@@ -49,13 +49,13 @@ function nameOf(source: string): string[] {
 
 /** Lists an example's files with their digests. `location` is the example's folder, or a file in it. */
 async function filesOf(name: string, location: string, cacheDirectory: string): Promise<ExampleFiles> {
-  const main = (await stat(location)).isDirectory() ? location : path.dirname(location);
-  const names = await filesBelow(main, { withHidden: true });
-  const paths = names.map((name) => path.join(main, name));
-  const facts = await localDigests(paths, main, cacheDirectory);
-  const folder = path.posix.join(workspaceCache, ...path.relative(cacheDirectory, main).split(path.sep));
+  const exampleFolder = (await stat(location)).isDirectory() ? location : path.dirname(location);
+  const names = await filesBelow(exampleFolder, { withHidden: true });
+  const paths = names.map((name) => path.join(exampleFolder, name));
+  const digests = await localDigests(paths, exampleFolder, cacheDirectory);
+  const folder = path.posix.join(workspaceCache, ...path.relative(cacheDirectory, exampleFolder).split(path.sep));
   const files = paths.map((file, i) => {
-    const { bytes, sha256 } = facts[i] as (typeof facts)[number];
+    const { bytes, sha256 } = digests[i] as (typeof digests)[number];
     return { path: `${folder}/${names[i]}`, place: file, bytes, sha256 };
   });
   return { source: `example:${name}`, folder, files };

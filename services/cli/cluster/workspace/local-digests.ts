@@ -29,7 +29,7 @@ export async function digestsOfExisting(
   { root, source, cacheDirectory }: DigestLocation,
 ): Promise<(string | null)[]> {
   const paths = offered.map((file) => path.join(root, file.path));
-  const isLikely = await Promise.all(
+  const hasSameSize = await Promise.all(
     offered.map(({ bytes }, i) =>
       stat(paths[i] as string).then(
         (found) => found.isFile() && found.size === bytes,
@@ -37,7 +37,7 @@ export async function digestsOfExisting(
       ),
     ),
   );
-  const likely = paths.filter((_, i) => isLikely[i]);
-  const facts = (await localDigests(likely, source, cacheDirectory)).values();
-  return isLikely.map((is) => (is ? (facts.next().value as FileDigest).sha256 : null));
+  const sameSizePaths = paths.filter((_, i) => hasSameSize[i]);
+  const digests = (await localDigests(sameSizePaths, source, cacheDirectory)).values();
+  return hasSameSize.map((isSameSize) => (isSameSize ? (digests.next().value as FileDigest).sha256 : null));
 }

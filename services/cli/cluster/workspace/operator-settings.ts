@@ -23,9 +23,9 @@ export interface Installation extends Settings {
 export async function readSettings(kubectl: Kubectl, image?: string): Promise<Installation> {
   const get = ['get', 'configmap', managerName, '--output=json'];
   // Prefer an operator in the same namespace, because that namespace can pull its images.
-  const own = await kubectl.run(get).catch(() => null);
+  const inSameNamespace = await kubectl.run(get).catch(() => null);
   const text =
-    own ??
+    inSameNamespace ??
     (await kubectl.run([...get, `--namespace=${operatorNamespace}`]).catch(async (cause: Error) => {
       const elsewhere = await settingsElsewhere(kubectl);
       if (elsewhere !== null) return elsewhere;

@@ -30,28 +30,28 @@ const writingMax = 16;
  */
 export async function receiveFiles(channel: Channel, receiver: Receiver): Promise<TransferTotals> {
   const offered = await channel.receiveAll<OfferedFile>();
-  const wants = await missingRanges(offered, receiver);
-  for (const want of wants) await channel.send(want);
+  const requests = await missingRanges(offered, receiver);
+  for (const request of requests) await channel.send(request);
   await channel.end();
   const lengthOf = ({ index, from }: RangeRequest): number => (offered[index] as OfferedFile).bytes - from;
-  const total = wants.reduce((sum, want) => sum + lengthOf(want), 0);
-  const coming = counted(channel, total, receiver.progress);
+  const total = requests.reduce((sum, request) => sum + lengthOf(request), 0);
+  const readBytes = readerWithProgress(channel, total, receiver.progress);
   const writing = new Set<Promise<void>>();
-  for (const want of wants) {
-    const file = offered[want.index] as OfferedFile;
-    const isLast = want === wants.at(-1);
+  for (const request of requests) {
+    const file = offered[request.index] as OfferedFile;
+    const isLast = request === requests.at(-1);
     while (writing.size >= (isLast ? 1 : writingMax)) await Promise.race(writing);
     if (file.bytes > smallBytesMax) {
-      await receiveLarge(file, want.from, { receiver, chunks: coming(lengthOf(want)) });
+      await receiveLarge(file, request.from, { receiver, chunks: readBytes(lengthOf(request)) });
       continue;
     }
-    const bytes = await readAll(coming(file.bytes));
+    const bytes = await readAll(readBytes(file.bytes));
     const written = receiveSmall(file, bytes, receiver).then(() => void writing.delete(written));
     written.catch(() => undefined); // the promise stays in the set, and the next race throws its error
     writing.add(written);
   }
   await Promise.all(writing);
-  return { files: wants.length, bytes: total };
+  return { files: requests.length, bytes: total };
 }
 
 async function missingRanges(
@@ -60,13 +60,13 @@ async function missingRanges(
 ): Promise<RangeRequest[]> {
   for (const file of offered) pathBelow(root, file);
   const found = await digests(offered);
-  const wants: RangeRequest[] = [];
+  const requests: RangeRequest[] = [];
   for (const [index, file] of offered.entries()) {
     if (found[index] === file.sha256) continue;
-    const receivedBytes = file.bytes > smallBytesMax ? await lengthOfFile(partOf(unfinished, file)) : 0;
-    wants.push({ index, from: receivedBytes > file.bytes ? 0 : receivedBytes });
+    const receivedBytes = file.bytes > smallBytesMax ? await lengthOfFile(partialFilePath(unfinished, file)) : 0;
+    requests.push({ index, from: receivedBytes > file.bytes ? 0 : receivedBytes });
   }
-  return wants;
+  return requests;
 }
 
 /** Returns the destination of an offered file. Throws ProtocolViolation if it is outside the root folder. */
@@ -76,7 +76,7 @@ function pathBelow(root: string, file: OfferedFile): string {
   throw new ThawError('ProtocolViolation', `found the file ${JSON.stringify(file.path)}; expected one below ${root}`);
 }
 
-function partOf(unfinished: string, { sha256 }: OfferedFile): string {
+function partialFilePath(unfinished: string, { sha256 }: OfferedFile): string {
   if (/^[0-9a-f]{64}$/.test(sha256)) return path.join(unfinished, `${sha256}${temporarySuffix}`);
   throw new ThawError('ProtocolViolation', `found the digest ${JSON.stringify(sha256)}; expected SHA-256 in hex`);
 }
@@ -88,7 +88,11 @@ async function lengthOfFile(file: string): Promise<number> {
   );
 }
 
-function counted(channel: Channel, total: number, progress?: Progress): (count: number) => AsyncGenerator<Buffer> {
+function readerWithProgress(
+  channel: Channel,
+  total: number,
+  progress?: Progress,
+): (count: number) => AsyncGenerator<Buffer> {
   let done = 0;
   return async function* (count) {
     for await (const chunk of channel.bytes(count)) {
@@ -115,7 +119,7 @@ async function receiveLarge(
   from: number,
   { receiver, chunks }: { readonly receiver: Receiver; readonly chunks: AsyncIterable<Buffer> },
 ): Promise<void> {
-  const part = partOf(receiver.unfinished, file);
+  const part = partialFilePath(receiver.unfinished, file);
   const destination = pathBelow(receiver.root, file);
   try {
     await makeFolder(path.dirname(part));

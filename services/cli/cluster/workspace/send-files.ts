@@ -42,12 +42,12 @@ export async function sendFiles<Reply extends TransferTotals>(
 ): Promise<Reply> {
   for (const { path, bytes, sha256 } of files) await channel.send({ path, bytes, sha256 } satisfies OfferedFile);
   await channel.end();
-  const wants = await channel.receiveAll<RangeRequest>();
-  const wanted = wants.map(({ index, from }) => ({ file: files[index] as FileToSend, from }));
-  const total = wanted.reduce((sum, { file, from }) => sum + file.bytes - from, 0);
+  const requests = await channel.receiveAll<RangeRequest>();
+  const ranges = requests.map(({ index, from }) => ({ file: files[index] as FileToSend, from }));
+  const total = ranges.reduce((sum, { file, from }) => sum + file.bytes - from, 0);
   const send = async (): Promise<void> => {
     let done = 0;
-    for (const { file, from } of wanted) {
+    for (const { file, from } of ranges) {
       for await (const chunk of restOf(file, from)) {
         await channel.write(chunk);
         done += chunk.length;

@@ -83,18 +83,18 @@ async function handleRequest(channel: Channel, request: WorkspaceRequest, worksp
     case 'send':
       return send(channel, request, workspace);
     case 'read': {
-      const bytes = await readFile(inside(root, request.path)).catch((cause: unknown) => {
+      const bytes = await readFile(resolveInside(root, request.path)).catch((cause: unknown) => {
         throw new ThawError('SourceNotFound', `${request.path} is not in the workspace`, { cause });
       });
       await channel.send({ bytes: bytes.length });
       return channel.write(bytes);
     }
     case 'results': {
-      for (const result of await storedResults(inside(root, request.folder))) await channel.send(result);
+      for (const result of await storedResults(resolveInside(root, request.folder))) await channel.send(result);
       return channel.end();
     }
     case 'delete':
-      await deleteResult(inside(root, request.folder));
+      await deleteResult(resolveInside(root, request.folder));
       return channel.send({});
     default:
       throw new ThawError('VersionUnknown', "the workspace's image does not support this request; use a newer image");
@@ -102,7 +102,7 @@ async function handleRequest(channel: Channel, request: WorkspaceRequest, worksp
 }
 
 /** Resolves a path inside the workspace. Throws ProtocolViolation if it escapes. */
-function inside(root: string, name: string): string {
+function resolveInside(root: string, name: string): string {
   const location = path.resolve(root, name);
   if (location.startsWith(root + path.sep)) return location;
   throw new ThawError('ProtocolViolation', `found ${JSON.stringify(name)}; expected a path in the workspace`);
@@ -113,7 +113,7 @@ async function receive(
   { source, isFolder, removes }: Extract<WorkspaceRequest, { readonly do: 'receive' }>,
   { root, cacheDirectory }: Workspace,
 ): Promise<Received> {
-  const location = inside(root, source);
+  const location = resolveInside(root, source);
   const expected = new Set<string>();
   const exchanged = await receiveFiles(channel, {
     root,
@@ -137,8 +137,8 @@ async function receive(
 async function leftoverSamples(root: string, source: string, expected: ReadonlySet<string>): Promise<string[]> {
   const kinds = modalities.filter((kind) => [...expected].some((name) => isSampleFile(kind, name)));
   const isSample = (name: string): boolean => kinds.some((kind) => isSampleFile(kind, name));
-  const there = (await filesBelow(inside(root, source))).filter(isSample);
-  return there.map((name) => path.posix.join(source, name)).filter((name) => !expected.has(name));
+  const existing = (await filesBelow(resolveInside(root, source))).filter(isSample);
+  return existing.map((name) => path.posix.join(source, name)).filter((name) => !expected.has(name));
 }
 
 async function remove(file: string): Promise<void> {
@@ -155,18 +155,22 @@ async function send(
   { folder, withBlobs }: Extract<WorkspaceRequest, { readonly do: 'send' }>,
   { root, cacheDirectory }: Workspace,
 ): Promise<void> {
-  const location = inside(root, folder);
-  const left = [...internalFiles, ...(withBlobs ? [] : ['blobs'])].map((name) => path.posix.join('.thaw', name));
-  const isLeft = (name: string): boolean => left.some((one) => name === one || name.startsWith(`${one}/`));
-  const names = (await filesBelow(location, { withHidden: true })).filter((name) => !isLeft(name));
+  const location = resolveInside(root, folder);
+  const excluded = [...internalFiles, ...(withBlobs ? [] : ['blobs'])].map((name) => path.posix.join('.thaw', name));
+  const isExcluded = (name: string): boolean => excluded.some((one) => name === one || name.startsWith(`${one}/`));
+  const names = (await filesBelow(location, { withHidden: true })).filter((name) => !isExcluded(name));
   // The report is sent last, because an output folder with a report counts as complete.
   const report = path.relative(location, resultFiles(location).report);
   const ordered = [...names.filter((name) => name !== report), ...names.filter((name) => name === report)];
   const paths = ordered.map((name) => path.join(location, name));
-  const facts = await localDigests(paths, location, cacheDirectory);
+  const fileDigests = await localDigests(paths, location, cacheDirectory);
   await sendFiles(
     channel,
-    ordered.map((name, i) => ({ path: name, place: paths[i] as string, ...(facts[i] as (typeof facts)[number]) })),
+    ordered.map((name, i) => ({
+      path: name,
+      place: paths[i] as string,
+      ...(fileDigests[i] as (typeof fileDigests)[number]),
+    })),
   );
 }
 

@@ -46,9 +46,9 @@ export async function sourceFiles(
   const isFolder = source.kind === 'data' && found?.isDirectory() === true;
   const resolved = found ? new DataPath(main, { field, isFile: found.isFile() }) : await DataPath.at(main, field);
   const paths = [...(await filesToSend(source, resolved, { of, ...options }))];
-  const facts = await localDigests(paths, main, cacheDirectory);
+  const digests = await localDigests(paths, main, cacheDirectory);
   const files = paths.map((resolved, i) => {
-    const { bytes, sha256 } = facts[i] as (typeof facts)[number];
+    const { bytes, sha256 } = digests[i] as (typeof digests)[number];
     return { path: remotePath(resolved, { baseDirectory, main }), place: resolved, bytes, sha256 };
   });
   return { isFolder, files };

@@ -84,22 +84,22 @@ async function install(world: World, options: InstallOptions): Promise<void> {
 async function warnOfOverlappingOperators(
   world: World,
   kubectl: Kubectl,
-  [own]: readonly OperatorDeployment[],
+  [ownOperator]: readonly OperatorDeployment[],
 ): Promise<void> {
-  if (!own || String(watchedNamespacesOf(own)) === namespaceOf(own)) return;
+  if (!ownOperator || String(watchedNamespacesOf(ownOperator)) === namespaceOf(ownOperator)) return;
   // A user who cannot list other namespaces cannot install an operator for them either.
   const installed = await listOperators(kubectl).catch(() => []);
-  for (const other of installed.filter((one) => namespaceOf(one) !== namespaceOf(own))) {
+  for (const other of installed.filter((one) => namespaceOf(one) !== namespaceOf(ownOperator))) {
     const [ours, theirs, operatorNamespaces] = [
-      watchedNamespacesOf(own),
+      watchedNamespacesOf(ownOperator),
       watchedNamespacesOf(other),
-      [own, other].map(namespaceOf),
+      [ownOperator, other].map(namespaceOf),
     ];
-    const both = (ours ?? theirs)?.filter(
+    const sharedNamespaces = (ours ?? theirs)?.filter(
       (name) => (theirs?.includes(name) ?? true) && !operatorNamespaces.includes(name),
     );
-    if (both?.length === 0) continue;
-    const found = `an operator in ${namespaceOf(other)} also manages ${both?.join(', ') ?? 'all namespaces'}`;
+    if (sharedNamespaces?.length === 0) continue;
+    const found = `an operator in ${namespaceOf(other)} also manages ${sharedNamespaces?.join(', ') ?? 'all namespaces'}`;
     const remedy = `remove it with \`${world.command} k8s uninstall -n ${namespaceOf(other)}\`; jobs keep training`;
     writeText(world.stderr, `warning: ${found}; ${remedy}\n`);
   }
@@ -118,9 +118,9 @@ async function missingNamespaces(kubectl: Kubectl, { namespaces }: Manifests): P
   const missing: ClusterObject[] = [];
   for (const namespace of namespaces) {
     const { name } = namespace.metadata;
-    const asked = kubectl.run(['get', 'namespace', name, '--ignore-not-found', '--output=name']);
+    const lookup = kubectl.run(['get', 'namespace', name, '--ignore-not-found', '--output=name']);
     // A user who cannot read namespaces cannot create them either.
-    const found = await asked.catch((thrown: unknown) => {
+    const found = await lookup.catch((thrown: unknown) => {
       if (toThawError(thrown).code === 'AccessDenied') return name;
       throw thrown;
     });

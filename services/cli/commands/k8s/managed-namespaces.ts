@@ -11,7 +11,7 @@ export type ManagedNamespaces = readonly string[] | null;
 
 /** Parses `--for` and checks that the overlay supports it. Throws JobInvalid. */
 export function parseManagedNamespaces(text: string, objects: readonly ClusterObject[]): ManagedNamespaces {
-  if (!isForAll(objects)) {
+  if (!hasClusterWideOperator(objects)) {
     throw new ThawError(
       'JobInvalid',
       '--for: found an overlay without a cluster-wide operator; expected an overlay of deploy/k8s/base',
@@ -29,10 +29,10 @@ export function namespacesManagedBy(
   objects: readonly ClusterObject[],
 ): ManagedNamespaces {
   const operator = installed.find(isOperator);
-  return operator && isForAll(objects) ? watchedNamespacesOf(operator) : null;
+  return operator && hasClusterWideOperator(objects) ? watchedNamespacesOf(operator) : null;
 }
 
-function isForAll(objects: readonly ClusterObject[]): boolean {
+function hasClusterWideOperator(objects: readonly ClusterObject[]): boolean {
   return objects.filter(isOperator).some(servesAll);
 }
 

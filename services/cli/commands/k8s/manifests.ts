@@ -75,11 +75,11 @@ export async function readManifests(world: World, kubectl: Kubectl, options: Man
  * create them.
  */
 async function namespacesOf(objects: readonly ClusterObject[]): Promise<readonly ClusterObject[]> {
-  const [own] = objectsIn(await readFile(folderOf('base', 'namespace.yaml'), 'utf8')) as [ClusterObject];
+  const [template] = objectsIn(await readFile(folderOf('base', 'namespace.yaml'), 'utf8')) as [ClusterObject];
   const names = new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? []));
   const given = objects.filter(({ kind }) => kind === 'Namespace');
   for (const { metadata } of given) names.delete(metadata.name);
-  return [...given, ...[...names].map((name) => ({ ...own, metadata: { ...own.metadata, name } }))];
+  return [...given, ...[...names].map((name) => ({ ...template, metadata: { ...template.metadata, name } }))];
 }
 
 /** The objects of `clusterFolder`, which are installed without any change. */

@@ -60,10 +60,13 @@ export async function untilRolledOut(kubectl: Kubectl, { name, namespace, waitin
 
 function isRolledOut({ metadata, spec, status = {} }: RollingDeployment): boolean {
   const { observedGeneration = 0, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status;
-  const isSeen = observedGeneration >= metadata.generation;
+  const isObserved = observedGeneration >= metadata.generation;
   // Available pods may belong to an earlier revision until all replicas are updated.
   return (
-    isSeen && updatedReplicas >= (spec.replicas ?? 1) && replicas <= updatedReplicas && availableReplicas >= replicas
+    isObserved &&
+    updatedReplicas >= (spec.replicas ?? 1) &&
+    replicas <= updatedReplicas &&
+    availableReplicas >= replicas
   );
 }
 
@@ -77,8 +80,8 @@ async function problemOf(kubectl: Kubectl, deployment: RollingDeployment): Promi
     const scope = [`--namespace=${metadata.namespace}`, `--selector=${selector}`];
     return (JSON.parse(await kubectl.run(['get', kind, ...scope, '--output=json'])) as { readonly items: T[] }).items;
   };
-  const sets = await listed<ReplicaSet>('replicasets', labels);
-  const newest = sets.find((set) => set.metadata.annotations?.[revision] === metadata.annotations?.[revision]);
+  const replicaSets = await listed<ReplicaSet>('replicasets', labels);
+  const newest = replicaSets.find((set) => set.metadata.annotations?.[revision] === metadata.annotations?.[revision]);
   const hash = newest?.metadata.labels?.[templateHash];
   if (hash === undefined) return null;
   const pods = await listed<Pod>('pods', [...labels, `${templateHash}=${hash}`]);

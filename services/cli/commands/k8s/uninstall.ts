@@ -59,10 +59,10 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
   const own = [...installed, ...obsoleteBindings(ofOperator, served, null), ...operators.map(leaseOf)];
   const all = [...own, ...(isLast ? await getLiveObjects(kubectl, ofCluster) : [])];
   // Remaining jobs need the operator's key, so that the next operator can adopt them without restarting their pods.
-  await removeObjects(kubectl, [...all, ...(options.jobs ? ofOperator.filter(isOperator).map(keyOf) : [])]);
+  await removeObjects(kubectl, [...all, ...(options.jobs ? ofOperator.filter(isOperator).map(operatorKeySecret) : [])]);
   if (all.length === 0) return print('found no operator to remove');
-  const left = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await listJobs(kubectl);
-  const jobs = left.length === 0 ? '' : ` and kept ${plural(left.length, 'FineTuneJob')}`;
+  const remainingJobs = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await listJobs(kubectl);
+  const jobs = remainingJobs.length === 0 ? '' : ` and kept ${plural(remainingJobs.length, 'FineTuneJob')}`;
   print(`removed the operator${jobs}; job outputs remain in their PersistentVolumeClaims\n${listClaimsHint}`);
 }
 
@@ -79,7 +79,7 @@ function leaseOf(operator: OperatorDeployment): ClusterObject {
 }
 
 /** The Secret from which the operator derives its jobs' credentials. */
-function keyOf(operator: OperatorDeployment): ClusterObject {
+function operatorKeySecret(operator: OperatorDeployment): ClusterObject {
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name: operatorKeyName, namespace: namespaceOf(operator) } };
 }
 
@@ -138,9 +138,9 @@ async function removeCrd(
     const found = `an operator in ${namespaceOf(operator)} still needs the FineTuneJob CRD`;
     throw new ThawError('ClusterFailed', `${found}; uninstall that operator first`);
   }
-  const left = (await knownKinds(kubectl)).length > 0 ? await listJobs(kubectl) : [];
-  if (left.length > 0 && !jobs) {
-    const found = `removing the CRD would delete ${plural(left.length, 'FineTuneJob')}`;
+  const remainingJobs = (await knownKinds(kubectl)).length > 0 ? await listJobs(kubectl) : [];
+  if (remainingJobs.length > 0 && !jobs) {
+    const found = `removing the CRD would delete ${plural(remainingJobs.length, 'FineTuneJob')}`;
     throw new ThawError('ClusterFailed', `${found}; pass --jobs to confirm`);
   }
   await removeObjects(kubectl, clusterObjects);

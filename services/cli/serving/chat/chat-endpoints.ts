@@ -23,23 +23,23 @@ export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] 
   const model = { id: name, object: 'model', created: secondsNow(), owned_by: 'thaw' };
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<HttpResponse> => {
     requireCapacity(queue);
-    const asked = await bodies.read(request, requestOf);
-    const { turns: text, tokens, temperature, topP, stops, seed = randomInt(2 ** 32) } = asked;
+    const chatRequest = await bodies.read(request, requestOf);
+    const { turns: text, tokens, temperature, topP, stops, seed = randomInt(2 ** 32) } = chatRequest;
     const disconnect = new AbortController();
     response.once('close', () => disconnect.abort());
     const generate: Generate = (onText) =>
       queue.write({ text, tokens, temperature, topP, stops, seed }, { tell: onText, signal: disconnect.signal });
     const head = { id: `chatcmpl-${randomUUID()}`, created: secondsNow(), model: name };
-    if (asked.isStreamed) return sendChunks(response, generate, { head, streamsUsage: asked.streamsUsage });
+    if (chatRequest.isStreamed) return sendChunks(response, generate, { head, streamsUsage: chatRequest.streamsUsage });
     const generated = await generate(() => undefined);
     const message = { role: assistantRole, content: generated.text, refusal: null };
-    const choices = [{ index: 0, message, logprobs: null, finish_reason: finishOf(generated) }];
+    const choices = [{ index: 0, message, logprobs: null, finish_reason: finishReasonOf(generated) }];
     const body = { ...head, object: 'chat.completion', choices, usage: usageOf(generated) };
-    return sent(response, { status: 200, body, samples: 1 });
+    return sendReply(response, { status: 200, body, samples: 1 });
   };
   const staticEndpoint = (path: string, body: object): Endpoint => ({
     path,
-    serve: async (_request, response) => sent(response, { status: 200, body }),
+    serve: async (_request, response) => sendReply(response, { status: 200, body }),
   });
   return [
     { path: '/v1/chat/completions', wanted, serve },
@@ -56,7 +56,7 @@ async function requestOf(body: Uint8Array): Promise<ChatRequest> {
   throw new ThawError('DataInvalid', `found a ${found.kind}; expected ${wanted}`);
 }
 
-function sent(response: ServerResponse, reply: HttpResponse): HttpResponse {
+function sendReply(response: ServerResponse, reply: HttpResponse): HttpResponse {
   sendJson(response, reply);
   return reply;
 }
@@ -78,7 +78,7 @@ async function sendChunks(
   };
   try {
     const generated = await generate((content) => sendDelta({ content }));
-    sendDelta({}, finishOf(generated));
+    sendDelta({}, finishReasonOf(generated));
     if (streamsUsage) send?.({ ...chunk, choices: [], usage: usageOf(generated) });
     response.end('data: [DONE]\n\n');
     return { status: 200, body: null, samples: 1 };
@@ -91,7 +91,7 @@ async function sendChunks(
   }
 }
 
-function finishOf({ isEnded }: GeneratedText): string {
+function finishReasonOf({ isEnded }: GeneratedText): string {
   return isEnded ? 'stop' : 'length';
 }
 

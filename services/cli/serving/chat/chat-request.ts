@@ -76,7 +76,7 @@ export function parseChatRequest(sent: unknown): ChatRequest {
     throw new InvalidField(String(issue?.path[0]), issue?.message ?? `expected ${wanted}`);
   }
   return {
-    turns: data.messages.map((message, i) => turnIn(message, `messages[${i}]`)),
+    turns: data.messages.map((message, i) => parseTurn(message, `messages[${i}]`)),
     tokens: data.max_completion_tokens ?? data.max_tokens ?? defaultMaxTokens,
     temperature: data.temperature,
     topP: data.top_p,
@@ -89,9 +89,9 @@ export function parseChatRequest(sent: unknown): ChatRequest {
 
 function requireSupported(name: string, value: unknown): void {
   if (Object.hasOwn(requestSchema.shape, name) || ignoredFields.has(name)) return;
-  const idle = (noOpValues.get(name) ?? []).map((one) => JSON.stringify(one));
-  if (idle.includes(JSON.stringify(value))) return;
-  throw unsupported(name, value, [...idle, 'no such field'].join(' or '));
+  const acceptedValues = (noOpValues.get(name) ?? []).map((one) => JSON.stringify(one));
+  if (acceptedValues.includes(JSON.stringify(value))) return;
+  throw unsupported(name, value, [...acceptedValues, 'no such field'].join(' or '));
 }
 
 const roles = new Map([
@@ -101,7 +101,7 @@ const roles = new Map([
   ['assistant', 'assistant'],
 ]);
 
-function turnIn(message: unknown, fieldPath: string): Turn {
+function parseTurn(message: unknown, fieldPath: string): Turn {
   const fields = Object(message) as Readonly<Record<string, unknown>>;
   const role = roles.get(String(fields.role));
   if (!role) throw unsupported(`${fieldPath}.role`, fields.role, `one of ${[...roles.keys()].join(', ')}`);
@@ -110,14 +110,14 @@ function turnIn(message: unknown, fieldPath: string): Turn {
   const { content } = fields;
   if (typeof content === 'string') return { role, content };
   if (Array.isArray(content))
-    return { role, content: content.map((part, i) => textIn(part, `${fieldPath}.content[${i}]`)).join('') };
+    return { role, content: content.map((part, i) => parseTextPart(part, `${fieldPath}.content[${i}]`)).join('') };
   throw new InvalidField(
     `${fieldPath}.content`,
     `found ${shown(content)}; expected a string, or an array of text parts`,
   );
 }
 
-function textIn(part: unknown, fieldPath: string): string {
+function parseTextPart(part: unknown, fieldPath: string): string {
   const { type, text } = Object(part) as Readonly<Record<string, unknown>>;
   if (type !== 'text') throw unsupported(`${fieldPath}.type`, type, '"text"');
   if (typeof text === 'string') return text;

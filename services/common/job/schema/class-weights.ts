@@ -7,7 +7,7 @@ import { emptyObject, oneOf, positive } from './fields.ts';
  * Renames the key "__proto__", which zod would drop. With a trailing space it still matches the same class
  * (text/same-name.ts).
  */
-function withProto(value: unknown): unknown {
+function escapeProtoKey(value: unknown): unknown {
   if (value === null || typeof value !== 'object' || !Object.hasOwn(value, '__proto__')) return value;
   return Object.fromEntries(Object.entries(value).map(([key, weight]) => [key.replace(/^__proto__$/, '$& '), weight]));
 }
@@ -17,7 +17,7 @@ export const classWeightsSchema = oneOf({
     'Inverse class frequency in the training set: samples / (classes x class samples). The mean weight is 1.',
   ),
   perClass: z.preprocess(
-    withProto,
+    escapeProtoKey,
     z
       .record(z.string(), positive('Weight of the class.'))
       .describe('Weights by class name. Every class must be listed.'),

@@ -39,11 +39,11 @@ export const clipModality = {
   },
   resolve({ input, augment }, model) {
     const settings = clipSettings(input, model);
-    const twice = rescaledTwice(model.graph, settings);
+    const rescaleWarning = rescaledTwice(model.graph, settings);
     return {
       settings,
       augment: augment.map((one) => (one.moment ? { kind: 'moment' } : augmentationOf(one))),
-      warnings: twice === null ? [] : [twice],
+      warnings: rescaleWarning === null ? [] : [rescaleWarning],
     };
   },
   likely: (model) => (clipSizeOf(model.graph)?.frames === undefined ? null : likelySettings(model)),
@@ -57,7 +57,7 @@ export const clipModality = {
   fewOutcomes: flipOutcomes,
   open: async (samples) => (await import('./open-reader.ts')).openClipReader(samples),
   openCheck: async (input) => (await import('./open-reader.ts')).clipCheck(input),
-  warnings: async (...about) => (await import('./previews.ts')).clipWarnings(...about),
+  warnings: async (...args) => (await import('./previews.ts')).clipWarnings(...args),
   thumbnail: async (...sample) => (await import('./previews.ts')).clipThumbnail(...sample),
   preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),
   openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,

@@ -55,8 +55,9 @@ export async function decodeClipBatch(
     const [header = '', timestamps] = [headers[i], loggedTimestamps(stderr, i)];
     const [stream = ''] = videoStreamsOf(header);
     const transfer = hdrTransferIn(stream);
-    const isFound = span.first > 0 ? seekedEarlyEnough(span, timestamps) : continuousFormats.test(header);
-    if (!isFound || holdsEarlierFrame(span, timestamps) || (transfer === null && possiblyHdr.test(stream))) return null;
+    const startsCorrectly = span.first > 0 ? seekedEarlyEnough(span, timestamps) : continuousFormats.test(header);
+    if (!startsCorrectly || holdsEarlierFrame(span, timestamps) || (transfer === null && possiblyHdr.test(stream)))
+      return null;
     const pixels = output.subarray(ends[i - 1] ?? 0, ends[i]);
     return isMissing(pixels.subarray(-3 * height * width)) ? null : { pixels, transfer };
   });
@@ -68,8 +69,8 @@ const missingFrameColor = '0x010203';
 function concatFilter(clips: readonly ClipRequest[]): string {
   const chains = clips.map(({ wanted, span }, i) => {
     const frames = frameFilters(wanted, span, trimFilters(span, i), i);
-    const filledUp = `tpad=stop=${span.frames}:color=${missingFrameColor},trim=end_frame=${span.frames}`;
-    return `[${i}:V:${span.stream}]${frames},${filledUp},setsar=1[clip${i}]`;
+    const padFilters = `tpad=stop=${span.frames}:color=${missingFrameColor},trim=end_frame=${span.frames}`;
+    return `[${i}:V:${span.stream}]${frames},${padFilters},setsar=1[clip${i}]`;
   });
   return `${chains.join(';')};${clips.map((_, i) => `[clip${i}]`).join('')}concat=n=${clips.length}[clips]`;
 }

@@ -36,24 +36,24 @@ export interface ClipTimeRange extends Partial<TimeRange> {
  */
 export async function decodeClip(
   video: Content,
-  stretch: ClipTimeRange,
+  timeRange: ClipTimeRange,
   wanted: ClipFrames,
   decoding: ClipDecoding = clipDecoding,
 ): Promise<Uint8Array> {
   const bytes = await lengthOf(video);
   if (bytes === 0) throw new BadSample('the file is empty');
-  const { end } = stretch;
+  const { end } = timeRange;
   const fileSeconds =
-    stretch.fileSeconds ?? (end === undefined ? await decoding.headers.submit(video) : null) ?? undefined;
+    timeRange.fileSeconds ?? (end === undefined ? await decoding.headers.submit(video) : null) ?? undefined;
   const last = end ?? fileSeconds;
   if (typeof last === 'number' && isSmall(bytes, fileSeconds)) {
-    const span = framesToDecode(stretch, last, { ...wanted, stream: 0 });
+    const span = framesToDecode(timeRange, last, { ...wanted, stream: 0 });
     const found = await decoding.clips.submit({ video, wanted, span });
     const clip = found && (await catchTooFewFrames(async () => clipOfPixels(found, wanted)));
     if (clip !== null && !(clip instanceof TooFewFrames)) return clip;
   }
   return decoding.shells
-    .use((shell) => decodeSingle(shell, video, { ...stretch, fileSeconds }, wanted))
+    .use((shell) => decodeSingle(shell, video, { ...timeRange, fileSeconds }, wanted))
     .catch(async (thrown: unknown) => {
       throw thrown instanceof BadSample ? ((await wrongFileTypeError(video)) ?? thrown) : thrown;
     });
@@ -77,16 +77,16 @@ function isSmall(bytes: number, seconds: FileSeconds | undefined): boolean {
 async function decodeSingle(
   shell: DecodingShell,
   video: Content,
-  stretch: ClipTimeRange,
+  timeRange: ClipTimeRange,
   wanted: ClipFrames,
 ): Promise<Uint8Array> {
   await shell.setInputs(video);
-  const found = await catchTooFewFrames(() => clipOf(shell, video, stretch, { ...wanted, stream: 0 }));
+  const found = await catchTooFewFrames(() => clipOf(shell, video, timeRange, { ...wanted, stream: 0 }));
   if (!(found instanceof TooFewFrames)) return found;
   // The first video stream may be a still image, followed by the actual video.
   const { said: stderr } = await probeVideo(shell);
   for (let stream = 1; stream < Math.min(videoStreamsOf(stderr).length, videoStreamsMax); stream++) {
-    const other = await catchTooFewFrames(() => clipOf(shell, video, stretch, { ...wanted, stream }));
+    const other = await catchTooFewFrames(() => clipOf(shell, video, timeRange, { ...wanted, stream }));
     if (!(other instanceof TooFewFrames)) return other;
   }
   throw found;
@@ -112,12 +112,12 @@ interface StreamFrames extends ClipFrames {
 async function clipOf(
   shell: DecodingShell,
   video: Content,
-  stretch: ClipTimeRange,
+  timeRange: ClipTimeRange,
   wanted: StreamFrames,
 ): Promise<Uint8Array> {
-  const { end, fileSeconds } = stretch;
+  const { end, fileSeconds } = timeRange;
   const clipUntil = async (last: number): Promise<Uint8Array> => {
-    const span = framesToDecode(stretch, last, wanted);
+    const span = framesToDecode(timeRange, last, wanted);
     return clipFrom(await decodeFramesAt(shell, { video, wanted, span }), wanted, span);
   };
   if (end !== undefined) return clipUntil(end);

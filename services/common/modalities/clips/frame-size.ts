@@ -37,8 +37,8 @@ function cropOffset(crop: number, height: number): string {
 
 /** Returns the filter for a random crop. A crop that is wider or taller than the frame is clamped to the frame. */
 function cropFilter({ area, aspect, left, top }: ClipWindow): string {
-  const [wide, high] = [area * aspect, area / aspect].map((size) => size.toFixed(6));
-  const size = `w='iw*min(1,sqrt(${wide}/dar))':h='ih*min(1,sqrt(${high}*dar))'`;
+  const [widthTerm, heightTerm] = [area * aspect, area / aspect].map((size) => size.toFixed(6));
+  const size = `w='iw*min(1,sqrt(${widthTerm}/dar))':h='ih*min(1,sqrt(${heightTerm}*dar))'`;
   return `crop=${size}:x='(iw-ow)*${left.toFixed(6)}':y='(ih-oh)*${top.toFixed(6)}'`;
 }
 
@@ -47,6 +47,9 @@ function fitFilter(
   limit: 'min' | 'max',
   { height, width }: { readonly height: number; readonly width: number },
 ): string {
-  const [wide, high] = [`${limit}(${width},round(${height}*dar))`, `${limit}(${height},round(${width}/dar))`];
-  return `scale='${wide}':'${high}':${scaling}`;
+  const [widthTerm, heightTerm] = [
+    `${limit}(${width},round(${height}*dar))`,
+    `${limit}(${height},round(${width}/dar))`,
+  ];
+  return `scale='${widthTerm}':'${heightTerm}':${scaling}`;
 }

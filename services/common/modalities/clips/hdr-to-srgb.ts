@@ -49,27 +49,27 @@ export function hdrToSrgb(pixels: Uint8Array, transfer: HdrTransfer): void {
     const green = light[pixels[at + 1] as number] as number;
     const blue = light[pixels[at + 2] as number] as number;
     // The HLG OOTF: a display boosts highlights relative to the scene.
-    const shown = transfer === 'smpte2084' ? 1 : peak * (0.2627 * red + 0.678 * green + 0.0593 * blue) ** 0.2;
+    const displayGain = transfer === 'smpte2084' ? 1 : peak * (0.2627 * red + 0.678 * green + 0.0593 * blue) ** 0.2;
     // Convert BT.2020 primaries to the BT.709 primaries that sRGB uses (ITU-R BT.2087).
-    const narrowRed = shown * (1.6605 * red - 0.5876 * green - 0.0728 * blue);
-    const narrowGreen = shown * (-0.1246 * red + 1.1329 * green - 0.0083 * blue);
-    const narrowBlue = shown * (-0.0182 * red - 0.1006 * green + 1.1187 * blue);
+    const red709 = displayGain * (1.6605 * red - 0.5876 * green - 0.0728 * blue);
+    const green709 = displayGain * (-0.1246 * red + 1.1329 * green - 0.0083 * blue);
+    const blue709 = displayGain * (-0.0182 * red - 0.1006 * green + 1.1187 * blue);
     // Scale all channels equally to preserve the hue.
-    const scale = toneMapGain(Math.max(narrowRed, narrowGreen, narrowBlue));
-    pixels[at] = srgbByte(scale * narrowRed);
-    pixels[at + 1] = srgbByte(scale * narrowGreen);
-    pixels[at + 2] = srgbByte(scale * narrowBlue);
+    const scale = toneMapGain(Math.max(red709, green709, blue709));
+    pixels[at] = srgbByte(scale * red709);
+    pixels[at + 1] = srgbByte(scale * green709);
+    pixels[at + 2] = srgbByte(scale * blue709);
   }
 }
 
 /** Returns the tone-mapping gain for a color whose brightest channel is `brightest`, relative to reference white. */
 function toneMapGain(brightest: number): number {
   if (brightest <= shoulder) return 1;
-  const room = 1 - shoulder;
+  const headroom = 1 - shoulder;
   const over = Math.min(1, (brightest - shoulder) / (peak - shoulder));
   // The curve is a hyperbola whose slope at the shoulder matches the linear segment.
-  const bend = room / (peak - 1);
-  return (shoulder + (room * over * (1 + bend)) / (over + bend)) / brightest;
+  const bend = headroom / (peak - 1);
+  return (shoulder + (headroom * over * (1 + bend)) / (over + bend)) / brightest;
 }
 
 /** sRGB encoding table, indexed by the square root of linear light, in which sRGB steps are nearly uniform. */

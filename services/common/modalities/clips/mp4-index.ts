@@ -41,21 +41,21 @@ interface Box {
   readonly start: number;
 }
 
-function boxAt(bytes: Buffer, at: number, left: number): Box {
+function boxAt(bytes: Buffer, at: number, remainingBytes: number): Box {
   const short = bytes.readUInt32BE(at);
   const type = bytes.toString('latin1', at + 4, at + 8);
   if (short === 1) return { type, bytes: Number(bytes.readBigUInt64BE(at + 8)), start: 16 };
-  const length = short === 0 ? left : short;
+  const length = short === 0 ? remainingBytes : short;
   if (length < 8) throw new RangeError(`found a box of ${length} bytes`);
   return { type, bytes: length, start: 8 };
 }
 
 /** Returns the payloads of the child boxes of a type. */
-function boxesIn(parent: Buffer, wanted: string): Buffer[] {
+function boxesIn(parent: Buffer, boxType: string): Buffer[] {
   const found: Buffer[] = [];
   for (let at = 0; at + 8 <= parent.length; ) {
     const { type, bytes, start } = boxAt(parent, at, parent.length - at);
-    if (type === wanted) found.push(parent.subarray(at + start, at + bytes));
+    if (type === boxType) found.push(parent.subarray(at + start, at + bytes));
     at += bytes;
   }
   return found;
@@ -92,15 +92,15 @@ export function videoTrack(movie: Buffer): Track | null {
     lengthBytes,
     framesBefore(second) {
       const end = framesUntil(table, second * ticksPerSecond);
-      const keys = numbersOf(boxIn(table, 'stss'), 1).flat();
-      const start = keys.findLast((key) => key <= end) ?? 1;
+      const keyframes = parseTable(boxIn(table, 'stss'), 1).flat();
+      const start = keyframes.findLast((key) => key <= end) ?? 1;
       return framesOfTable(table, { start: start - 1, end });
     },
   };
 }
 
 /** Parses a table box: a version, a row count, and rows of `columns` integers. */
-function numbersOf(box: Buffer, columns: number): number[][] {
+function parseTable(box: Buffer, columns: number): number[][] {
   return Array.from({ length: box.readUInt32BE(4) }, (_, row) =>
     Array.from({ length: columns }, (_, column) => box.readUInt32BE(8 + 4 * (row * columns + column))),
   );
@@ -109,7 +109,7 @@ function numbersOf(box: Buffer, columns: number): number[][] {
 /** How many frames are decoded before a time. */
 function framesUntil(table: Buffer, ticks: number): number {
   let [frameCount, time] = [0, 0];
-  for (const [count = 0, step = 0] of numbersOf(boxIn(table, 'stts'), 2)) {
+  for (const [count = 0, step = 0] of parseTable(boxIn(table, 'stts'), 2)) {
     if (time + count * step >= ticks) return frameCount + Math.ceil((ticks - time) / step);
     time += count * step;
     frameCount += count;
@@ -123,7 +123,7 @@ function framesOfTable(table: Buffer, { start, end }: { readonly start: number; 
   const chunks = short ?? boxIn(table, 'co64');
   const positionOf = (chunk: number): number =>
     short ? chunks.readUInt32BE(8 + 4 * chunk) : Number(chunks.readBigUInt64BE(8 + 8 * chunk));
-  const runs = numbersOf(boxIn(table, 'stsc'), 3);
+  const runs = parseTable(boxIn(table, 'stsc'), 3);
   const frames: CodedFrame[] = [];
   let frame = 0;
   for (let [run, chunk] = [0, 0]; frame < end; chunk++) {

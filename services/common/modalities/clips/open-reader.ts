@@ -27,22 +27,25 @@ export function openClipReader({ settings, augment }: ResolvedClips): RowReader 
     key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, frames, framesPerSecond]),
     rowBytes: frames * height * width * 3,
     ...readerOptions,
-    async read({ bytes, stretch, fileSeconds, framing }, vary) {
-      const part = { ...stretch, fileSeconds };
-      if (vary === null || augment.length === 0) return clipAt(bytes, part, { ...settings, ...framing });
-      const clip = await clipAt(bytes, part, { ...settings, ...sampleClipCrop({ augment, stream: vary }) });
-      return augmentedClip(clip, { settings, augment, stream: vary });
+    async read({ bytes, stretch, fileSeconds, framing }, randomStream) {
+      const timeRange = { ...stretch, fileSeconds };
+      if (randomStream === null || augment.length === 0) return clipAt(bytes, timeRange, { ...settings, ...framing });
+      const clip = await clipAt(bytes, timeRange, {
+        ...settings,
+        ...sampleClipCrop({ augment, stream: randomStream }),
+      });
+      return augmentedClip(clip, { settings, augment, stream: randomStream });
     },
   };
 }
 
 /** Decodes the clip at its temporal offset, or from the middle of the video if that fails. */
-function clipAt(video: Content, part: ClipTimeRange, wanted: ClipFrames): Promise<Uint8Array> {
+function clipAt(video: Content, timeRange: ClipTimeRange, wanted: ClipFrames): Promise<Uint8Array> {
   const { moment, ...inTheMiddle } = wanted;
-  return decodeClip(video, part, wanted).catch((thrown) => {
+  return decodeClip(video, timeRange, wanted).catch((thrown) => {
     // Some headers and tables overstate a video's duration. The middle still exists.
     if (moment === undefined || !(thrown instanceof BadSample)) throw thrown;
-    return decodeClip(video, part, inTheMiddle);
+    return decodeClip(video, timeRange, inTheMiddle);
   });
 }
 

@@ -44,12 +44,12 @@ export interface ClipRequest {
 
 /** Decodes the requested frames of the shell's video. The return value includes ffmpeg's log, also on failure. */
 export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): Promise<Decoded> {
-  for (const lead of prerollSeconds) {
-    const from = clip.span.first - lead;
+  for (const preroll of prerollSeconds) {
+    const from = clip.span.first - preroll;
     if (from <= 0) break;
     const decoded = await decodeFramesFrom(shell, clip, from);
-    const isWhole = decoded.succeeded && decoded.output.length > 0;
-    if (isWhole && seekedEarlyEnough(clip.span, loggedTimestamps(decoded.stderr))) return decoded;
+    const hasFrames = decoded.succeeded && decoded.output.length > 0;
+    if (hasFrames && seekedEarlyEnough(clip.span, loggedTimestamps(decoded.stderr))) return decoded;
   }
   return decodeFramesFrom(shell, clip, null);
 }
@@ -59,27 +59,27 @@ export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): P
  */
 export function seekedEarlyEnough(
   { first }: ClipSpan,
-  [begins = Number.POSITIVE_INFINITY]: readonly number[],
+  [firstDecoded = Number.POSITIVE_INFINITY]: readonly number[],
 ): boolean {
-  return begins <= Number(first.toFixed(6));
+  return firstDecoded <= Number(first.toFixed(6));
 }
 
 /** Returns whether an earlier frame is still displayed at the clip's start time. */
-export function holdsEarlierFrame({ first }: ClipSpan, [begins = 0, next = 0]: readonly number[]): boolean {
-  return begins < first && next - first > gapMax;
+export function holdsEarlierFrame({ first }: ClipSpan, [firstDecoded = 0, next = 0]: readonly number[]): boolean {
+  return firstDecoded < first && next - first > gapMax;
 }
 
 /** Decodes the clip after seeking to `from` seconds, or from the first frame if `from` is null. */
 async function decodeFramesFrom(shell: DecodingShell, clip: ClipRequest, from: number | null): Promise<Decoded> {
   const { wanted, span } = clip;
-  const leftOut = from === span.first ? await skipFrameOptionsOf(clip) : [];
-  const run = (input: readonly string[], cut: readonly string[]): Promise<Decoded> =>
+  const skipOptions = from === span.first ? await skipFrameOptionsOf(clip) : [];
+  const run = (input: readonly string[], trimChain: readonly string[]): Promise<Decoded> =>
     shell.run([
       ...[...logOptions, ...input, ...seekOptions(from)],
-      ...['-map', `0:V:${span.stream}`, '-filter_threads', '1', '-vf', frameFilters(wanted, span, cut)],
+      ...['-map', `0:V:${span.stream}`, '-filter_threads', '1', '-vf', frameFilters(wanted, span, trimChain)],
       ...['-frames:v', String(span.frames), ...pixelsOut],
     ]);
-  const decoded = await run(leftOut, trimFilters(span));
+  const decoded = await run(skipOptions, trimFilters(span));
   // Without the trim, the fps filter uses the last frame before the start time.
   return holdsEarlierFrame(span, loggedTimestamps(decoded.stderr)) ? run([], []) : decoded;
 }
@@ -102,8 +102,13 @@ export function trimFilters({ first }: ClipSpan, video?: number): string[] {
  * Returns filters that sample frames by time, which supports any frame rate, including a variable one. The time base is
  * set to microseconds, because some files' time base is as coarse as a frame.
  */
-export function frameFilters(wanted: ClipFrames, { first }: ClipSpan, cut: readonly string[], video?: number): string {
-  const fromFirst = ['settb=AVTB', logFirstTimestamp(video), ...cut, `setpts=PTS-${first.toFixed(6)}/TB`];
+export function frameFilters(
+  wanted: ClipFrames,
+  { first }: ClipSpan,
+  trimChain: readonly string[],
+  video?: number,
+): string {
+  const fromFirst = ['settb=AVTB', logFirstTimestamp(video), ...trimChain, `setpts=PTS-${first.toFixed(6)}/TB`];
   return [...fromFirst, `fps=${wanted.framesPerSecond}:start_time=0`, ...resizeFilters(wanted)].join(',');
 }
 

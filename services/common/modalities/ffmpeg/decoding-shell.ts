@@ -75,9 +75,9 @@ export class DecodingShell {
     this.#folder = folder;
     this.#limits = limits;
     const { cpuSeconds, memoryBytes } = limits;
-    const given = [ffmpeg, folder, String(cpuSeconds), String(Math.floor(memoryBytes / 1024))];
+    const scriptArguments = [ffmpeg, folder, String(cpuSeconds), String(Math.floor(memoryBytes / 1024))];
     // The shell leads its own process group, so its children are killed with it and Ctrl-C reaches only the command.
-    this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...given], {
+    this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...scriptArguments], {
       stdio: ['pipe', 'pipe', 'ignore'],
       detached: true,
       env: { PATH: '/usr/bin:/bin' },
@@ -121,7 +121,7 @@ export class DecodingShell {
    */
   async run(options: readonly string[], seconds = this.#limits.seconds): Promise<Decoded> {
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
-    const opened = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
+    const redirections = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
     const words = options.flatMap((option) => {
       const [, number] = /^video:(\d)$/.exec(option) ?? [];
       const video = this.#videos[Number(number)];
@@ -130,12 +130,12 @@ export class DecodingShell {
     // Pass the command in a file, because shells read a pipe one character at a time.
     await writeFile(
       path.join(this.#folder, 'run'),
-      `exec ${opened.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}\n`,
+      `exec ${redirections.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}\n`,
     );
     this.#hold(true);
-    let isLate = false;
+    let hasTimedOut = false;
     const timer = setTimeout(() => {
-      isLate = true;
+      hasTimedOut = true;
       this.end();
     }, seconds * 1000);
     try {
@@ -145,7 +145,7 @@ export class DecodingShell {
         else this.#shell.stdin.write('\n');
       });
       if (status === null) {
-        if (isLate) throw new BadSample(`the decoder timed out after ${seconds} s`);
+        if (hasTimedOut) throw new BadSample(`the decoder timed out after ${seconds} s`);
         throw new Error('the shell that starts ffmpeg has exited');
       }
       const stderr = (await this.#read('said')).toString('utf8', 0, stderrLengthMax);

@@ -24,10 +24,10 @@ export class DecodingShells {
   readonly #waiting: (() => void)[] = [];
   #free: number;
 
-  constructor(limits: DecodingLimits, atOnce = decodeConcurrency) {
+  constructor(limits: DecodingLimits, concurrency = decodeConcurrency) {
     this.#limits = limits;
-    this.atOnce = atOnce;
-    this.#free = atOnce;
+    this.atOnce = concurrency;
+    this.#free = concurrency;
   }
 
   /** Runs `work` with an idle shell and propagates its errors. Throws SetupMissing if ffmpeg is not installed. */

@@ -55,20 +55,20 @@ export class RequestBatcher<Request, Result> {
   }
 
   async #run(): Promise<void> {
-    let taken: PendingRequest<Request, Result>[] = [];
+    let batch: PendingRequest<Request, Result>[] = [];
     let results: readonly (Result | null)[] = [];
     try {
       results = await this.#shells.use((shell) => {
         const share = Math.ceil(this.#waiting.length / this.#shells.atOnce);
-        taken = this.#waiting.splice(0, Math.min(share, videosMax));
-        const requests = taken.map(({ request }) => request);
+        batch = this.#waiting.splice(0, Math.min(share, videosMax));
+        const requests = batch.map(({ request }) => request);
         return requests.length === 0 ? Promise.resolve([]) : this.#work(shell, requests);
       });
     } catch {
       // No shell could be started, so release all waiting requests.
-      if (taken.length === 0) taken = this.#waiting.splice(0);
+      if (batch.length === 0) batch = this.#waiting.splice(0);
     }
-    for (const [i, { resolve }] of taken.entries()) resolve(results[i] ?? null);
+    for (const [i, { resolve }] of batch.entries()) resolve(results[i] ?? null);
     this.#runs -= 1;
     this.#start();
   }

@@ -47,23 +47,23 @@ function maskIn(regions: Annotations): Mask | null {
 
 function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly string[]): Buffer {
   const { regions, captions, isTruth } = overlay;
-  const line = Math.max(1, Math.round(Math.max(width, height) / 250));
+  const lineWidth = Math.max(1, Math.round(Math.max(width, height) / 250));
   const boxes = regions.kind === 'boxes' ? regions.boxes : [];
   const shapes = boxes.map(({ label, edges, outline }, i) => {
     const [left, top, right, bottom] = edges;
     const position = `x="${left}" y="${top}" width="${right - left}" height="${bottom - top}"`;
     if (isTruth)
-      return `<rect ${position} fill="none" stroke="#fff" stroke-width="${line}" stroke-dasharray="${3 * line}"/>`;
+      return `<rect ${position} fill="none" stroke="#fff" stroke-width="${lineWidth}" stroke-dasharray="${3 * lineWidth}"/>`;
     const color = colorOf(outline ? instanceId(i) : label);
-    const size = 6 * line + 6;
+    const size = 6 * lineWidth + 6;
     const caption = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
-    const text = `x="${left + 2 * line}" y="${Math.max(size, top - 2 * line)}" font-family="sans-serif" font-size="${size}"`;
+    const text = `x="${left + 2 * lineWidth}" y="${Math.max(size, top - 2 * lineWidth)}" font-family="sans-serif" font-size="${size}"`;
     return (
-      `<rect ${position} fill="none" stroke="${color}" stroke-width="${line}"/>` +
-      `<text ${text} fill="${color}" stroke="#000" stroke-width="${line / 2}" paint-order="stroke">${caption}</text>`
+      `<rect ${position} fill="none" stroke="${color}" stroke-width="${lineWidth}"/>` +
+      `<text ${text} fill="${color}" stroke="#000" stroke-width="${lineWidth / 2}" paint-order="stroke">${caption}</text>`
     );
   });
-  const poses = boxes.map(({ pose }) => (pose ? poseShapes(pose, overlay, line) : ''));
+  const poses = boxes.map(({ pose }) => (pose ? poseShapes(pose, overlay, lineWidth) : ''));
   const size = `width="${width}" height="${height}"`;
   return Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" ${size}>${[...shapes, ...poses].join('')}</svg>`);
 }
@@ -73,9 +73,11 @@ const keypointScoreMin = 0.2;
 /** Colors for an unpaired keypoint, and for the first and second keypoint of a left/right pair. */
 const sideColors = ['#fff', '#ff8c00', '#00bfff'];
 
-function poseShapes({ points }: Pose, { skeleton, isTruth }: Overlay, line: number): string {
+function poseShapes({ points }: Pose, { skeleton, isTruth }: Overlay, lineWidth: number): string {
   const shown = points.map(([x, y, score]) => (score >= keypointScoreMin ? { x, y } : null));
-  const stroke = isTruth ? `stroke="#fff" stroke-width="${line / 2}"` : `stroke="#7cfc00" stroke-width="${line}"`;
+  const stroke = isTruth
+    ? `stroke="#fff" stroke-width="${lineWidth / 2}"`
+    : `stroke="#7cfc00" stroke-width="${lineWidth}"`;
   const lines = (skeleton?.links ?? []).map(([first, second]) => {
     const [from, to] = [shown[first], shown[second]];
     return from && to ? `<path d="M${from.x} ${from.y}L${to.x} ${to.y}" ${stroke}/>` : '';
@@ -83,8 +85,8 @@ function poseShapes({ points }: Pose, { skeleton, isTruth }: Overlay, line: numb
   const dots = shown.map((at, point) => {
     const partner = skeleton?.mirrored[point] ?? point;
     const fill = sideColors[partner === point ? 0 : partner > point ? 1 : 2];
-    const style = isTruth ? `fill="none" ${stroke}` : `fill="${fill}" stroke="#000" stroke-width="${line / 2}"`;
-    return at ? `<circle cx="${at.x}" cy="${at.y}" r="${1.5 * line}" ${style}/>` : '';
+    const style = isTruth ? `fill="none" ${stroke}` : `fill="${fill}" stroke="#000" stroke-width="${lineWidth / 2}"`;
+    return at ? `<circle cx="${at.x}" cy="${at.y}" r="${1.5 * lineWidth}" ${style}/>` : '';
   });
   return [...lines, ...dots].join('');
 }
@@ -105,7 +107,7 @@ function maskLayer(
 function colorMask({ classes }: Mask): Uint8Array {
   const pixels = new Uint8Array(4 * classes.length);
   for (const [position, label] of classes.entries()) {
-    if (label !== 0 && label !== ignoreIndex) pixels.set([...hueOf(label), Math.round(255 * opacity)], 4 * position);
+    if (label !== 0 && label !== ignoreIndex) pixels.set([...rgbOf(label), Math.round(255 * opacity)], 4 * position);
   }
   return pixels;
 }
@@ -113,24 +115,24 @@ function colorMask({ classes }: Mask): Uint8Array {
 /** Draws the contours of a mask, thick enough to be visible in a thumbnail. */
 function contours({ classes, width, height }: Mask): Uint8Array {
   const pixels = new Uint8Array(4 * classes.length);
-  const line = Math.ceil(width / 160);
+  const lineWidth = Math.ceil(width / 160);
   for (const [position, label] of classes.entries()) {
     const [x, y] = [position % width, Math.floor(position / width)];
-    const right = x + line < width ? classes[position + line] : label;
-    const below = y + line < height ? classes[position + line * width] : label;
+    const right = x + lineWidth < width ? classes[position + lineWidth] : label;
+    const below = y + lineWidth < height ? classes[position + lineWidth * width] : label;
     if (right !== label || below !== label) pixels.fill(255, 4 * position, 4 * position + 4);
   }
   return pixels;
 }
 
 export function colorOf(label: number): string {
-  return `#${hueOf(label)
+  return `#${rgbOf(label)
     .map((part) => part.toString(16).padStart(2, '0'))
     .join('')}`;
 }
 
 /** Returns a class's color. The hue advances by the golden angle, so consecutive classes look different. */
-function hueOf(label: number): readonly [number, number, number] {
+function rgbOf(label: number): readonly [number, number, number] {
   const hue = (label * 137.508) % 360;
   const part = (offset: number): number => {
     const at = (offset + hue / 30) % 12;

@@ -56,7 +56,7 @@ function meanOf(levels: Uint8Array, channel: number): number {
 }
 
 function hashOf(levels: Uint8Array): [number, number] {
-  const half = (x: number, y: number): number => {
+  const blockSum = (x: number, y: number): number => {
     const [at, below] = [2 * y * width + 2 * x, (2 * y + 1) * width + 2 * x].map((pixel) => pixel * channels) as [
       number,
       number,
@@ -69,7 +69,7 @@ function hashOf(levels: Uint8Array): [number, number] {
   let bit = 0;
   for (let y = 0; y < hashHeight; y++) {
     for (let x = 0; x + 1 < hashWidth; x++) {
-      if (half(x, y) < half(x + 1, y)) hash[bit >> 5] = (hash[bit >> 5] as number) | (1 << (bit & 31));
+      if (blockSum(x, y) < blockSum(x + 1, y)) hash[bit >> 5] = (hash[bit >> 5] as number) | (1 << (bit & 31));
       bit += 1;
     }
   }

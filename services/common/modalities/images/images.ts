@@ -38,8 +38,12 @@ export const imageModality: Modality<ImageTypes> = {
   },
   resolve({ input, augment }, model) {
     const settings = imageSettings(input, model);
-    const twice = rescaledTwice(model.graph, settings);
-    return { settings, augment: augment.map(augmentationOf), warnings: twice === null ? [] : [twice] };
+    const rescaleWarning = rescaledTwice(model.graph, settings);
+    return {
+      settings,
+      augment: augment.map(augmentationOf),
+      warnings: rescaleWarning === null ? [] : [rescaleWarning],
+    };
   },
   likely: (model) => (imageSizeOf(model.graph) ? likelySettings(model) : null),
   stored: storedSettingsSchema,
@@ -58,7 +62,7 @@ export const imageModality: Modality<ImageTypes> = {
   openCheck: async () => (await import('./open-reader.ts')).imageCheck,
   warnings: async (set, samples) => (await import('./image-warnings.ts')).imageWarnings(set, samples),
   preview: async (row, settings) => (await import('./input-preview.ts')).inputPreview([row], settings),
-  drawOverlays: async (...asked) => (await import('./draw-annotations.ts')).drawAnnotations(...asked),
+  drawOverlays: async (...args) => (await import('./draw-annotations.ts')).drawAnnotations(...args),
   thumbnail: async (bytes: Uint8Array) => (await import('./thumbnail.ts')).imageThumbnail(bytes),
   openFingerprints: async () => (await import('./fingerprint.ts')).imageFingerprints,
 };

@@ -14,9 +14,9 @@ export function openImageReader({ settings, augment }: ResolvedImages): RowReade
     // The cache key covers only the RGB bytes. Scale, mean and channel order apply in the conversion to floats.
     key: JSON.stringify([decoderVersion(), height, width, resize, cropFraction ?? 1]),
     rowBytes: height * width * 3,
-    read({ bytes, framing }: Sample<Uint8Array>, vary) {
-      if (vary === null || augment.length === 0) return decodeImage(bytes, settings, framing?.crop);
-      return augmentedImage(bytes, { geometry: settings, augment, stream: vary });
+    read({ bytes, framing }: Sample<Uint8Array>, randomStream) {
+      if (randomStream === null || augment.length === 0) return decodeImage(bytes, settings, framing?.crop);
+      return augmentedImage(bytes, { geometry: settings, augment, stream: randomStream });
     },
   };
 }

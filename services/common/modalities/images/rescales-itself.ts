@@ -3,18 +3,18 @@
 import type { Graph, Layer } from '../../model/graph.ts';
 
 /** Layers that do not rescale pixel values. */
-const passing: ReadonlySet<string> = new Set(['ZeroPadding2D', 'Dropout']);
+const passThroughKinds: ReadonlySet<string> = new Set(['ZeroPadding2D', 'Dropout']);
 
 export function rescalesItself(graph: Graph): boolean {
   return firstRescaling(graph) !== undefined;
 }
 
 function firstRescaling({ layers, input }: Graph): Layer | undefined {
-  const asGiven = new Set([input]);
+  const unscaledPaths = new Set([input]);
   for (const layer of layers) {
-    if (!asGiven.has(layer.inputs[0] ?? '')) continue;
+    if (!unscaledPaths.has(layer.inputs[0] ?? '')) continue;
     if (layer.kind === 'Rescaling') return layer;
-    if (passing.has(layer.kind)) asGiven.add(layer.path);
+    if (passThroughKinds.has(layer.kind)) unscaledPaths.add(layer.path);
   }
   return undefined;
 }

@@ -12,22 +12,22 @@ interface ResizeSnippets {
 }
 
 export function resizeSnippets({ height, width, resize, cropFraction = 1 }: Geometry): ResizeSnippets {
-  const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
-  const [left, top] = [Math.round((wider - width) / 2), Math.round((higher - height) / 2)];
+  const [resizedWidth, resizedHeight] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
+  const [left, top] = [Math.round((resizedWidth - width) / 2), Math.round((resizedHeight - height) / 2)];
   const isWhole = cropFraction === 1 || resize !== 'crop';
-  const middle = isWhole ? '' : `.crop((${left}, ${top}, ${left + width}, ${top + height}))`;
-  const taken = isWhole ? '' : `.extract({ left: ${left}, top: ${top}, width: ${width}, height: ${height} })`;
+  const pilCrop = isWhole ? '' : `.crop((${left}, ${top}, ${left + width}, ${top + height}))`;
+  const sharpCrop = isWhole ? '' : `.extract({ left: ${left}, top: ${top}, width: ${width}, height: ${height} })`;
   const pil = {
     squash: `image.resize((${width}, ${height}), Image.BICUBIC, reducing_gap=2)`,
-    crop: `ImageOps.fit(image, (${wider}, ${higher}), Image.BICUBIC)${middle}`,
+    crop: `ImageOps.fit(image, (${resizedWidth}, ${resizedHeight}), Image.BICUBIC)${pilCrop}`,
     pad: `ImageOps.pad(image, (${width}, ${height}), Image.BICUBIC)`,
   }[resize];
   const [fit, size] = {
     squash: ['fill', `${width}, ${height}`],
-    crop: ['cover', `${wider}, ${higher}`],
+    crop: ['cover', `${resizedWidth}, ${resizedHeight}`],
     pad: ['contain', `${width}, ${height}`],
   }[resize] as [string, string];
-  return { pil, sharp: `.resize(${size}, { fit: '${fit}', kernel: 'cubic' })${taken}` };
+  return { pil, sharp: `.resize(${size}, { fit: '${fit}', kernel: 'cubic' })${sharpCrop}` };
 }
 
 /** Describes the resizing in one Markdown sentence. */

@@ -28,7 +28,7 @@ export type PixelNormalization = Pick<ImageSettings, 'channelOrder' | 'scale' | 
 /** The preprocessing that a model source may declare. The size comes from the model's input shape. */
 export type DeclaredSettings = PixelNormalization & Partial<Pick<ImageSettings, 'resize' | 'cropFraction'>>;
 
-const none = [0, 0, 0] as const;
+const zeros = [0, 0, 0] as const;
 const unit = [1, 1, 1] as const;
 
 /** Normalization presets, as in keras.applications.imagenet_utils.preprocess_input. */
@@ -36,7 +36,7 @@ export const pixelPresets: Readonly<Record<'caffe' | 'torch' | 'tf' | 'unit', Pi
   caffe: { channelOrder: 'bgr', scale: 1, mean: [103.939, 116.779, 123.68], std: unit },
   torch: { channelOrder: 'rgb', scale: 1 / 255, mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] },
   tf: { channelOrder: 'rgb', scale: 1 / 127.5, mean: [1, 1, 1], std: unit },
-  unit: { channelOrder: 'rgb', scale: 1 / 255, mean: none, std: unit },
+  unit: { channelOrder: 'rgb', scale: 1 / 255, mean: zeros, std: unit },
 };
 
 /**
@@ -60,8 +60,8 @@ export function resolvePreprocessing(
   nativeSize: Pick<ImageSettings, 'height' | 'width'>,
 ): ImageSettings {
   const { stated } = model;
-  const values = valuesOf(input) ?? stated;
-  if (!values) throw missing(model);
+  const values = normalizationOf(input) ?? stated;
+  if (!values) throw missingNormalizationError(model);
   const { channelOrder, scale, mean, std } = values;
   // An explicit `resize` also overrides the model's crop fraction.
   const cropFraction = input.resize === undefined ? stated?.cropFraction : undefined;
@@ -99,14 +99,14 @@ export function imageSizeOf(graph: Graph): Pick<ImageSettings, 'height' | 'width
   return shape.length === 3 && height && width && channels === 3 ? { height, width } : null;
 }
 
-function valuesOf(input: ImageInput): PixelNormalization | null {
+function normalizationOf(input: ImageInput): PixelNormalization | null {
   if (input.preset) return pixelPresets[input.preset];
   if (!(input.range ?? input.mean ?? input.std ?? input.channels)) return null;
   const [low = 0, high = 255] = input.range ?? [];
   return {
     channelOrder: input.channels ?? 'rgb',
     scale: (high - low) / 255,
-    mean: triple(input.mean ?? none, -low),
+    mean: triple(input.mean ?? zeros, -low),
     std: triple(input.std ?? unit, 0),
   };
 }
@@ -122,7 +122,7 @@ const likelyPresets: readonly (readonly [RegExp, string])[] = [
   [/torch|timm/i, 'torch'],
 ];
 
-function missing(model: ModelFacts): ThawError {
+function missingNormalizationError(model: ModelFacts): ThawError {
   return new ThawError(
     'JobInvalid',
     'spec.model.input: found no preset, range, mean or std, and the model file does not include them; ' +
@@ -135,9 +135,9 @@ export function likelySettings({ source, name, graph }: ModelFacts): string {
   if (rescalesItself(graph)) {
     return 'The model rescales pixels itself, so the setting is most likely {range: [0, 255]}.';
   }
-  for (const called of [name ?? '', source]) {
-    const preset = likelyPresets.find(([pattern]) => pattern.test(called))?.[1];
-    if (preset) return `For "${called}" it is most likely {preset: ${preset}}.`;
+  for (const candidateName of [name ?? '', source]) {
+    const preset = likelyPresets.find(([pattern]) => pattern.test(candidateName))?.[1];
+    if (preset) return `For "${candidateName}" it is most likely {preset: ${preset}}.`;
   }
   return "Look it up in the model's documentation.";
 }

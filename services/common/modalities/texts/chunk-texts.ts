@@ -38,7 +38,7 @@ type Options = ChunkerOptions<TextSettings, { readonly tokens?: number | undefin
 export async function openTextChunker(requested: Options): Promise<Chunker<TextSettings>> {
   if (requested.labels === 'replies') return openConversationChunker(requested);
   const { labels, areParts, arePairs, encoding, dataRules } = requested;
-  const [isJoined, hasEntities, hasQuestions] = [labels === 'none', labels === 'entities', labels === 'answers'];
+  const [isConcatenated, hasEntities, hasQuestions] = [labels === 'none', labels === 'entities', labels === 'answers'];
   const tokenizer = await openTokenizer(requested.tokenizer, dataRules);
   if (hasQuestions || arePairs) requirePairs(tokenizer);
   const read = (bytes: Uint8Array): string => readText(bytes, encoding);
@@ -66,8 +66,8 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     const rows = wordSequences(read(bytes), tokens, { ...tokenizer, keepsTokens });
     return rows.map((row, i) => {
       const mask = tagsOfSequence(row, boxes);
-      const shown = packAnnotations({ kind: 'mask', width: tokens, height: 1, mask });
-      return { id: rows.length === 1 ? id : `${id}#${i}`, bytes: viewBytes(row.ids), regions: shown };
+      const packedTags = packAnnotations({ kind: 'mask', width: tokens, height: 1, mask });
+      return { id: rows.length === 1 ? id : `${id}#${i}`, bytes: viewBytes(row.ids), regions: packedTags };
     });
   };
   const joined = documentEnds(dataRules, tokenizer);
@@ -88,7 +88,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     key: digestOfJson([
       ...[chunkingRules, tokenizer.digest],
       { tokens, areParts, encoding, labels, mayLack, keepsTokens, hasTypes, arePairs },
-      ...(isJoined ? joined.key : []),
+      ...(isConcatenated ? joined.key : []),
     ]),
     ...(hasEntities && { classesOf: tagsOf }),
     ...(hasQuestions && { classesOf: () => [] }),
@@ -96,7 +96,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
       if (hasQuestions) return questionChunker({ ...asked, areJudged: set !== 'train' });
       if (hasEntities) return tagged;
       if (arePairs) return paired;
-      return isJoined ? concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read }) : single;
+      return isConcatenated ? concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read }) : single;
     },
     warnings() {
       if (hasQuestions) return questionWarnings(questions, tokens);
@@ -104,7 +104,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
         ? lengthWarnings({ ...counted, tokens, isChosen, most: sequenceLengthLimit(requested.graph) })
         : [];
     },
-    ...(isJoined &&
+    ...(isConcatenated &&
       continuationPrompts((bytes) => promptOf(read(bytes), { ...tokenizer, ...joined, tokens }), tokenizer)),
   };
 }
@@ -152,17 +152,17 @@ async function openConversationChunker(requested: Options): Promise<Chunker<Text
     questionOf(bytes) {
       const all = turnsOfSample(bytes);
       // Prefer the last answer: a multi-turn prompt exercises more of the template.
-      const before = [all.findLastIndex(isLearned), all.findIndex(isLearned)].map((answer) => {
+      const candidates = [all.findLastIndex(isLearned), all.findIndex(isLearned)].map((answer) => {
         const turns = all.slice(0, answer).map(({ role, content }) => ({ role, content }));
         const text = template(turns, true);
         return { turns, text, tokens: [...tokenizer.encodePart(text)] };
       });
       // Other runtimes continue a trailing assistant turn and interpret special tokens in content, so skip such
       // prompts.
-      const fair = before.filter(
+      const portablePrompts = candidates.filter(
         ({ turns, text }) => turns.at(-1)?.role !== assistantRole && !hasEscapedSpecialTokens(text),
       );
-      return fair.find((one) => one.tokens.length < tokens) ?? null;
+      return portablePrompts.find((one) => one.tokens.length < tokens) ?? null;
     },
   };
 }

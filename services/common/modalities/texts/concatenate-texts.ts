@@ -47,17 +47,17 @@ export function concatenatingChunker({
   read,
   encode,
 }: ConcatenationOptions): ChunkSample {
-  let open = new Int32Array(tokens);
+  let pending = new Int32Array(tokens);
   let [filled, begun] = [0, ''];
   return (id, bytes) => {
     const rows: ChunkedRow[] = [];
     let count = 0;
     const add = (token: number): void => {
       if (filled === 0) begun = `${id}#${count++}`;
-      open[filled++] = token;
+      pending[filled++] = token;
       if (filled < tokens) return;
-      rows.push({ id: begun, bytes: viewBytes(open) });
-      [open, filled] = [new Int32Array(tokens), 0];
+      rows.push({ id: begun, bytes: viewBytes(pending) });
+      [pending, filled] = [new Int32Array(tokens), 0];
     };
     const text = read(bytes);
     const texts = marks ? text.split(marks) : [text];

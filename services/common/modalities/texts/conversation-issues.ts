@@ -26,9 +26,9 @@ function orderIssues(turns: readonly Turn[]): string[] {
 }
 
 function lengthIssues(sequences: readonly EncodedConversation[], tokens: number): string[] {
-  const learned = (from: number): number =>
+  const targetsFrom = (from: number): number =>
     sequences.reduce((sum, one) => sum + one.learned.slice(from).filter(Boolean).length, 0);
-  const [all, lost] = [learned(0), learned(tokens)];
+  const [all, lost] = [targetsFrom(0), targetsFrom(tokens)];
   if (lost === 0) return [];
   const needed = Math.max(...sequences.map((one) => one.learned.lastIndexOf(true) + 1));
   const remedy = `it needs model.input.tokens: ${needed}`;

@@ -99,10 +99,10 @@ function targetCount(
   isLast: boolean,
   { encodePart, end, otherEnds = [] }: ChatTokenizer,
 ): number {
-  const ended = end === undefined ? -1 : answer.lastIndexOf(end);
-  if (ended < 0) return answer.length;
+  const endIndex = end === undefined ? -1 : answer.lastIndexOf(end);
+  if (endIndex < 0) return answer.length;
   const closing = [...encodePart('\n'), ...(isLast ? otherEnds : [])];
-  const other = answer.findIndex((id, offset) => offset > ended && !closing.includes(id));
+  const other = answer.findIndex((id, offset) => offset > endIndex && !closing.includes(id));
   return other < 0 ? answer.length : other;
 }
 

@@ -30,8 +30,8 @@ export function encodedWords(text: string, encoder: PartEncoder): EncodedWord[] 
   };
   for (const word of wordsIn(text)) {
     // Whitespace belongs to the following word, and every tokenizer splits there.
-    const isNext = /\s/.test(text.slice(group.at(-1)?.end ?? word.start, word.start));
-    if (isNext || group.length === wordsAtOnce) close();
+    const startsGroup = /\s/.test(text.slice(group.at(-1)?.end ?? word.start, word.start));
+    if (startsGroup || group.length === wordsAtOnce) close();
     group.push(word);
   }
   close();
@@ -53,8 +53,8 @@ function wordsOfGroup(text: string, { before, words, encodePart: encode, unknown
   const joined = single.flatMap(({ ids }) => ids);
   const isSame = joined.length === whole.length && startsWith(whole, joined);
   // BERT maps a word with a trailing emoji to the unknown token, which would hide an entity.
-  const known = (ids: readonly number[]): number => ids.filter((id) => id !== unknown).length;
-  const isLost = whole.includes(unknown ?? Number.NaN) && known(joined) > known(whole);
+  const knownTokenCount = (ids: readonly number[]): number => ids.filter((id) => id !== unknown).length;
+  const isLost = whole.includes(unknown ?? Number.NaN) && knownTokenCount(joined) > knownTokenCount(whole);
   if (isSame || isLost) return single.filter(({ ids }) => ids.length > 0);
   const found: EncodedWord[] = [];
   let start: number | undefined;

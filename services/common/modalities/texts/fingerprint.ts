@@ -22,15 +22,15 @@ export const textFingerprints: Fingerprints<Uint32Array> = {
     return hashes.size < shinglesMin ? null : Uint32Array.from(hashes).sort().slice(0, sketchSize);
   },
   likeness(one, other) {
-    const wanted = Math.min(sketchSize, one.length, other.length);
-    let [shared, seen, i, j] = [0, 0, 0, 0];
-    for (; seen < wanted; seen++) {
+    const sampleSize = Math.min(sketchSize, one.length, other.length);
+    let [shared, compared, i, j] = [0, 0, 0, 0];
+    for (; compared < sampleSize; compared++) {
       const [a, b] = [one[i] ?? Number.POSITIVE_INFINITY, other[j] ?? Number.POSITIVE_INFINITY];
       if (a === b) shared += 1;
       if (a <= b) i += 1;
       if (b <= a) j += 1;
     }
-    const similarity = shared / wanted;
+    const similarity = shared / sampleSize;
     return similarity >= similarityMin ? similarity : null;
   },
 };

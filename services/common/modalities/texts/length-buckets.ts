@@ -70,6 +70,6 @@ function truncateTo(maxLength: number, ids: readonly number[], end: readonly num
 function truncateAtWord(text: string, maxLength: number, encoder: WordEncoder): Encoded {
   const rows = wordSequences(text, maxLength, encoder).map(({ ids }) => [...ids].filter((id) => id >= 0));
   const [ids = []] = rows;
-  const around = encoder.ends.flat().length;
-  return { ids, tokens: rows.reduce((sum, row) => sum + row.length - around, around) };
+  const specialTokenCount = encoder.ends.flat().length;
+  return { ids, tokens: rows.reduce((sum, row) => sum + row.length - specialTokenCount, specialTokenCount) };
 }

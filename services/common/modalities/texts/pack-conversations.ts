@@ -116,11 +116,11 @@ function closed({ ids, learned, names }: OpenSequence): ChunkedRow {
 export function packingWarnings({ cutOff, unanswered, rows, sharing }: PackingCounts, tokens: number): string[] {
   const shared = `${sharing} conversations are packed into ${plural(rows, 'sequence')} of ${tokens} tokens`;
   const cut = `${plural(cutOff, 'conversation')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens} tokens`;
-  const left = `${plural(unanswered, 'conversation')} ${unanswered === 1 ? 'is' : 'are'} skipped, because the answer starts after the first ${tokens} tokens`;
-  const more = '; increase model.input.tokens';
+  const skippedNote = `${plural(unanswered, 'conversation')} ${unanswered === 1 ? 'is' : 'are'} skipped, because the answer starts after the first ${tokens} tokens`;
+  const remedy = '; increase model.input.tokens';
   return [
     ...(rows < sharing ? [shared] : []),
-    ...(cutOff > 0 ? [cut + more] : []),
-    ...(unanswered > 0 ? [left + more] : []),
+    ...(cutOff > 0 ? [cut + remedy] : []),
+    ...(unanswered > 0 ? [skippedNote + remedy] : []),
   ];
 }

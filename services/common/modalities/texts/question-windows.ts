@@ -75,10 +75,16 @@ export function questionChunker({
     if (rows.length > 1) counted.inWindows += 1;
     if (words.length > tokens >> 1) counted.cutOff += 1;
     const answers = regions ? spansIn(regions, offset) : [];
-    const right = answers.map((one) => text.slice(one.start, one.end));
+    const references = answers.map((one) => text.slice(one.start, one.end));
     return rows.map(({ ids, words }, index) => {
-      const window = { question, place: index, count: rows.length, mayLack, ...partOf(text, words) };
-      const label = { width: tokens, height: 1, ...tokensOf(words, answers[0]), right, ...(areJudged && { window }) };
+      const window = { question, place: index, count: rows.length, mayLack, ...windowContext(text, words) };
+      const label = {
+        width: tokens,
+        height: 1,
+        ...answerPositions(words, answers[0]),
+        right: references,
+        ...(areJudged && { window }),
+      };
       return {
         id: rows.length === 1 ? id : `${id}#${index}`,
         bytes: viewBytes(ids),
@@ -100,9 +106,9 @@ function spansIn(regions: Uint8Array, offset: number): Span[] {
 }
 
 /** Returns the answer's first and last token position, or 0 for both if the window does not contain all of it. */
-function tokensOf(words: readonly WordTokens[], answer: Span | undefined): { first: number; last: number } {
-  const own = answer ? words.filter(({ start, end }) => start < answer.end && end > answer.start) : [];
-  const [first, last] = [own[0], own.at(-1)];
+function answerPositions(words: readonly WordTokens[], answer: Span | undefined): { first: number; last: number } {
+  const answerWords = answer ? words.filter(({ start, end }) => start < answer.end && end > answer.start) : [];
+  const [first, last] = [answerWords[0], answerWords.at(-1)];
   const isWhole = answer && first && last && words[0] && isIn(words, answer);
   return isWhole ? { first: first.token, last: last.token + last.tokens - 1 } : { first: 0, last: 0 };
 }
@@ -111,7 +117,7 @@ function isIn(words: readonly WordTokens[], { start, end }: Span): boolean {
   return start >= (words[0]?.start ?? 0) && end <= (words.at(-1)?.end ?? 0);
 }
 
-function partOf(text: string, words: readonly WordTokens[]): Pick<ContextWindow, 'text' | 'start' | 'words'> {
+function windowContext(text: string, words: readonly WordTokens[]): Pick<ContextWindow, 'text' | 'start' | 'words'> {
   const [start, end] = [words[0]?.start ?? 0, words.at(-1)?.end ?? 0];
   const shifted = words.map((word) => ({ ...word, start: word.start - start, end: word.end - start }));
   return { text: text.slice(start, end), start: charactersIn(text.slice(0, start)), words: shifted };

@@ -19,12 +19,12 @@ export function adapterKernels(adapter: Pick<Adapter, 'layer'>): readonly [down:
 
 /** Returns the model with these adapters. Adapters for layers that it lacks are ignored. */
 export function withAdapters(graph: Graph, adapters: readonly Adapter[]): Graph {
-  const wanted = new Map(adapters.map((adapter) => [adapter.layer, adapter]));
+  const adapterByLayer = new Map(adapters.map((adapter) => [adapter.layer, adapter]));
   const layers = new Map<string, Layer>();
   const replacements = new Map<string, string>();
   for (const { dropout, ...layer } of graph.layers) {
     const inputs = layer.inputs.map((input) => replacements.get(input) ?? input);
-    const adapter = wanted.get(layer.path);
+    const adapter = adapterByLayer.get(layer.path);
     const last = adapter ? addAdapted(layers, { ...layer, inputs }, adapter) : layer.path;
     if (adapter) replacements.set(layer.path, last);
     else layers.set(layer.path, { ...layer, inputs });
@@ -52,8 +52,12 @@ function addAdapted(layers: Map<string, Layer>, layer: Layer, adapter: Adapter):
   addLayer(layers, { ...upProjection(layer), path: up, inputs: [scaled.path] });
   const sum = addLayer(layers, { path: `${path}_adapted`, kind: 'Add', config: {}, inputs: [path, up] }).path;
   if (activation === 'linear') return sum;
-  const active = { path: `${path}_adapted_activation`, kind: 'Activation', config: { activation: config.activation } };
-  return addLayer(layers, { ...active, inputs: [sum] }).path;
+  const activationLayer = {
+    path: `${path}_adapted_activation`,
+    kind: 'Activation',
+    config: { activation: config.activation },
+  };
+  return addLayer(layers, { ...activationLayer, inputs: [sum] }).path;
 }
 
 /** Initializes A with Kaiming uniform, as PEFT does. */
@@ -86,8 +90,8 @@ export function withoutAdapters(graph: Graph): Graph {
   const activations = new Map<string, unknown>();
   for (const adapter of adapters) {
     const { layer } = adapter;
-    const active = byPath.get(`${layer}_adapted_activation`);
-    if (active) activations.set(layer, active.config.activation);
+    const activationLayer = byPath.get(`${layer}_adapted_activation`);
+    if (activationLayer) activations.set(layer, activationLayer.config.activation);
     for (const path of [`${layer}_adapted`, `${layer}_adapted_activation`]) replacements.set(path, layer);
     for (const path of [...adapterLayers(adapter), `${layer}_adapter_scale`]) added.add(path);
   }
@@ -95,8 +99,12 @@ export function withoutAdapters(graph: Graph): Graph {
     .filter(({ path }) => !added.has(path) && !replacements.has(path))
     .map((layer) => {
       const { path, config } = layer;
-      const own = activations.has(path) ? { ...config, activation: activations.get(path) } : config;
-      return { ...layer, config: own, inputs: layer.inputs.map((input) => replacements.get(input) ?? input) };
+      const restoredConfig = activations.has(path) ? { ...config, activation: activations.get(path) } : config;
+      return {
+        ...layer,
+        config: restoredConfig,
+        inputs: layer.inputs.map((input) => replacements.get(input) ?? input),
+      };
     });
   return { ...rest, layers, output: replacements.get(graph.output) ?? graph.output };
 }

@@ -13,10 +13,10 @@ export function mergeAdapters({ adapters = [] }: Pick<Graph, 'adapters'>, weight
   for (const adapter of adapters) {
     const name = `${adapter.layer}/kernel`;
     const kernel = weights.get(name);
-    const [down, up] = adapterKernels(adapter).map((own) => weights.get(own));
+    const [down, up] = adapterKernels(adapter).map((kernelName) => weights.get(kernelName));
     invariant(kernel !== undefined && down !== undefined && up !== undefined, `${name} and its adapter have values`);
     merged.set(name, mergedKernel(kernel, { down, up, adapter }));
-    for (const own of adapterKernels(adapter)) merged.delete(own);
+    for (const kernelName of adapterKernels(adapter)) merged.delete(kernelName);
   }
   return merged;
 }

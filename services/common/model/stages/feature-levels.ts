@@ -51,24 +51,24 @@ export function sameBoundary(a: Partition, b: Partition): boolean {
 
 /** Returns the later stages' boundaries that stage `index` caches along with its own, in stage order. */
 export function upcomingBoundaries(cuts: readonly StageCut[], index: number): Partition[] {
-  const own = cuts[index]?.partition;
+  const current = cuts[index]?.partition;
   const found: Partition[] = [];
-  for (let later = index + 1; later < cuts.length && own; later++) {
+  for (let later = index + 1; later < cuts.length && current; later++) {
     const { partition } = cuts[later] as StageCut;
-    const known = [own, ...found].some((other) => sameBoundary(other, partition));
-    if (known || !prefixComputes(partition) || !isPrefixOf(partition, own)) continue;
+    const known = [current, ...found].some((other) => sameBoundary(other, partition));
+    if (known || !prefixComputes(partition) || !isPrefixOf(partition, current)) continue;
     if (staysUnchanged(partition, cuts, { from: index, to: later })) found.push(partition);
   }
   return found;
 }
 
 /**
- * Returns the boundaries within `own` that other jobs start from. `selections` are their trainable patterns; invalid
+ * Returns the boundaries within `current` that other jobs start from. `selections` are their trainable patterns; invalid
  * ones are ignored.
  */
 export function boundariesOfOtherJobs(
   graph: Graph,
-  own: Partition,
+  current: Partition,
   selections: readonly (readonly string[])[],
 ): Partition[] {
   const known = selections.filter((select) => selectionProblem(graph, select) === null);
@@ -77,19 +77,21 @@ export function boundariesOfOtherJobs(
     graph,
     known.map((select) => ({ select, batchNorm: 'frozen' })),
   )) {
-    const isKnown = [own, ...found].some((other) => sameBoundary(other, partition));
-    if (!isKnown && prefixComputes(partition) && isPrefixOf(partition, own)) found.push(partition);
+    const isKnown = [current, ...found].some((other) => sameBoundary(other, partition));
+    if (!isKnown && prefixComputes(partition) && isPrefixOf(partition, current)) found.push(partition);
   }
   return found;
 }
 
 /** Returns whether an earlier stage has already cached or read valid features for the boundary of stage `index`. */
 export function isCachedEarlier(cuts: readonly StageCut[], index: number): boolean {
-  const own = cuts[index]?.partition;
-  if (!own || !prefixComputes(own)) return false;
+  const current = cuts[index]?.partition;
+  if (!current || !prefixComputes(current)) return false;
   return cuts
     .slice(0, index)
-    .some(({ partition }, from) => isPrefixOf(own, partition) && staysUnchanged(own, cuts, { from, to: index }));
+    .some(
+      ({ partition }, from) => isPrefixOf(current, partition) && staysUnchanged(current, cuts, { from, to: index }),
+    );
 }
 
 /**
@@ -97,9 +99,9 @@ export function isCachedEarlier(cuts: readonly StageCut[], index: number): boole
  * computed from a boundary that stage `index` caches.
  */
 export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
-  const own = cuts[index]?.partition;
-  if (!own || !prefixComputes(own)) return true;
-  const stored = [own, ...upcomingBoundaries(cuts, index)];
+  const current = cuts[index]?.partition;
+  if (!current || !prefixComputes(current)) return true;
+  const stored = [current, ...upcomingBoundaries(cuts, index)];
   return cuts
     .slice(index + 1)
     .some(

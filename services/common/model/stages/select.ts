@@ -34,10 +34,10 @@ export function selectTrainable(graph: Graph, patterns: readonly string[]): Sele
   }
   rejectLayerWithAdapter(graph, patterns, matched);
   const found = graph.layers.filter(({ path }) => matched.has(path));
-  const learning = found.filter((layer) => trainableOf(layer).length > 0);
+  const trainableLayers = found.filter((layer) => trainableOf(layer).length > 0);
   return {
-    layers: learning.map(({ path }) => path),
-    tensors: learning.flatMap(trainableOf),
+    layers: trainableLayers.map(({ path }) => path),
+    tensors: trainableLayers.flatMap(trainableOf),
     normalizations: found.filter(({ kind }) => kind === 'BatchNormalization').map(({ path }) => path),
   };
 }

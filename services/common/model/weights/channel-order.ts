@@ -17,7 +17,7 @@ interface Model {
 }
 
 /** Layers that commute with a channel permutation. */
-const passing = new Set([
+const commutingKinds = new Set([
   'ZeroPadding2D',
   'Cropping2D',
   'Dropout',
@@ -28,15 +28,17 @@ const passing = new Set([
 ]);
 
 /** Folds a channel permutation into the weights. Throws ModelInvalid if no convolution follows. */
-export function withChannelOrder({ graph, weights }: Model, { after, order: wanted }: ChannelOrder): Model {
+export function withChannelOrder({ graph, weights }: Model, { after, order: requestedOrder }: ChannelOrder): Model {
   const channels = graph.layers.find(({ path }) => path === after)?.outputShape.at(-1) ?? 0;
-  const order = wanted === 'reversed' ? Array.from({ length: channels }, (_, i) => channels - 1 - i) : wanted;
-  const isOrder = order.length === channels && order.toSorted((a, b) => a - b).every((channel, i) => channel === i);
+  const order =
+    requestedOrder === 'reversed' ? Array.from({ length: channels }, (_, i) => channels - 1 - i) : requestedOrder;
+  const isPermutation =
+    order.length === channels && order.toSorted((a, b) => a - b).every((channel, i) => channel === i);
   const changed = new Map<string, Layer>();
   let at = after;
   for (;;) {
     const [next, ...others] = graph.layers.filter(({ inputs }) => inputs.includes(at));
-    if (!next || others.length > 0 || !isOrder) throw noConvolution(next?.path ?? at);
+    if (!next || others.length > 0 || !isPermutation) throw noConvolution(next?.path ?? at);
     if (next.kind === 'Conv2D' && (next.config.groups ?? 1) === 1) {
       const layers = graph.layers.map((layer) => changed.get(layer.path) ?? layer);
       const name = next.weights.find(({ role }) => role === 'kernel')?.name as string;
@@ -44,7 +46,7 @@ export function withChannelOrder({ graph, weights }: Model, { after, order: want
       return { graph: { ...graph, layers }, weights: new Map([...weights, [name, kernel]]) };
     }
     if (next.kind === 'Rescaling') changed.set(next.path, { ...next, config: rescaledFor(next, order) });
-    else if (!passing.has(next.kind)) throw noConvolution(next.path);
+    else if (!commutingKinds.has(next.kind)) throw noConvolution(next.path);
     at = next.path;
   }
 }

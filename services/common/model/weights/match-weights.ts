@@ -11,17 +11,17 @@ const listedMax = 5;
  * ModelInvalid.
  */
 export function matchWeights(graph: Graph, stored: Weights, what: string): Weights {
-  const left = new Map(stored);
+  const unmatched = new Map(stored);
   const matched = new Map<string, Tensor>();
   const problems: string[] = [];
   for (const { name, shape } of graph.layers.flatMap((layer) => layer.weights)) {
-    const tensor = takeByName(left, name);
+    const tensor = takeByName(unmatched, name);
     if (!tensor) problems.push(`${name} is missing`);
     else if (tensor.shape.join() !== shape.join()) {
       problems.push(`${name}: found shape [${tensor.shape}]; expected [${shape}]`);
     } else matched.set(name, tensor);
   }
-  for (const name of left.keys()) problems.push(`${name} belongs to no layer`);
+  for (const name of unmatched.keys()) problems.push(`${name} belongs to no layer`);
   if (problems.length === 0) return matched;
   throw weightMismatchError(what, problems);
 }
@@ -39,13 +39,13 @@ export function weightMismatchError(what: string, problems: readonly string[]): 
  * Removes and returns a tensor by weight name. A nested model's weights are stored under the inner layer's name, with
  * or without the outer prefix.
  */
-function takeByName(left: Map<string, Tensor>, name: string): Tensor | undefined {
+function takeByName(unmatched: Map<string, Tensor>, name: string): Tensor | undefined {
   const parts = name.split('/').slice(1);
   for (let start = 0; start < parts.length - 1; start++) {
     const key = parts.slice(start).join('/');
-    const tensor = left.get(key);
+    const tensor = unmatched.get(key);
     if (!tensor) continue;
-    left.delete(key);
+    unmatched.delete(key);
     return tensor;
   }
   return undefined;

@@ -32,11 +32,11 @@ export function tensorLayout(specs: readonly Pick<WeightSpec, 'name' | 'shape'>[
 export function compareNames(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
-    const [ofA, ofB] = [a.charCodeAt(i), b.charCodeAt(i)];
-    if (ofA === ofB) continue;
+    const [codeA, codeB] = [a.charCodeAt(i), b.charCodeAt(i)];
+    if (codeA === codeB) continue;
     // UTF-16 orders differently only where half of a surrogate pair is compared.
-    if (ofA >= firstSurrogate || ofB >= firstSurrogate) return Buffer.compare(Buffer.from(a), Buffer.from(b));
-    return ofA - ofB;
+    if (codeA >= firstSurrogate || codeB >= firstSurrogate) return Buffer.compare(Buffer.from(a), Buffer.from(b));
+    return codeA - codeB;
   }
   return a.length - b.length;
 }

@@ -11,18 +11,25 @@ export function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batc
   const classes = channels - 2;
   const predicted = ops.reshape(outputs, [samples, timeSteps, channels]);
   const targets = ops.reshape(flat, [samples, timeSteps, classes + 4]);
-  const part = (of: tf.Tensor, from: number, size: number) => ops.slice(of, [0, 0, from], [samples, timeSteps, size]);
-  const logits = ops.sub(part(predicted, 0, classes), priorBias);
-  const wanted = part(targets, 0, classes);
-  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
+  const sliceChannels = (of: tf.Tensor, from: number, size: number) =>
+    ops.slice(of, [0, 0, from], [samples, timeSteps, size]);
+  const logits = ops.sub(sliceChannels(predicted, 0, classes), priorBias);
+  const classTargets = sliceChannels(targets, 0, classes);
+  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, classTargets));
   const scores = ops.sigmoid(logits);
-  const wrong = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
-  const focalWeight = ops.mul(ops.pow(ops.maximum(wrong, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
-  const classLoss = ops.mul(ops.sum(ops.mul(bce, focalWeight), -1, true), part(targets, classes + 3, 1));
-  const distances = ops.mul(baseDistance, ops.exp(ops.clipByValue(part(predicted, classes, 2), -6, 6)));
+  const errorProbability = ops.add(
+    ops.mul(scores, ops.sub(1, classTargets)),
+    ops.mul(ops.sub(1, scores), classTargets),
+  );
+  const focalWeight = ops.mul(
+    ops.pow(ops.maximum(errorProbability, 1e-7), gamma),
+    ops.sub(0.75, ops.mul(0.5, classTargets)),
+  );
+  const classLoss = ops.mul(ops.sum(ops.mul(bce, focalWeight), -1, true), sliceChannels(targets, classes + 3, 1));
+  const distances = ops.mul(baseDistance, ops.exp(ops.clipByValue(sliceChannels(predicted, classes, 2), -6, 6)));
   const segmentLoss = ops.mul(
-    temporalIouLoss(ops, distances, part(targets, classes, 2)),
-    part(targets, classes + 2, 1),
+    temporalIouLoss(ops, distances, sliceChannels(targets, classes, 2)),
+    sliceChannels(targets, classes + 2, 1),
   );
   return ops.sum(ops.add(classLoss, segmentLoss), [1, 2]);
 }

@@ -22,16 +22,16 @@ export function softNms(candidates: readonly Candidate[], isClassAgnostic: boole
   const scores = Float64Array.from(all, ({ score }) => score);
   const neighborsOf = overlapFinder(all, isClassAgnostic);
   const scoreOf = (index: number): number => scores[index] as number;
-  const isLeft = (index: number): boolean => scoreOf(index) >= scoreMin;
+  const isRemaining = (index: number): boolean => scoreOf(index) >= scoreMin;
   const kept: Candidate[] = [];
   // A segment that outscores all overlapping segments has its final score, regardless of the rest of the video.
   const waiting = [...all.keys()].reverse();
   for (let index = waiting.at(-1); index !== undefined; index = waiting.at(-1)) {
-    if (!isLeft(index)) {
+    if (!isRemaining(index)) {
       waiting.pop();
       continue;
     }
-    const neighbors = neighborsOf(index).filter(isLeft);
+    const neighbors = neighborsOf(index).filter(isRemaining);
     const mostConfident = neighbors.reduce((best, one) => (scoreOf(one) > scoreOf(best) ? one : best));
     if (mostConfident !== index) {
       waiting.push(mostConfident);
@@ -67,6 +67,6 @@ function overlapFinder(all: readonly Candidate[], isClassAgnostic: boolean): (in
 }
 
 function temporalIou(one: Candidate, other: Candidate): number {
-  const both = Math.min(one.end, other.end) - Math.max(one.start, other.start);
-  return both <= 0 ? 0 : both / (Math.max(one.end, other.end) - Math.min(one.start, other.start));
+  const intersection = Math.min(one.end, other.end) - Math.max(one.start, other.start);
+  return intersection <= 0 ? 0 : intersection / (Math.max(one.end, other.end) - Math.min(one.start, other.start));
 }

@@ -26,10 +26,10 @@ export function addSegmentTargets(row: Float32Array, { boxes, width }: Boxes, gr
   const channels = row.length / grid.width;
   const classes = channels - 4;
   const scale = grid.width / width;
-  const part = 1 / (positiveFraction * grid.width);
+  const lossWeight = 1 / (positiveFraction * grid.width);
   for (let at = 0; at < row.length; at += channels) {
     row.fill(1, at + classes, at + classes + 2);
-    row[at + classes + 3] = part;
+    row[at + classes + 3] = lossWeight;
   }
   // Assign the shortest segment last, so that a nested segment takes precedence.
   const segments = boxes
@@ -39,9 +39,9 @@ export function addSegmentTargets(row: Float32Array, { boxes, width }: Boxes, gr
     .sort((a, b) => b.end - b.start - (a.end - a.start));
   for (const { label, isIgnored, start, end } of segments) {
     const middle = (start + end) / 2;
-    const near = isIgnored ? end - start : Math.max(radius, radiusFraction * (end - start));
-    const least = Math.max(start, middle - near);
-    const most = Math.min(end, middle + near);
+    const samplingRadius = isIgnored ? end - start : Math.max(radius, radiusFraction * (end - start));
+    const least = Math.max(start, middle - samplingRadius);
+    const most = Math.min(end, middle + samplingRadius);
     const first = Math.max(0, Math.ceil(least - 0.5));
     const last = Math.min(grid.width - 1, Math.floor(most - 0.5));
     // A segment that covers no time step's center is assigned to the step that contains its midpoint.
@@ -56,8 +56,8 @@ export function addSegmentTargets(row: Float32Array, { boxes, width }: Boxes, gr
       row[at + label] = 1;
       row[at + classes] = Math.max(0.05, step + 0.5 - start);
       row[at + classes + 1] = Math.max(0.05, end - step - 0.5);
-      row[at + classes + 2] = part;
-      row[at + classes + 3] = part;
+      row[at + classes + 2] = lossWeight;
+      row[at + classes + 3] = lossWeight;
     }
   }
 }
@@ -74,10 +74,10 @@ export function decodeSegments(output: Float32Array, { width }: GridSize, isClas
     for (let label = 0; label < classes; label++) {
       const score = 1 / (1 + Math.exp(priorBias - (output[step * channels + label] as number)));
       if (!(score >= scoreMin)) continue;
-      const far = (i: number): number =>
+      const distanceAt = (i: number): number =>
         baseDistance * Math.exp(Math.min(6, output[step * channels + classes + i] as number));
-      const start = Math.max(0, step + 0.5 - far(0));
-      all.push({ label, score, start, end: Math.min(width, step + 0.5 + far(1)) });
+      const start = Math.max(0, step + 0.5 - distanceAt(0));
+      all.push({ label, score, start, end: Math.min(width, step + 0.5 + distanceAt(1)) });
     }
   }
   return softNms(all, isClassAgnostic).map(({ label, score, start, end }) => {

@@ -24,13 +24,13 @@ export const chat: Objective<Mask> = {
   evaluation: {
     ...languageModeling.evaluation,
     accumulator: ({ isTest }) => ({
-      add(part, { sample, label, loss, outputs: [right = Number.NaN] }) {
-        if (Number.isNaN(right)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
+      add(part, { sample, label, loss, outputs: [tokenAccuracy = Number.NaN] }) {
+        if (Number.isNaN(tokenAccuracy)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
         const tokens = targetTokenCount(label);
         part.add('tokens', tokens);
         part.add('tokenLoss', tokens * loss);
-        part.add('nextTokens', tokens * right);
-        if (isTest) part.keep('mistakes', { sample, rank: loss, about: { nextTokens: right } });
+        part.add('nextTokens', tokens * tokenAccuracy);
+        if (isTest) part.keep('mistakes', { sample, rank: loss, about: { nextTokens: tokenAccuracy } });
       },
       counts: () => ({}),
     }),
@@ -50,8 +50,8 @@ function targetTokenCount({ classes }: Mask): number {
 
 /** Returns the target token for each selected position. */
 function targetTokens(ops: Ops, { targets, asked }: GroundTruth): tf.Tensor1D {
-  const after = ops.add((asked as LossPositions).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
-  return ops.cast(ops.gather(ops.reshape(targets, [-1]), after), 'int32') as tf.Tensor1D;
+  const nextPositions = ops.add((asked as LossPositions).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
+  return ops.cast(ops.gather(ops.reshape(targets, [-1]), nextPositions), 'int32') as tf.Tensor1D;
 }
 
 /** Returns the mean over target tokens: [samples]. */

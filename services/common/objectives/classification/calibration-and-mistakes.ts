@@ -24,10 +24,10 @@ export function calibrationOf(
 ): CalibrationBin[] {
   if (samples > 0 && !counts[name]) return [];
   const column = (of: string): Float64Array => denseOf(counts[of] ?? noCounts, confidenceBins);
-  const [all, right, sums] = [column(name), column(`${name}Right`), column(`${name}Sum`)];
+  const [all, correctCounts, sums] = [column(name), column(`${name}Right`), column(`${name}Sum`)];
   return Array.from(all, (count, cell) => ({
     count,
-    correct: right[cell] as number,
+    correct: correctCounts[cell] as number,
     confidence: count === 0 ? 0 : (sums[cell] as number) / fixedPointScale / count,
   }));
 }
@@ -48,10 +48,11 @@ export function worstMistakes({ kept }: EvaluationSums): Mistake[] {
  */
 export function calibrationMetrics(cells: readonly CalibrationBin[]): { sure: number; right: number; error: number } {
   const count = cells.reduce((sum, cell) => sum + cell.count, 0);
-  const over = (of: (cell: CalibrationBin) => number): number => cells.reduce((sum, cell) => sum + of(cell), 0) / count;
+  const perSampleMean = (of: (cell: CalibrationBin) => number): number =>
+    cells.reduce((sum, cell) => sum + of(cell), 0) / count;
   return {
-    sure: over((cell) => cell.confidence * cell.count),
-    right: over(({ correct }) => correct),
-    error: over((cell) => Math.abs(cell.confidence * cell.count - cell.correct)),
+    sure: perSampleMean((cell) => cell.confidence * cell.count),
+    right: perSampleMean(({ correct }) => correct),
+    error: perSampleMean((cell) => Math.abs(cell.confidence * cell.count - cell.correct)),
   };
 }

@@ -39,12 +39,12 @@ export function resolveClassWeights(
 }
 
 function weightsByName(given: Readonly<Record<string, number>>, names: readonly string[]): readonly number[] {
-  const typed = Object.keys(given);
-  const [indexOfClass, indexOfWeight] = [indexByName(names), indexByName(typed)];
-  const unknown = typed.filter((name) => indexOfClass(name) < 0);
+  const givenNames = Object.keys(given);
+  const [indexOfClass, indexOfWeight] = [indexByName(names), indexByName(givenNames)];
+  const unknown = givenNames.filter((name) => indexOfClass(name) < 0);
   const missing = names.filter((name) => indexOfWeight(name) < 0);
   if (unknown.length === 0 && missing.length === 0)
-    return names.map((name) => given[typed[indexOfWeight(name)] as string] as number);
+    return names.map((name) => given[givenNames[indexOfWeight(name)] as string] as number);
   const found = [
     ...(unknown.length > 0 ? [`${listed(unknown)}, which the data does not have`] : []),
     ...(missing.length > 0 ? [`no weight for ${listed(missing)}`] : []),

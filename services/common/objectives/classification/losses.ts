@@ -74,8 +74,8 @@ export function lossesOfClasses(ops: Ops, { outputs: logits, targets }: Batch, l
 }
 
 /** Label smoothing (Szegedy et al., CVPR 2016): interpolates each target toward `rest`. */
-function smoothed(ops: Ops, targets: tf.Tensor, part: number, rest: number): tf.Tensor {
-  return part === 0 ? targets : ops.add(ops.mul(targets, 1 - part), part * rest);
+function smoothed(ops: Ops, targets: tf.Tensor, amount: number, rest: number): tf.Tensor {
+  return amount === 0 ? targets : ops.add(ops.mul(targets, 1 - amount), amount * rest);
 }
 
 function crossEntropy(ops: Ops, logits: tf.Tensor, targets: tf.Tensor): tf.Tensor {

@@ -58,15 +58,15 @@ function isHit(cell: number, classes: number): boolean {
 /** Precision, recall and F1 of each class. Ratios without a denominator are 0. */
 export function perClassMetrics({ cells, counts }: SparseCounts, classes: number): readonly Required<ClassMetrics>[] {
   const zeros = (): number[] => new Array<number>(classes).fill(0);
-  const [predicted, support, right] = [zeros(), zeros(), zeros()];
+  const [predicted, support, truePositives] = [zeros(), zeros(), zeros()];
   for (const [i, cell] of cells.entries()) {
     const [truth, guess, samples] = [Math.floor(cell / classes), cell % classes, counts[i] as number];
     support[truth] = (support[truth] as number) + samples;
     predicted[guess] = (predicted[guess] as number) + samples;
-    if (truth === guess) right[truth] = samples;
+    if (truth === guess) truePositives[truth] = samples;
   }
   return support.map((total, i) => {
-    const hits = right[i] as number;
+    const hits = truePositives[i] as number;
     const guesses = predicted[i] as number;
     return {
       precision: ratio(hits, guesses),

@@ -14,9 +14,12 @@ export const classPredictions: PredictionFormat = {
   ],
   format(sample, outputs, names) {
     const all = names.map((label, i) => ({ label, probability: outputs[i] as number }));
-    const wrong = all.find(({ probability }) => !Number.isFinite(probability));
-    if (wrong) {
-      throw new ThawError('NonFinite', `${sample}: the probability of "${wrong.label}" is ${wrong.probability}`);
+    const nonFinite = all.find(({ probability }) => !Number.isFinite(probability));
+    if (nonFinite) {
+      throw new ThawError(
+        'NonFinite',
+        `${sample}: the probability of "${nonFinite.label}" is ${nonFinite.probability}`,
+      );
     }
     // The sort is stable, so ties stay in class order.
     const ranked = all.toSorted((a, b) => b.probability - a.probability);

@@ -32,23 +32,23 @@ function partProblem({ count, sums, counts, kept }: EvaluatedPart__Output, expec
   const topFive = (sums.topFive ?? 0) / fixedPointScale;
   if (topFive > count) return `has ${topFive} of ${count} samples correct in the top five`;
   const mistakes = kept.mistakes?.samples ?? [];
-  const kind = retainedSamplesProblem(mistakes, samples);
-  if (kind) return `lists errors with ${kind}`;
-  const odd = mistakes.find((mistake) => !isMistake(mistake, classes));
-  if (odd) return `lists an invalid error: ${JSON.stringify(odd)}`;
+  const retainedProblem = retainedSamplesProblem(mistakes, samples);
+  if (retainedProblem) return `lists errors with ${retainedProblem}`;
+  const invalidMistake = mistakes.find((mistake) => !isMistake(mistake, classes));
+  if (invalidMistake) return `lists an invalid error: ${JSON.stringify(invalidMistake)}`;
   return confidencesProblem('confidence', counts, count) ?? confidencesProblem('temperedConfidence', counts, count);
 }
 
 /** Validates the confidence histograms. They are optional, because they do not affect training. */
 function confidencesProblem(name: string, counts: EvaluatedPart__Output['counts'], count: number): string | null {
-  const [all, right] = [counts[name], counts[`${name}Right`] ?? noCounts];
+  const [all, correctCounts] = [counts[name], counts[`${name}Right`] ?? noCounts];
   if (!all) return null;
-  const problem = sparseProblem(all, confidenceBins) ?? sparseProblem(right, confidenceBins);
+  const problem = sparseProblem(all, confidenceBins) ?? sparseProblem(correctCounts, confidenceBins);
   if (problem) return `has confidences with ${problem}`;
   const counted = totalOf(all);
   if (counted !== count) return `has ${counted} confidences; expected ${count}, one per sample`;
   const dense = denseOf(all, confidenceBins);
-  const hasMore = right.cells.some((cell, i) => (right.counts[i] as number) > (dense[cell] as number));
+  const hasMore = correctCounts.cells.some((cell, i) => (correctCounts.counts[i] as number) > (dense[cell] as number));
   return hasMore ? 'has a confidence bin with more correct predictions than samples' : null;
 }
 

@@ -8,7 +8,7 @@ export const scoreBins = 256;
 
 const half = scoreBins / 2;
 /** The number of low float32 bits dropped. The exponent and three mantissa bits remain as a monotonic key. */
-const dropped = 20;
+const droppedBits = 20;
 const single = new Float32Array(1);
 const bits = new Uint32Array(single.buffer);
 const keyOfHalf = keyOf(0.5);
@@ -25,7 +25,7 @@ function lowBin(probability: number): number {
 
 function keyOf(value: number): number {
   single[0] = value;
-  return (bits[0] as number) >>> dropped;
+  return (bits[0] as number) >>> droppedBits;
 }
 
 /** Probabilities of each class, counted by cell class * scoreBins + bin. */
@@ -42,10 +42,16 @@ export interface ScoreHistograms {
  * 0.5 (chance) if none remain.
  */
 export function macroAuc({ positives, negatives }: ScoreHistograms, classes: number): number {
-  const [own, others] = [denseOf(positives, classes * scoreBins), denseOf(negatives, classes * scoreBins)];
+  const [positiveCounts, negativeCounts] = [
+    denseOf(positives, classes * scoreBins),
+    denseOf(negatives, classes * scoreBins),
+  ];
   let [sum, counted] = [0, 0];
-  for (let start = 0; start < own.length; start += scoreBins) {
-    const area = areaOf(own.subarray(start, start + scoreBins), others.subarray(start, start + scoreBins));
+  for (let start = 0; start < positiveCounts.length; start += scoreBins) {
+    const area = areaOf(
+      positiveCounts.subarray(start, start + scoreBins),
+      negativeCounts.subarray(start, start + scoreBins),
+    );
     if (area === null) continue;
     sum += area;
     counted += 1;
@@ -57,10 +63,10 @@ export function macroAuc({ positives, negatives }: ScoreHistograms, classes: num
 function areaOf(positives: Float64Array, negatives: Float64Array): number | null {
   let [above, below, inClass] = [0, 0, 0];
   for (let bin = 0; bin < scoreBins; bin++) {
-    const [own, others] = [positives[bin] as number, negatives[bin] as number];
-    above += own * (2 * below + others);
-    below += others;
-    inClass += own;
+    const [positiveCounts, negativeCounts] = [positives[bin] as number, negatives[bin] as number];
+    above += positiveCounts * (2 * below + negativeCounts);
+    below += negativeCounts;
+    inClass += positiveCounts;
   }
   return inClass === 0 || below === 0 ? null : above / (2 * inClass * below);
 }

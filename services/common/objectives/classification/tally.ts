@@ -74,11 +74,11 @@ function countConfidence(tally: Tally, name: string, probability: number, isCorr
 
 /** Returns the number of classes ranked above this one. Ties go to the lower index. */
 function rankOf(index: number, probabilities: Float32Array): number {
-  const own = probabilities[index] as number;
+  const classProbability = probabilities[index] as number;
   let rank = 0;
   for (let i = 0; i < probabilities.length; i++) {
     const other = probabilities[i] as number;
-    if (other > own || (other === own && i < index)) rank += 1;
+    if (other > classProbability || (other === classProbability && i < index)) rank += 1;
   }
   return rank;
 }

@@ -55,8 +55,8 @@ function cellsIn(outputs: Float32Array, grid: GridSize): Cells {
     logits[number] = outputs[at] as number;
     if ((outputs[at] as number) <= 0) return undefined;
     const edge = (side: number, middle: number, gridSize: number): number => {
-      const far = (side < 2 ? -1 : 1) * distanceOf(outputs[at + 1 + side] as number);
-      return Math.min(1, Math.max(0, ((middle + 0.5) / maskUpscale + far) / gridSize));
+      const signedDistance = (side < 2 ? -1 : 1) * distanceOf(outputs[at + 1 + side] as number);
+      return Math.min(1, Math.max(0, ((middle + 0.5) / maskUpscale + signedDistance) / gridSize));
     };
     const [left, top] = [edge(0, column, grid.width), edge(1, row, grid.height)];
     return [left, top, edge(2, column, grid.width) - left, edge(3, row, grid.height) - top];
@@ -76,11 +76,11 @@ interface Field {
 function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], cells: Cells): Field {
   const { columns, rows, logits, boxes } = cells;
   const [left, top, width, height] = box;
-  const known = new Map<number, number>();
+  const cache = new Map<number, number>();
   const cellValue = (cell: number, predicted: Box): number => {
     const best = neighbors.reduce((most, other) => Math.max(most, boxIou(predicted, other.box)), cellIouMin);
     const value = Math.min(logits[cell] as number, iouMarginScale * (boxIou(predicted, box) - best));
-    known.set(cell, value);
+    cache.set(cell, value);
     return value;
   };
   return {
@@ -90,7 +90,7 @@ function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], ce
     at(column, row) {
       const cell = Math.min(rows - 1, Math.max(0, row)) * columns + Math.min(columns - 1, Math.max(0, column));
       const predicted = boxes[cell];
-      return predicted ? (known.get(cell) ?? cellValue(cell, predicted)) : (logits[cell] as number);
+      return predicted ? (cache.get(cell) ?? cellValue(cell, predicted)) : (logits[cell] as number);
     },
   };
 }
@@ -102,16 +102,16 @@ function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], ce
 function traceMask({ columns, rows, window, at }: Field, { placement, size }: PredictionContext): InstanceMask {
   const { map, width, height } = placement;
   /** The first pixel whose center is beyond a normalized input coordinate. */
-  const xBeyond = (share: number): number => pixelFrom((within(share) * width - map.left) / map.xx, size.width);
-  const yBeyond = (share: number): number => pixelFrom((within(share) * height - map.top) / map.yy, size.height);
+  const xBeyond = (share: number): number => pixelFrom((clampToUnit(share) * width - map.left) / map.xx, size.width);
+  const yBeyond = (share: number): number => pixelFrom((clampToUnit(share) * height - map.top) / map.yy, size.height);
   const [top, bottom, right] = [yBeyond(window[1]), yBeyond(window[3]), xBeyond(window[2])];
   const [firstRow, lastRow] = [Math.floor(window[1] * rows - 0.5), Math.ceil(window[3] * rows - 0.5)];
   const runs: Run[] = [];
   for (let x = xBeyond(window[0]); x < right; x++) {
-    const between = ((map.xx * (x + 0.5) + map.left) / width) * columns - 0.5;
-    const column = Math.floor(between);
+    const gridX = ((map.xx * (x + 0.5) + map.left) / width) * columns - 0.5;
+    const column = Math.floor(gridX);
     const valueAt = (row: number): number =>
-      at(column, row) + (between - column) * (at(column + 1, row) - at(column, row));
+      at(column, row) + (gridX - column) * (at(column + 1, row) - at(column, row));
     const addRun = (from: number, to: number): void =>
       void runs.push([x * size.height + Math.max(top, from), x * size.height + Math.min(bottom, to)]);
     let [before, start] = [valueAt(firstRow), top];
@@ -129,7 +129,7 @@ function traceMask({ columns, rows, window, at }: Field, { placement, size }: Pr
   return maskFromRuns(runs, size.height);
 }
 
-function within(share: number): number {
+function clampToUnit(share: number): number {
   return Math.min(1, Math.max(0, share));
 }
 

@@ -31,14 +31,14 @@ export function cellAt(column: number, row: number, { width }: GridSize): number
 /** Writes instance masks into a target of shape [grid cells, mask cells, 7]. */
 export function addMaskTargets(row: Float32Array, label: Boxes, grid: GridSize): void {
   const cells = row.length / cellTargets;
-  const [across, down] = [grid.width / label.width, grid.height / label.height];
-  const learned = label.boxes.filter(({ isIgnored }) => !isIgnored);
-  const owned = new Float32Array(cells);
+  const [scaleX, scaleY] = [grid.width / label.width, grid.height / label.height];
+  const objects = label.boxes.filter(({ isIgnored }) => !isIgnored);
+  const bestCoverage = new Float32Array(cells);
   for (let cell = 0; cell < cells; cell++) row.set([0, 1 / cells, 1, 1, 1, 1, 0], cell * cellTargets);
   for (const crowd of label.boxes.filter(({ isIgnored }) => isIgnored))
     for (const { cell } of coveredBy(crowd, label, grid)) row[cell * cellTargets + 1] = 0;
   // Assign the smallest object last, so that it wins ties for shared cells.
-  for (const object of learned.sort(
+  for (const object of objects.sort(
     (a, b) => maskArea(b.outline as InstanceMask) - maskArea(a.outline as InstanceMask),
   )) {
     const covered = coveredBy(object, label, grid);
@@ -48,14 +48,14 @@ export function addMaskTargets(row: Float32Array, label: Boxes, grid: GridSize):
       const at = cell * cellTargets;
       row[at] = Math.min(1, (row[at] as number) + share);
       row[at + 1] = 1 / cells;
-      if (share < (owned[cell] as number)) continue;
-      owned[cell] = share;
-      const distances = [x - left * across, y - top * down, right * across - x, bottom * down - y];
+      if (share < (bestCoverage[cell] as number)) continue;
+      bestCoverage[cell] = share;
+      const distances = [x - left * scaleX, y - top * scaleY, right * scaleX - x, bottom * scaleY - y];
       row.set(
         distances.map((one) => Math.max(0.05, one)),
         at + 2,
       );
-      row[at + 6] = share / whole / learned.length;
+      row[at + 6] = share / whole / objects.length;
     }
   }
 }
@@ -72,14 +72,14 @@ interface Covered {
 
 function coveredBy({ outline }: LabeledBox, { width, height }: Boxes, grid: GridSize): Covered[] {
   const [columns, rows] = [maskUpscale * grid.width, maskUpscale * grid.height];
-  const [across, down] = [columns / width, rows / height];
+  const [scaleX, scaleY] = [columns / width, rows / height];
   const shares = new Map<number, number>();
   forEachColumnRun(outline as InstanceMask, (x, top, bottom) => {
-    for (let column = Math.floor(x * across); column < Math.min(columns, (x + 1) * across); column++) {
-      const wide = Math.min(column + 1, (x + 1) * across) - Math.max(column, x * across);
-      for (let row = Math.floor(top * down); row < Math.min(rows, bottom * down); row++) {
-        const high = Math.min(row + 1, bottom * down) - Math.max(row, top * down);
-        shares.set(row * columns + column, (shares.get(row * columns + column) ?? 0) + wide * high);
+    for (let column = Math.floor(x * scaleX); column < Math.min(columns, (x + 1) * scaleX); column++) {
+      const overlapWidth = Math.min(column + 1, (x + 1) * scaleX) - Math.max(column, x * scaleX);
+      for (let row = Math.floor(top * scaleY); row < Math.min(rows, bottom * scaleY); row++) {
+        const overlapHeight = Math.min(row + 1, bottom * scaleY) - Math.max(row, top * scaleY);
+        shares.set(row * columns + column, (shares.get(row * columns + column) ?? 0) + overlapWidth * overlapHeight);
       }
     }
   });
@@ -105,10 +105,10 @@ export function maskLosses(ops: Ops, { outputs, targets }: SplitBatch): tf.Tenso
   const partsOf = (of: tf.Tensor, numbers: number, sizes: number[]) =>
     ops.split(ops.reshape(of, [samples, -1, 1, numbers]), sizes, 3);
   const [logits, distances] = partsOf(outputs, cellOutputs, [1, 4]) as [tf.Tensor, tf.Tensor];
-  const [share, counts, wanted, boxCounts] = partsOf(targets, cellTargets, [1, 1, 4, 1]) as [
+  const [share, cellWeights, targetDistances, boxWeights] = partsOf(targets, cellTargets, [1, 1, 4, 1]) as [
     ...[tf.Tensor, tf.Tensor, tf.Tensor, tf.Tensor],
   ];
-  const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, share));
-  const maskLoss = ops.mul(ops.mul(entropy, counts), foregroundWeight);
-  return ops.sum(ops.add(maskLoss, ops.mul(giouLosses(ops, distances, wanted), boxCounts)), [1, 2, 3]);
+  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, share));
+  const maskLoss = ops.mul(ops.mul(bce, cellWeights), foregroundWeight);
+  return ops.sum(ops.add(maskLoss, ops.mul(giouLosses(ops, distances, targetDistances), boxWeights)), [1, 2, 3]);
 }

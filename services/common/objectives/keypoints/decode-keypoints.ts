@@ -29,13 +29,13 @@ export function decodeKeypoints(outputs: Float32Array, context: PredictionContex
     votesIn(keypointValue(point), grid),
   );
   const { map, width, height } = context.placement;
-  const back = inverse(map);
+  const inverseMap = inverse(map);
   return objects
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {
-      const points = votes.map((own, point): Keypoint => {
-        const [x, y, score] = refineByVotes(own, estimateOf(object, keypointValue(point)(object.cell), grid));
-        const [left, top] = transformPoint(back, (x * width) / grid.width, (y * height) / grid.height);
+      const points = votes.map((pointVotes, point): Keypoint => {
+        const [x, y, score] = refineByVotes(pointVotes, estimateOf(object, keypointValue(point)(object.cell), grid));
+        const [left, top] = transformPoint(inverseMap, (x * width) / grid.width, (y * height) / grid.height);
         return [hundredths(left), hundredths(top), hundredths(score)];
       });
       const box = toOriginalImage(object, context);
@@ -74,8 +74,9 @@ function refineByVotes(votes: readonly Keypoint[], estimate: Estimate): Keypoint
   let [best, most]: [Keypoint | null, number] = [null, voteMin];
   for (const vote of votes) {
     const [x, y, score] = vote;
-    const worth = score * Math.exp(-((x - estimate.x) ** 2 + (y - estimate.y) ** 2) / (2 * estimate.spread ** 2));
-    if (worth > most) [best, most] = [vote, worth];
+    const weightedScore =
+      score * Math.exp(-((x - estimate.x) ** 2 + (y - estimate.y) ** 2) / (2 * estimate.spread ** 2));
+    if (weightedScore > most) [best, most] = [vote, weightedScore];
   }
   if (!best) return [estimate.x, estimate.y, 0];
   let [sumX, sumY, sum] = [0, 0, 0];

@@ -37,8 +37,8 @@ function similarities(found: LabeledBox, truth: LabeledBox, sigmas: readonly num
   return (found.pose as Pose).points.map(([x, y], point) => {
     const [trueX, trueY, visibility] = points[point] as Keypoint;
     if (isLabeled && visibility === 0) return null;
-    const [across, down] = isLabeled ? [x - trueX, y - trueY] : [beyond(x, left, right), beyond(y, top, bottom)];
-    return Math.exp(-(across ** 2 + down ** 2) / (2 * (sigmas[point] as number)) ** 2 / (area + Number.EPSILON) / 2);
+    const [dx, dy] = isLabeled ? [x - trueX, y - trueY] : [beyond(x, left, right), beyond(y, top, bottom)];
+    return Math.exp(-(dx ** 2 + dy ** 2) / (2 * (sigmas[point] as number)) ** 2 / (area + Number.EPSILON) / 2);
   });
 }
 
@@ -54,13 +54,13 @@ interface ImageObjects {
 export function countKeypoints(part: Tally, { found, truths }: ImageObjects, skeleton: Skeleton): void {
   const { similarityOf, truthOf } = oksMeasure(skeleton);
   for (const truth of truths.filter((one) => !truthOf(one).isIgnored)) {
-    const shown = found.filter(({ label, score }) => label === truth.label && score >= defaultConfidenceThreshold);
-    const [best] = shown.toSorted((a, b) => similarityOf(b, truth) - similarityOf(a, truth));
-    const near = best ? similarities(best, truth, skeleton.sigmas) : [];
+    const confident = found.filter(({ label, score }) => label === truth.label && score >= defaultConfidenceThreshold);
+    const [best] = confident.toSorted((a, b) => similarityOf(b, truth) - similarityOf(a, truth));
+    const pointSimilarities = best ? similarities(best, truth, skeleton.sigmas) : [];
     for (const [point, [, , visibility]] of (truth.pose as Pose).points.entries()) {
       if (visibility === 0) continue;
       part.count('points', point);
-      part.add(`point ${point}`, near[point] ?? 0);
+      part.add(`point ${point}`, pointSimilarities[point] ?? 0);
     }
   }
 }

@@ -86,14 +86,15 @@ function addRegressionTargets(
 function addHeatmapTargets(targets: Targets, boxes: readonly LabeledBox[]): void {
   const { target, grid, points, across, down } = targets;
   const offsets = nearestOffsets(targets, boxes);
-  const part = 1 / Math.max(points, [...offsets.values()].filter(({ distance }) => distance <= heatmapRadius).length);
+  const heatmapWeight =
+    1 / Math.max(points, [...offsets.values()].filter(({ distance }) => distance <= heatmapRadius).length);
   const ignored = boxes.filter(({ isIgnored }) => isIgnored);
   for (let cell = 0; cell < grid.height * grid.width; cell++) {
     const [x, y] = [((cell % grid.width) + 0.5) / across, (Math.floor(cell / grid.width) + 0.5) / down];
     const isInIgnored = ignored.some(({ edges }) => x > edges[0] && y > edges[1] && x < edges[2] && y < edges[3]);
     for (let at = cell * points; at < (cell + 1) * points; at++) {
       const offset = offsets.get(at);
-      target[at * keypointTargets + 4] = isInIgnored && !offset ? 0 : part;
+      target[at * keypointTargets + 4] = isInIgnored && !offset ? 0 : heatmapWeight;
       if (!offset) continue;
       target[at * keypointTargets + 3] = Number(offset.distance <= heatmapRadius);
       target.set([offset.x, offset.y, 1 / offsets.size], at * keypointTargets + 5);
@@ -151,13 +152,13 @@ export function keypointLosses(ops: Ops, { outputs, targets }: SplitBatch, gamma
     [2, 1, 2],
     2,
   ) as Three;
-  const wanted = ops.split(ops.reshape(targets, [samples, -1, keypointTargets]), [2, 1, 1, 1, 2, 1], 2);
-  const [trueRegression, regressionWeights, isNear, heatmapWeights, trueOffset, offsetWeights] = wanted as [
+  const targetParts = ops.split(ops.reshape(targets, [samples, -1, keypointTargets]), [2, 1, 1, 1, 2, 1], 2);
+  const [trueRegression, regressionWeights, isNear, heatmapWeights, trueOffset, offsetWeights] = targetParts as [
     ...Three,
     ...Three,
   ];
-  const summed = (losses: tf.Tensor, counts: tf.Tensor, weight: number): tf.Tensor =>
-    ops.mul(ops.sum(ops.mul(losses, counts), [1, 2]), weight);
+  const summed = (losses: tf.Tensor, cellWeights: tf.Tensor, weight: number): tf.Tensor =>
+    ops.mul(ops.sum(ops.mul(losses, cellWeights), [1, 2]), weight);
   return ops.addN([
     summed(ops.abs(ops.sub(regression, trueRegression)), regressionWeights, weights.regression),
     summed(focalLosses(ops, { outputs: logit, wanted: isNear, gamma }), heatmapWeights, weights.heatmap),

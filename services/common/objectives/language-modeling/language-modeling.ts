@@ -23,18 +23,19 @@ export const languageModeling: Objective = {
   learning: nextTokenLearning({ tokens: shiftedTargets, mean: meanOverPositions }),
   evaluation: {
     accumulator: ({ isTest }) => ({
-      add(part, { sample, loss, outputs: [right = Number.NaN] }) {
-        if (Number.isNaN(right)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
-        part.add('nextTokens', right);
-        if (isTest) part.keep('mistakes', { sample, rank: loss, about: { nextTokens: right } });
+      add(part, { sample, loss, outputs: [tokenAccuracy = Number.NaN] }) {
+        if (Number.isNaN(tokenAccuracy)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
+        part.add('nextTokens', tokenAccuracy);
+        if (isTest) part.keep('mistakes', { sample, rank: loss, about: { nextTokens: tokenAccuracy } });
       },
       counts: () => ({}),
     }),
     problem({ parts }, { samples }) {
       for (const { part, count, sums, kept } of parts) {
-        const lacks = count > 0 && !('loss' in sums && 'nextTokens' in sums) ? 'is missing a sum' : null;
-        const odd = retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
-        if (lacks || odd) return `reported part ${part}, which ${lacks ?? `has ${odd}`}`;
+        const sumProblem = count > 0 && !('loss' in sums && 'nextTokens' in sums) ? 'is missing a sum' : null;
+        const retainedProblem = retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
+        if (sumProblem || retainedProblem)
+          return `reported part ${part}, which ${sumProblem ?? `has ${retainedProblem}`}`;
       }
       return null;
     },
@@ -71,7 +72,7 @@ export function nextTokenLearning({
       const rows = ops.reshape(batch.outputs, [-1, batch.outputs.shape.at(-1) as number]);
       return mean(ops, sparseCrossEntropy(ops, rows, tokens(ops, batch)), batch);
     },
-    perToken: { tokens, mean, score: (...given) => [sparseCrossEntropy(...given), top1Correct(...given)] },
+    perToken: { tokens, mean, score: (...args) => [sparseCrossEntropy(...args), top1Correct(...args)] },
   };
 }
 
@@ -98,10 +99,10 @@ function meanOverPositions(ops: Ops, values: tf.Tensor, { targets }: GroundTruth
 function targetAndMaxLogits(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): readonly [tf.Tensor, tf.Tensor] {
   const [count = 0, width = 0] = rows.shape;
   const starts = ops.tensor1d(Int32Array.from({ length: count }, (_, i) => i * width));
-  const own = ops.gather(ops.reshape(rows, [-1]), ops.add(starts, tokens) as tf.Tensor1D);
+  const targetLogits = ops.gather(ops.reshape(rows, [-1]), ops.add(starts, tokens) as tf.Tensor1D);
   // Taking the maximum with the target logit changes no value. It adds a dependency that makes the maximum's consumer
   // the last reader of the logits, so it can overwrite them in place.
-  return [own, ops.maximum(ops.max(rows, 1), own)];
+  return [targetLogits, ops.maximum(ops.max(rows, 1), targetLogits)];
 }
 
 /** Returns 1 for each row whose target has the highest logit, otherwise 0. */
@@ -112,15 +113,15 @@ function top1Correct(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor 
 /** Sparse softmax cross-entropy for each row of logits. The forward pass builds no one-hot matrix. */
 export function sparseCrossEntropy(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
   const width = rows.shape[1] as number;
-  return ops.customGrad((...given) => {
-    const [logits, save] = given as unknown as [tf.Tensor2D, tf.GradSaveFunc];
-    const [own, largest] = targetAndMaxLogits(ops, logits, tokens);
+  return ops.customGrad((...args) => {
+    const [logits, save] = args as unknown as [tf.Tensor2D, tf.GradSaveFunc];
+    const [targetLogits, largest] = targetAndMaxLogits(ops, logits, tokens);
     // Nothing else reads the shifted logits, so exp can reuse their memory.
     const powers = ops.exp(ops.sub(logits, ops.reshape(largest, [-1, 1])));
     const total = ops.sum(powers, 1, true);
     save([ops.div(powers, total), tokens]);
     return {
-      value: ops.sub(ops.log(ops.reshape(total, [-1])), ops.sub(own, largest)),
+      value: ops.sub(ops.log(ops.reshape(total, [-1])), ops.sub(targetLogits, largest)),
       // The backward pass can read only saved tensors: the forward pass disposes of the others.
       gradFunc(dy: tf.Tensor, saved: tf.Tensor[]) {
         const [probabilities, tokens] = saved as [tf.Tensor, tf.Tensor1D];

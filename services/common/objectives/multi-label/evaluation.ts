@@ -17,11 +17,11 @@ export function multiLabelAccumulator({ outputs, isTest, samples }: EvaluationRe
   const scores = new ScoreTally(outputs, samples);
   return {
     add(part, { sample, label: { tags }, loss, outputs: probabilities }) {
-      const own = new Set(tags);
+      const trueLabels = new Set(tags);
       for (const [label, probability] of probabilities.entries()) {
         if (!(probability >= 0 && probability <= 1))
           throw new ThawError('NonFinite', `the output for sample ${sample} is ${probability}`);
-        scores.add(label, own.has(label), probability);
+        scores.add(label, trueLabels.has(label), probability);
       }
       if (isTest) part.keep('mistakes', { sample, rank: loss, about: encodeRetainedPrediction(tags, probabilities) });
     },
@@ -81,11 +81,14 @@ export function f1Of({ right, support, predicted }: Pick<LabelMetrics, 'right' |
 
 export function multiLabelMetrics(sums: EvaluationSums, model: OutputSpec): Metrics {
   const metrics = labelMetrics(sums, model);
-  const over = (of: 'right' | 'support' | 'predicted'): number => metrics.reduce((sum, one) => sum + one[of], 0);
+  const sumOverLabels = (of: 'right' | 'support' | 'predicted'): number =>
+    metrics.reduce((sum, one) => sum + one[of], 0);
   return {
     loss: sums.count === 0 ? 0 : (sums.sums.loss ?? 0) / fixedPointScale / sums.count,
     averagePrecision: nanMean(metrics.map((one) => one.averagePrecision)),
-    microF1: nanMean([f1Of({ right: over('right'), support: over('support'), predicted: over('predicted') })]),
+    microF1: nanMean([
+      f1Of({ right: sumOverLabels('right'), support: sumOverLabels('support'), predicted: sumOverLabels('predicted') }),
+    ]),
     macroF1: nanMean(metrics.map(f1Of)),
     count: sums.count,
   };

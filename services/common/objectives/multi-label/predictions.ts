@@ -21,9 +21,12 @@ export const multiLabelPredictions: PredictionFormat = {
       const threshold = context?.thresholds?.[i] ?? defaultThreshold;
       return { label, probability: outputs[i] as number, threshold };
     });
-    const wrong = all.find(({ probability }) => !Number.isFinite(probability));
-    if (wrong) {
-      throw new ThawError('NonFinite', `${sample}: the probability of "${wrong.label}" is ${wrong.probability}`);
+    const nonFinite = all.find(({ probability }) => !Number.isFinite(probability));
+    if (nonFinite) {
+      throw new ThawError(
+        'NonFinite',
+        `${sample}: the probability of "${nonFinite.label}" is ${nonFinite.probability}`,
+      );
     }
     const predicted = all
       .filter(({ probability, threshold }) => probability >= threshold)

@@ -7,8 +7,8 @@ type SampleDetails = Readonly<Record<string, number>>;
 const labelsMax = 20;
 
 export function encodeRetainedPrediction(tags: readonly number[], probabilities: Float32Array): SampleDetails {
-  const own = new Set(tags);
-  const others = [...probabilities.keys()].filter((label) => !own.has(label));
+  const trueLabels = new Set(tags);
+  const others = [...probabilities.keys()].filter((label) => !trueLabels.has(label));
   const probabilityOf = (label: number): number => probabilities[label] as number;
   others.sort((a, b) => probabilityOf(b) - probabilityOf(a));
   return Object.fromEntries([

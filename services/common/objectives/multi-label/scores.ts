@@ -104,21 +104,21 @@ export interface OperatingPoint {
 /** Returns the pooled scores of the given labels. */
 export function scoresOf(counts: Counts, ...labels: readonly number[]): LabelScores {
   const together = (part: 0 | 1) => addSparse(labels.map((label) => counts[namesOf(label)[part]] ?? noCounts));
-  const [own, others] = [together(0), together(1)];
+  const [positives, negatives] = [together(0), together(1)];
   return {
-    support: totalOf(own),
-    others: totalOf(others),
-    cuts: { [Symbol.iterator]: () => operatingPoints(own, others) },
+    support: totalOf(positives),
+    others: totalOf(negatives),
+    cuts: { [Symbol.iterator]: () => operatingPoints(positives, negatives) },
   };
 }
 
-function* operatingPoints(own: SparseCounts, others: SparseCounts): Generator<OperatingPoint> {
-  let [right, wrong, i, j] = [0, 0, own.cells.length - 1, others.cells.length - 1];
+function* operatingPoints(positives: SparseCounts, negatives: SparseCounts): Generator<OperatingPoint> {
+  let [truePositives, falsePositives, i, j] = [0, 0, positives.cells.length - 1, negatives.cells.length - 1];
   while (i >= 0 || j >= 0) {
-    const [ownCell, otherCell] = [own.cells[i] ?? -1, others.cells[j] ?? -1];
-    const cell = Math.max(ownCell, otherCell);
-    if (ownCell === cell) right += own.counts[i--] as number;
-    if (otherCell === cell) wrong += others.counts[j--] as number;
-    yield { probability: probabilityOf(cell), right, wrong };
+    const [positiveCell, negativeCell] = [positives.cells[i] ?? -1, negatives.cells[j] ?? -1];
+    const cell = Math.max(positiveCell, negativeCell);
+    if (positiveCell === cell) truePositives += positives.counts[i--] as number;
+    if (negativeCell === cell) falsePositives += negatives.counts[j--] as number;
+    yield { probability: probabilityOf(cell), right: truePositives, wrong: falsePositives };
   }
 }

@@ -22,14 +22,14 @@ export function tuneThresholds({ counts }: Pick<EvaluationSums, 'counts'>, { out
 
 /** Returns the threshold with the best F1, preferring the highest on a tie. Returns 0.5 without positives. */
 function bestThreshold({ support, cuts }: LabelScores): number {
-  let [most, high, low, isBest] = [0, 0, 0, false];
+  let [bestF1, high, low, isBest] = [0, 0, 0, false];
   for (const { probability, right, wrong } of cuts) {
     if (isBest) low = probability;
     const f1 = (2 * right) / (support + right + wrong);
-    isBest = f1 > most;
-    if (isBest) [most, high, low] = [f1, probability, 0];
+    isBest = f1 > bestF1;
+    if (isBest) [bestF1, high, low] = [f1, probability, 0];
   }
-  return most === 0 ? 0.5 : shortBetween(low, high);
+  return bestF1 === 0 ? 0.5 : shortBetween(low, high);
 }
 
 /** Returns the shortest decimal near the midpoint of (`low`, `high`]. */

@@ -7,7 +7,7 @@ import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts, type Tally } from '../../evaluation/totals.ts';
 import { iouThresholds, type MatchedDetection } from './match-boxes.ts';
 
-const all = 2 ** iouThresholds.length - 1;
+const allThresholds = 2 ** iouThresholds.length - 1;
 const prefix = 'boxes';
 
 /** Counts the detections of one class. `objects` is the number of ground-truth objects. */
@@ -18,7 +18,7 @@ export function countBoxes(
 ) {
   part.count('objects', label, objects);
   for (const { score, right, ignored } of found) {
-    if (ignored !== all) part.count(`${prefix} ${label} ${right} ${ignored}`, bitsOf(score));
+    if (ignored !== allThresholds) part.count(`${prefix} ${label} ${right} ${ignored}`, bitsOf(score));
   }
 }
 
@@ -37,11 +37,11 @@ export function averagePrecisions(
   classes: number,
 ): (readonly number[] | null)[] {
   const { objects = { cells: [], counts: [] } } = counts;
-  const wanted = new Map(objects.cells.map((cell, i) => [cell, objects.counts[i] as number]));
+  const objectsByClass = new Map(objects.cells.map((cell, i) => [cell, objects.counts[i] as number]));
   const groupsByClass = Array.from({ length: classes }, (): DetectionGroup[] => []);
   for (const one of detectionGroupsIn(counts)) groupsByClass[one.label]?.push(one);
   return groupsByClass.map((found, label) => {
-    const sum = wanted.get(label) ?? 0;
+    const sum = objectsByClass.get(label) ?? 0;
     if (sum === 0) return null;
     return iouThresholds.map((_, index) => averagePrecision(found, 1 << index, sum));
   });
@@ -94,13 +94,13 @@ function averagePrecision(found: DetectionGroup[], bit: number, objects: number)
   // the IoU threshold.
   found.sort((a, b) => b.score - a.score || (a.right & bit) - (b.right & bit));
   const curve: { readonly recall: number; readonly precision: number }[] = [];
-  let [right, wrong] = [0, 0];
+  let [right, falsePositives] = [0, 0];
   for (const one of found) {
     if (one.ignored & bit) continue;
     for (let i = 0; i < one.times; i++) {
       if (one.right & bit) right += 1;
-      else wrong += 1;
-      curve.push({ recall: right / objects, precision: right / (wrong + right + Number.EPSILON) });
+      else falsePositives += 1;
+      curve.push({ recall: right / objects, precision: right / (falsePositives + right + Number.EPSILON) });
     }
   }
   let [sum, best, at] = [0, 0, curve.length];

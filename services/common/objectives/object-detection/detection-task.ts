@@ -48,11 +48,11 @@ export function boxIouMatching({
 }: BoxMatchingOptions): Pick<DetectionTask, 'edges' | 'iou50Index' | 'match'> {
   const match: DetectionTask['match'] = ({ label: { boxes: truths, width, height }, outputs: output }, model) => {
     const grid = gridOf(model.grid);
-    const found = decode(output, grid).map(({ label, score, box: [x, y, across, down] }) => {
-      return { label, score, box: [x * width, y * height, across * width, down * height] as const };
+    const found = decode(output, grid).map(({ label, score, box: [x, y, boxWidth, boxHeight] }) => {
+      return { label, score, box: [x * width, y * height, boxWidth * width, boxHeight * height] as const };
     });
     const classes = Array.from({ length: model.outputs - edges }, (_, label) => {
-      const own = truths
+      const classTruths = truths
         .filter((one) => one.label === label)
         .map(({ isIgnored, edges: [left, top, right, bottom] }) => ({
           isIgnored,
@@ -60,15 +60,15 @@ export function boxIouMatching({
         }));
       const classDetections = found.filter((one) => one.label === label);
       return {
-        found: matchBoxes(classDetections, own, iouThresholds),
-        objects: own.filter(({ isIgnored }) => !isIgnored).length,
+        found: matchBoxes(classDetections, classTruths, iouThresholds),
+        objects: classTruths.filter(({ isIgnored }) => !isIgnored).length,
       };
     });
     const shown = (scoreMin: number) =>
       decode(output, grid, true)
         .filter(({ score }) => score >= scoreMin)
-        .map(({ label, box: [x, y, across, down] }) => {
-          const edges = [x * width, y * height, (x + across) * width, (y + down) * height] as const;
+        .map(({ label, box: [x, y, boxWidth, boxHeight] }) => {
+          const edges = [x * width, y * height, (x + boxWidth) * width, (y + boxHeight) * height] as const;
           return { label, edges, isIgnored: false };
         });
     return { classes, shown };

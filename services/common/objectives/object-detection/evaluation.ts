@@ -27,12 +27,12 @@ function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Ac
   return {
     add(part, evaluated) {
       const { classes, shown } = detection.match(evaluated, request, part);
-      let wrong = 0;
+      let errorCount = 0;
       for (const [label, classStats] of classes.entries()) {
         countBoxes(part, label, classStats);
-        wrong += mistakesIn(detection, classStats.found, classStats.objects);
+        errorCount += mistakesIn(detection, classStats.found, classStats.objects);
       }
-      if (!request.isTest || wrong === 0) return;
+      if (!request.isTest || errorCount === 0) return;
       const { width, height } = evaluated.label;
       const about = encodeRetainedAnnotations({
         kind: 'boxes',
@@ -40,7 +40,7 @@ function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Ac
         height,
         boxes: shown(detection.defaultConfidenceThreshold),
       });
-      part.keep('mistakes', { sample: evaluated.sample, rank: wrong, about });
+      part.keep('mistakes', { sample: evaluated.sample, rank: errorCount, about });
     },
     counts: () => ({}),
   };
@@ -54,9 +54,9 @@ function mistakesIn(
 ): number {
   const bit = 1 << iou50Index;
   const confident = found.filter(({ score }) => score >= defaultConfidenceThreshold);
-  const right = confident.filter((one) => one.right & bit).length;
+  const truePositives = confident.filter((one) => one.right & bit).length;
   const ignored = confident.filter((one) => one.ignored & bit).length;
-  return objects - right + (confident.length - right - ignored);
+  return objects - truePositives + (confident.length - truePositives - ignored);
 }
 
 /** The number of histogram cells: one per float32 bit pattern from 0 to 1. */
@@ -68,7 +68,7 @@ function problemIn(
   { samples, outputs }: Expected,
 ): string | null {
   for (const { part, count, sums, counts, kept } of parts) {
-    const odd = Object.entries(counts).flatMap(([name, one]) => {
+    const countsProblem = Object.entries(counts).flatMap(([name, one]) => {
       const problem = sparseProblem(one, name === 'objects' ? outputs - edges : cellsMax);
       return problem ? [`has ${name} with ${problem}`] : [];
     })[0];
@@ -76,7 +76,7 @@ function problemIn(
     const foundAtMost = detectionsMax * count * (outputs - edges);
     const problem =
       (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
-      odd ??
+      countsProblem ??
       (found > foundAtMost ? `has ${found} boxes for ${count} samples; expected at most ${foundAtMost}` : null) ??
       retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;

@@ -20,18 +20,18 @@ export interface ExtraChannels {
   readonly targets: number;
 }
 
-export function wholeTargetSize({ outputs, grid }: OutputSpec, more: ExtraChannels): number {
+export function wholeTargetSize({ outputs, grid }: OutputSpec, extra: ExtraChannels): number {
   const { height, width } = gridOf(grid);
-  return height * width * (targetChannels(outputs - more.outputs - 4) + more.targets);
+  return height * width * (targetChannels(outputs - extra.outputs - 4) + extra.targets);
 }
 
 /** The detector's part of a target, and the rest. */
 export function splitTarget(
   row: Float32Array,
   { height, width }: GridSize,
-  more: ExtraChannels,
+  extra: ExtraChannels,
 ): [Float32Array, Float32Array] {
-  const first = row.length - height * width * more.targets;
+  const first = row.length - height * width * extra.targets;
   return [row.subarray(0, first), row.subarray(first)];
 }
 
@@ -44,13 +44,17 @@ export interface SplitBatch {
   readonly targets: tf.Tensor;
 }
 
-export function splitBatch(ops: Ops, { outputs, targets }: Batch, more: ExtraChannels, gamma: number): SplitBatch {
+export function splitBatch(ops: Ops, { outputs, targets }: Batch, extra: ExtraChannels, gamma: number): SplitBatch {
   const [samples = 0, height = 0, width = 0, channels = 0] = outputs.shape;
-  const others = height * width * more.targets;
-  const [ownOutputs, otherOutputs] = ops.split(outputs, [channels - more.outputs, more.outputs], 3);
-  const [ownTargets, otherTargets] = ops.split(targets, [targets.size / samples - others, others], 1);
+  const others = height * width * extra.targets;
+  const [detectorOutputs, otherOutputs] = ops.split(outputs, [channels - extra.outputs, extra.outputs], 3);
+  const [detectorTargets, otherTargets] = ops.split(targets, [targets.size / samples - others, others], 1);
   return {
-    ofBoxes: detectionLosses(ops, { outputs: ownOutputs as tf.Tensor, targets: ownTargets as tf.Tensor }, gamma),
+    ofBoxes: detectionLosses(
+      ops,
+      { outputs: detectorOutputs as tf.Tensor, targets: detectorTargets as tf.Tensor },
+      gamma,
+    ),
     outputs: otherOutputs as tf.Tensor,
     targets: otherTargets as tf.Tensor,
   };
@@ -63,16 +67,16 @@ export interface SplitOutput {
   readonly rest: Float32Array;
 }
 
-export function splitOutput(output: Float32Array, grid: GridSize, more: ExtraChannels): SplitOutput {
+export function splitOutput(output: Float32Array, grid: GridSize, extra: ExtraChannels): SplitOutput {
   const cells = grid.height * grid.width;
   const channels = output.length / cells;
-  const own = channels - more.outputs;
-  const [boxTargets, rest] = [new Float32Array(cells * own), new Float32Array(cells * more.outputs)];
+  const own = channels - extra.outputs;
+  const [boxOutputs, rest] = [new Float32Array(cells * own), new Float32Array(cells * extra.outputs)];
   for (let cell = 0; cell < cells; cell++) {
-    boxTargets.set(output.subarray(cell * channels, cell * channels + own), cell * own);
-    rest.set(output.subarray(cell * channels + own, (cell + 1) * channels), cell * more.outputs);
+    boxOutputs.set(output.subarray(cell * channels, cell * channels + own), cell * own);
+    rest.set(output.subarray(cell * channels + own, (cell + 1) * channels), cell * extra.outputs);
   }
-  return { objects: decodeObjects(boxTargets, grid, true), rest };
+  return { objects: decodeObjects(boxOutputs, grid, true), rest };
 }
 
 /** Defines how detections are matched to the ground truth, in original image coordinates. */

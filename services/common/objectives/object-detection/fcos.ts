@@ -44,16 +44,16 @@ export function addBoxTargets(row: Float32Array, label: Boxes, grid: GridSize): 
         });
     }
   }
-  const part = 1 / Math.max(1, positives.size);
+  const lossWeight = 1 / Math.max(1, positives.size);
   for (let cell = 0; cell < grid.height * grid.width; cell++) {
     const at = cell * channels;
     const one = positives.get(cell);
     if (one) {
       row[at + one.box.label] = 1;
       row.set(one.distances, at + classes);
-      row[at + classes + 4] = part;
+      row[at + classes + 4] = lossWeight;
     } else row.fill(1, at + classes, at + classes + 4);
-    row[at + classes + 5] = !one && ignored.has(cell) ? 0 : part;
+    row[at + classes + 5] = !one && ignored.has(cell) ? 0 : lossWeight;
   }
   return new Map(Array.from(positives, ([cell, { box }]) => [cell, box]));
 }
@@ -114,10 +114,15 @@ export function decodeObjects(
     for (let label = 0; label < classes; label++) {
       const score = scoreOf(output[cell * channels + label] as number);
       if (!(score >= scoreMin)) continue;
-      const far = (i: number): number => distanceOf(output[cell * channels + classes + i] as number);
+      const distanceAt = (i: number): number => distanceOf(output[cell * channels + classes + i] as number);
       const within = (value: number, size: number): number => Math.min(size, Math.max(0, value)) / size;
-      const [left, top] = [within(x - far(0), width), within(y - far(1), height)];
-      const box = [left, top, within(x + far(2), width) - left, within(y + far(3), height) - top] as const;
+      const [left, top] = [within(x - distanceAt(0), width), within(y - distanceAt(1), height)];
+      const box = [
+        left,
+        top,
+        within(x + distanceAt(2), width) - left,
+        within(y + distanceAt(3), height) - top,
+      ] as const;
       all.push({ label, score, cell, box });
     }
   }
@@ -150,6 +155,6 @@ export function boxIou([x, y, width, height]: Box, [left, top, across, down]: Bo
     Math.min(x + width, left + across) - Math.max(x, left),
     Math.min(y + height, top + down) - Math.max(y, top),
   ];
-  const both = Math.max(0, intersection[0] as number) * Math.max(0, intersection[1] as number);
-  return both / (width * height + across * down - both);
+  const intersectionArea = Math.max(0, intersection[0] as number) * Math.max(0, intersection[1] as number);
+  return intersectionArea / (width * height + across * down - intersectionArea);
 }

@@ -19,12 +19,16 @@ export function detectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gam
   const [samples = 0, height = 0, width = 0, channels = 0] = outputs.shape;
   const classes = channels - 4;
   const targets = ops.reshape(flat, [samples, height, width, classes + 6]);
-  const part = (of: tf.Tensor, from: number, size: number) =>
+  const sliceChannels = (of: tf.Tensor, from: number, size: number) =>
     ops.slice(of, [0, 0, 0, from], [samples, height, width, size]);
-  const focal = focalLosses(ops, { outputs: part(outputs, 0, classes), wanted: part(targets, 0, classes), gamma });
-  const classLoss = ops.mul(ops.sum(focal, -1, true), part(targets, classes + 5, 1));
-  const errors = giouLosses(ops, part(outputs, classes, 4), part(targets, classes, 4));
-  return ops.sum(ops.add(classLoss, ops.mul(errors, part(targets, classes + 4, 1))), [1, 2, 3]);
+  const focal = focalLosses(ops, {
+    outputs: sliceChannels(outputs, 0, classes),
+    wanted: sliceChannels(targets, 0, classes),
+    gamma,
+  });
+  const classLoss = ops.mul(ops.sum(focal, -1, true), sliceChannels(targets, classes + 5, 1));
+  const errors = giouLosses(ops, sliceChannels(outputs, classes, 4), sliceChannels(targets, classes, 4));
+  return ops.sum(ops.add(classLoss, ops.mul(errors, sliceChannels(targets, classes + 4, 1))), [1, 2, 3]);
 }
 
 interface FocalInputs {
@@ -37,11 +41,11 @@ interface FocalInputs {
 /** Returns the elementwise sigmoid focal loss, with alpha 0.25. */
 export function focalLosses(ops: Ops, { outputs, wanted, gamma }: FocalInputs): tf.Tensor {
   const logits = ops.sub(outputs, priorBias);
-  const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
+  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
   const scores = ops.sigmoid(logits);
-  const wrong = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
-  const focus = ops.mul(ops.pow(ops.maximum(wrong, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
-  return ops.mul(entropy, focus);
+  const errorProbability = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
+  const focalWeight = ops.mul(ops.pow(ops.maximum(errorProbability, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
+  return ops.mul(bce, focalWeight);
 }
 
 /**

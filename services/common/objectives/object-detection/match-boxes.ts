@@ -107,10 +107,10 @@ function bestOf(ious: readonly number[], { wanted, taken, least }: Choice): numb
 /** Returns the IoU of two boxes. For an ignored object, the denominator is the detection's area. */
 function similarityOf([x, y, width, height]: Box, { box, isIgnored }: GroundTruthBox): number {
   const [left, top, trueWidth, trueHeight] = box;
-  const across = Math.min(x + width, left + trueWidth) - Math.max(x, left);
-  const down = Math.min(y + height, top + trueHeight) - Math.max(y, top);
-  if (across <= 0 || down <= 0) return 0;
-  const intersection = across * down;
+  const overlapWidth = Math.min(x + width, left + trueWidth) - Math.max(x, left);
+  const overlapHeight = Math.min(y + height, top + trueHeight) - Math.max(y, top);
+  if (overlapWidth <= 0 || overlapHeight <= 0) return 0;
+  const intersection = overlapWidth * overlapHeight;
   const area = width * height;
   return intersection / (isIgnored ? area : area + trueWidth * trueHeight - intersection);
 }

@@ -24,18 +24,18 @@ export function decodeBoxes(outputs: Float32Array, context: PredictionContext, s
 
 /** Maps a detection from normalized input coordinates to original image pixels. */
 export function toOriginalImage(
-  { label, score, box: [x, y, across, down] }: DetectedObject,
+  { label, score, box: [x, y, boxWidth, boxHeight] }: DetectedObject,
   { placement, size }: PredictionContext,
 ): PredictedBox {
   const { width, height } = placement;
-  const row = [x * width, y * height, (x + across) * width, (y + down) * height] as const;
-  const [left, top, right, bottom] = boxToOriginal(row, placement);
-  const within = (value: number, side: number): number => Math.min(side, Math.max(0, value));
+  const inputEdges = [x * width, y * height, (x + boxWidth) * width, (y + boxHeight) * height] as const;
+  const [left, top, right, bottom] = boxToOriginal(inputEdges, placement);
+  const clamp = (value: number, side: number): number => Math.min(side, Math.max(0, value));
   const edges = [
-    within(left, size.width),
-    within(top, size.height),
-    within(right, size.width),
-    within(bottom, size.height),
+    clamp(left, size.width),
+    clamp(top, size.height),
+    clamp(right, size.width),
+    clamp(bottom, size.height),
   ] as const;
   return { label, score, edges, isIgnored: false };
 }

@@ -53,8 +53,8 @@ export function textOf(read: WindowSpan | null): string {
 export function bestAnswer(read: readonly WindowSpan[]): PredictedAnswer {
   const best = topSpan(read);
   const total = logSumExp(read.map((one) => one.total));
-  const none = Math.min(...read.map(({ noneScore }) => noneScore));
-  const hasAnswer = best.end > best.start && !(best.window.mayLack && none > best.score);
+  const nullScore = Math.min(...read.map(({ noneScore }) => noneScore));
+  const hasAnswer = best.end > best.start && !(best.window.mayLack && nullScore > best.score);
   if (hasAnswer) return { read: best, probability: Math.exp(best.score - total) };
   const nullProbability = read.reduce((product, { noneScore, total: own }) => product * Math.exp(noneScore - own), 1);
   return { read: null, probability: nullProbability };

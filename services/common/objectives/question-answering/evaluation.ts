@@ -31,8 +31,8 @@ export function answerAccumulator({ isTest }: Pick<EvaluationRequest, 'isTest'>)
   return {
     add(part, { sample, label, outputs }) {
       const window = windowOf(label);
-      const read = bestSpanIn(outputs, window);
-      const found = bestAnswer([read]);
+      const span = bestSpanIn(outputs, window);
+      const found = bestAnswer([span]);
       const { exact, f1 } = scoreAnswer(textOf(found.read), label.right);
       // Among several windows, only one that contains the answer counts as an error.
       if (isTest && exact === 0 && (window.count === 1 || label.first > 0)) {
@@ -41,11 +41,11 @@ export function answerAccumulator({ isTest }: Pick<EvaluationRequest, 'isTest'>)
         part.keep('mistakes', { sample, rank: found.probability * (1 - f1), about });
       }
       if (window.count > 1) {
-        const wordMetrics = scoreAnswer(textOf(read), label.right);
+        const wordMetrics = scoreAnswer(textOf(span), label.right);
         const counts: WindowCounts = {
           index: window.place + 1,
-          score: quantizeScore(read.score),
-          noneScore: window.mayLack ? quantizeScore(read.noneScore) : 1,
+          score: quantizeScore(span.score),
+          noneScore: window.mayLack ? quantizeScore(span.noneScore) : 1,
           exact: wordMetrics.exact + 1,
           f1: Math.round(wordMetrics.f1 * f1Steps) + 1,
           exactIfNone: scoreAnswer('', label.right).exact + 1,
@@ -82,10 +82,10 @@ export function answerProblem({ parts }: Evaluated__Output, { samples }: Expecte
 export function answerMetrics({ count, sums, counts }: EvaluationSums): Metrics {
   const { cells, counts: of } = counts.questions ?? noCounts;
   const single = (cell: number): number => of[cells.indexOf(cell)] ?? 0;
-  const joined = Array.from(questionsIn(counts.windows ?? noCounts), bestWindowMetrics);
-  const questions = single(questionsCell) + joined.length;
-  const share = (own: number, pick: (one: { exact: number; f1: number }) => number): number =>
-    questions === 0 ? 0 : (own + joined.reduce((sum, one) => sum + pick(one), 0)) / questions;
+  const multiWindow = Array.from(questionsIn(counts.windows ?? noCounts), bestWindowMetrics);
+  const questions = single(questionsCell) + multiWindow.length;
+  const share = (singleWindowSum: number, pick: (one: { exact: number; f1: number }) => number): number =>
+    questions === 0 ? 0 : (singleWindowSum + multiWindow.reduce((sum, one) => sum + pick(one), 0)) / questions;
   return {
     loss: count === 0 ? 0 : (sums.loss ?? 0) / 2 ** 24 / count,
     exactMatch: share(single(exactMatchesCell), ({ exact }) => exact),

@@ -29,12 +29,12 @@ function wordsOf(text: string): string[] {
 function compare(found: readonly string[], right: readonly string[]): SquadMetrics {
   const exact = Number(found.join(' ') === right.join(' '));
   if (found.length === 0 || right.length === 0) return { exact, f1: exact };
-  const left = [...right];
+  const unmatched = [...right];
   let intersection = 0;
   for (const word of found) {
-    const index = left.indexOf(word);
+    const index = unmatched.indexOf(word);
     if (index < 0) continue;
-    left.splice(index, 1);
+    unmatched.splice(index, 1);
     intersection += 1;
   }
   return { exact, f1: (2 * intersection) / (found.length + right.length) };

@@ -98,9 +98,9 @@ export function errorsAtScale(
     label: label * ratio + all * shift,
     squaredLabel: squaredLabel * ratio ** 2 + 2 * label * ratio * shift + all * shift ** 2,
   };
-  const moved = Math.round(cellsPerOctave * Math.log2(ratio));
+  const cellShift = Math.round(cellsPerOctave * Math.log2(ratio));
   const { errors = noCounts } = counts;
-  const cellAt = (cell: number): number => Math.min(cells - 1, Math.max(0, cell + moved));
+  const cellAt = (cell: number): number => Math.min(cells - 1, Math.max(0, cell + cellShift));
   const found = new Map<number, number>();
   for (const [i, cell] of errors.cells.entries())
     found.set(cellAt(cell), (found.get(cellAt(cell)) ?? 0) + (errors.counts[i] as number));
@@ -128,10 +128,10 @@ function errorTable(
   { count, unit }: { readonly count: number; readonly unit: number },
 ): MetricTable {
   const rows = [0.5, 0.9, 0.99].map((share) => {
-    let seen = 0;
+    let cumulative = 0;
     const last = errors.counts.findIndex((samples) => {
-      seen += samples;
-      return seen >= share * count;
+      cumulative += samples;
+      return cumulative >= share * count;
     });
     const most = 2 ** ((errors.cells[last] ?? 0) / cellsPerOctave - 10) * unit;
     return [`${share * 100} % of the samples`, metricValueText(most)];

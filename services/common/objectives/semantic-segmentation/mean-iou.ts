@@ -59,13 +59,13 @@ export function maskProblem({ parts }: Evaluated__Output, { outputs, samples }: 
 export function classIous(pixels: SparseCounts, classes: number): (number | null)[] {
   const dense = denseOf(pixels, classes ** 2);
   return Array.from({ length: classes }, (_, label) => {
-    let [true_, predicted] = [0, 0];
+    let [actual, predicted] = [0, 0];
     for (let other = 0; other < classes; other++) {
-      true_ += dense[label * classes + other] as number;
+      actual += dense[label * classes + other] as number;
       predicted += dense[other * classes + label] as number;
     }
     const intersection = dense[label * classes + label] as number;
-    const union = true_ + predicted - intersection;
+    const union = actual + predicted - intersection;
     return union === 0 ? null : intersection / union;
   });
 }
@@ -75,11 +75,11 @@ export function maskMetrics({ sums, counts, count }: EvaluationSums, { outputs }
   const known = classIous(pixels, outputs).filter((one) => one !== null);
   const dense = denseOf(pixels, outputs ** 2);
   const all = dense.reduce((sum, one) => sum + one, 0);
-  const right = dense.reduce((sum, one, cell) => sum + (cell % (outputs + 1) === 0 ? one : 0), 0);
+  const correctPixels = dense.reduce((sum, one, cell) => sum + (cell % (outputs + 1) === 0 ? one : 0), 0);
   return {
     loss: count === 0 ? 0 : (sums.loss ?? 0) / 2 ** 24 / count,
     meanIou: known.length === 0 ? 0 : known.reduce((sum, one) => sum + one, 0) / known.length,
-    pixelAccuracy: all === 0 ? 0 : right / all,
+    pixelAccuracy: all === 0 ? 0 : correctPixels / all,
     count,
   };
 }

@@ -88,14 +88,14 @@ function addSoftTargets(
   { share, grid }: { readonly share: number; readonly grid: GridSize },
 ): void {
   const classes = row.length / (grid.height * grid.width);
-  const part = (share * grid.height * grid.width) / (mask.width * mask.height);
+  const pixelWeight = (share * grid.height * grid.width) / (mask.width * mask.height);
   for (let y = 0; y < mask.height; y++) {
     const line = Math.floor((y * grid.height) / mask.height) * grid.width;
     for (let x = 0; x < mask.width; x++) {
       const label = mask.classes[y * mask.width + x] as number;
       if (label === ignoreIndex) continue;
       const at = (line + Math.floor((x * grid.width) / mask.width)) * classes + label;
-      row[at] = (row[at] as number) + part;
+      row[at] = (row[at] as number) + pixelWeight;
     }
   }
 }

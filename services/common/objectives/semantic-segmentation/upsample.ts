@@ -27,10 +27,10 @@ export function upsampledArgmax(
   const [rows, columns] = [interpolationTaps(height, size.height), interpolationTaps(width, size.width)];
   const found = new Uint8Array(size.height * size.width);
   const line = new Float64Array(width * classes);
-  for (const [y, { first: top, second: bottom, near: down }] of rows.entries()) {
+  for (const [y, { first: top, second: bottom, near: weightY }] of rows.entries()) {
     for (let i = 0; i < line.length; i++) {
       const upper = probabilities[top * line.length + i] as number;
-      line[i] = upper + down * ((probabilities[bottom * line.length + i] as number) - upper);
+      line[i] = upper + weightY * ((probabilities[bottom * line.length + i] as number) - upper);
     }
     for (const [x, { first, second, near }] of columns.entries()) {
       let [best, most] = [0, -1];
@@ -48,30 +48,30 @@ export function upsampledArgmax(
 /**
  * Upsamples [samples, height, width, classes] by a factor, using two matmuls so that every engine can differentiate it.
  */
-export function upsampleTensor(ops: Ops, x: tf.Tensor, times: number): tf.Tensor {
+export function upsampleTensor(ops: Ops, x: tf.Tensor, factor: number): tf.Tensor {
   const [samples = 0, height = 0, width = 0, classes = 0] = x.shape;
   const along = (of: tf.Tensor, inputSize: number, shape: number[]): tf.Tensor => {
     const flat = ops.reshape(of, [inputSize, -1]) as tf.Tensor2D;
     return ops.reshape(
-      ops.matMul(ops.tensor2d(interpolationMatrix(inputSize, times), [inputSize * times, inputSize]), flat),
+      ops.matMul(ops.tensor2d(interpolationMatrix(inputSize, factor), [inputSize * factor, inputSize]), flat),
       shape,
     );
   };
-  const rows = along(ops.transpose(x, [1, 0, 2, 3]), height, [height * times, samples, width, classes]);
-  const both = along(ops.transpose(rows, [2, 1, 0, 3]), width, [width * times, samples, height * times, classes]);
+  const rows = along(ops.transpose(x, [1, 0, 2, 3]), height, [height * factor, samples, width, classes]);
+  const both = along(ops.transpose(rows, [2, 1, 0, 3]), width, [width * factor, samples, height * factor, classes]);
   return ops.transpose(both, [1, 2, 0, 3]);
 }
 
 /** Returns the interpolation matrix, [output size, input size]. */
-function interpolationMatrix(inputSize: number, times: number): Float32Array {
-  const given = new Float32Array(inputSize * times * inputSize);
-  for (const [at, { first, second, near }] of interpolationTaps(inputSize, inputSize * times).entries()) {
+function interpolationMatrix(inputSize: number, factor: number): Float32Array {
+  const matrix = new Float32Array(inputSize * factor * inputSize);
+  for (const [at, { first, second, near }] of interpolationTaps(inputSize, inputSize * factor).entries()) {
     for (const [position, share] of [
       [first, 1 - near],
       [second, near],
     ] as const) {
-      given[at * inputSize + position] = (given[at * inputSize + position] as number) + share;
+      matrix[at * inputSize + position] = (matrix[at * inputSize + position] as number) + share;
     }
   }
-  return given;
+  return matrix;
 }

@@ -81,8 +81,8 @@ export function refusalOf(
       return denied('job', `${found} for job ${identity.job}; expected one for job ${job}`);
     }
   }
-  const isAsked = rule.token === 'always' || (rule.token === 'inTheClear' && !isSecured);
-  if (expected === null || !isAsked || isSame(token ?? '', expected)) return null;
+  const isTokenRequired = rule.token === 'always' || (rule.token === 'inTheClear' && !isSecured);
+  if (expected === null || !isTokenRequired || isSame(token ?? '', expected)) return null;
   const found = token === undefined ? 'found no token' : 'found an incorrect token';
   const details = `${method}: ${found}; expected the one in .thaw/token of the job's output folder`;
   return { reason: 'token', status: { code: status.UNAUTHENTICATED, details } };

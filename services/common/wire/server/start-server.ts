@@ -56,9 +56,9 @@ function serverCredentials(certificates: Certificates | null): ServerCredentials
 
 function shutDown(server: Server, milliseconds: number): Promise<void> {
   return new Promise((resolve) => {
-    const cut = setTimeout(() => server.forceShutdown(), milliseconds);
+    const forceTimer = setTimeout(() => server.forceShutdown(), milliseconds);
     server.tryShutdown(() => {
-      clearTimeout(cut);
+      clearTimeout(forceTimer);
       resolve();
     });
   });

@@ -46,9 +46,9 @@ export async function listStages(folder: StageFolder): Promise<CachedStage[]> {
   const counted = new Set<string>();
   found.sort((a, b) => b.usedAt - a.usedAt || (a.key < b.key ? -1 : 1));
   return found.map((stage) => {
-    const own = stage.states.filter((state) => !counted.has(state));
-    for (const state of own) counted.add(state);
-    return { ...stage, bytes: own.reduce((sum, state) => sum + (sizes.get(state)?.bytes ?? 0), stage.bytes) };
+    const uncounted = stage.states.filter((state) => !counted.has(state));
+    for (const state of uncounted) counted.add(state);
+    return { ...stage, bytes: uncounted.reduce((sum, state) => sum + (sizes.get(state)?.bytes ?? 0), stage.bytes) };
   });
 }
 
@@ -78,12 +78,12 @@ export async function filesToRemove(
   }: { readonly all: readonly CachedStage[]; readonly going: readonly CachedStage[]; readonly now: number },
 ): Promise<string[]> {
   const staying = all.filter((stage) => !going.includes(stage));
-  const named = new Set(staying.flatMap(({ states }) => states));
-  const gone = new Set(going.flatMap(({ states }) => states));
+  const referenced = new Set(staying.flatMap(({ states }) => states));
+  const evictedStates = new Set(going.flatMap(({ states }) => states));
   // Stages cached by another Thaw version also reference states, but this version cannot determine which.
   const hasUnknown = staying.some(({ read }) => read.kind === 'unknown');
   const isRemovable = (state: string, changedAt: number): boolean =>
-    !named.has(state) && (gone.has(state) || (!hasUnknown && now - changedAt > orphanGraceMilliseconds));
+    !referenced.has(state) && (evictedStates.has(state) || (!hasUnknown && now - changedAt > orphanGraceMilliseconds));
   const states = [...(await filesOf(folder.states))].filter(([state, { changedAt }]) => isRemovable(state, changedAt));
   return [
     ...going.map(({ key }) => resultFile(folder, key)),

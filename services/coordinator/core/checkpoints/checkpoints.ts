@@ -76,10 +76,10 @@ export function withSchedule(state: JobState): JobState {
 export function onCheckpointTaken(state: JobState, now: number, from: string, taken: SnapshotTaken__Output): Decision {
   const members = state.generation?.members ?? [];
   const isMember = members.some(({ incarnation }) => incarnation === from);
-  const isWritten = state.pending.writing.some(({ step }) => step === taken.step);
+  const isBeingWritten = state.pending.writing.some(({ step }) => step === taken.step);
   const schedule = state.pending.schedules.find(({ revision }) => revision === taken.revision)?.schedule;
   const newest = state.restorePoints[0]?.step ?? 0;
-  if (!isMember || !schedule || isTerminal(state) || taken.step <= newest || isWritten)
+  if (!isMember || !schedule || isTerminal(state) || taken.step <= newest || isBeingWritten)
     return { state: withDropped(state, [taken]), effects: [] };
   const { revision, step } = taken;
   const isSame = (one: { readonly revision: number; readonly step: number }): boolean =>
@@ -103,9 +103,9 @@ function onAllTaken(
   schedule: Schedule,
   replies: readonly SnapshotTaken__Output[],
 ): Decision {
-  const holding = (_: unknown, i: number): boolean => replies[i]?.digest !== '';
-  const names = state.generation?.members.filter(holding).map(({ name }) => name) ?? [];
-  const all = replies.filter(holding);
+  const hasWholeState = (_: unknown, i: number): boolean => replies[i]?.digest !== '';
+  const names = state.generation?.members.filter(hasWholeState).map(({ name }) => name) ?? [];
+  const all = replies.filter(hasWholeState);
   const [{ step, plan, digest, sums }] = all as [SnapshotTaken__Output];
   const difference = describeDivergence(
     names,

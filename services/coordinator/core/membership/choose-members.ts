@@ -22,10 +22,12 @@ export function chosenMembers(state: MembershipState): readonly Member[] {
   if (state.stopping !== null) return sorted(training);
   const staying = stayingMembers(state);
   const wanted = mayJoin(state) ? wantedMembers(state) : staying;
-  const isHeld = state.directive === null || staying.some((member) => holdsState(state, member));
+  const isStateRetained = state.directive === null || staying.some((member) => holdsState(state, member));
   // Members that leave stay until others have taken over the state from them.
   const leaving = training.filter((member) => member.leaving !== undefined && holdsState(state, member));
-  return sorted(isHeld ? wanted : [...leaving, ...wanted].slice(0, isPassDue(state) ? undefined : state.plan.shards));
+  return sorted(
+    isStateRetained ? wanted : [...leaving, ...wanted].slice(0, isPassDue(state) ? undefined : state.plan.shards),
+  );
 }
 
 /** The members that will train once all new ones are prepared, sorted by incarnation. */
@@ -50,9 +52,9 @@ export function joiningMembers(state: MembershipState): readonly Member[] {
 /** The first members that are not leaving, up to the requested number, plus guests. */
 function wantedOf(state: MembershipState, members: readonly Member[]): readonly Member[] {
   const willing = members.filter(({ leaving }) => leaving === undefined);
-  const own = willing.filter(({ isGuest }) => !isGuest).slice(0, wantedNow(state));
+  const replicas = willing.filter(({ isGuest }) => !isGuest).slice(0, wantedNow(state));
   const guests = state.suspended === null ? willing.filter(({ isGuest }) => isGuest) : [];
-  return [...own, ...guests].slice(0, usableTrainers(state));
+  return [...replicas, ...guests].slice(0, usableTrainers(state));
 }
 
 function readyMembers({ members }: Pick<JobState, 'members'>): readonly Member[] {

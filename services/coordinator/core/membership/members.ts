@@ -65,9 +65,9 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   const member = memberOf(state, from);
   if (!member || member.ready || isDone(state) || !ready.engineClass) return noEffects(state);
   const { probeDigest, stageProbeDigests, engineClass, metricsPort } = ready;
-  const own: JobEngine = { engineClass, probeDigest, stageProbeDigests };
-  const engine = state.engine ?? own;
-  const difference = engineDifference(engine, own);
+  const trainerEngine: JobEngine = { engineClass, probeDigest, stageProbeDigests };
+  const engine = state.engine ?? trainerEngine;
+  const difference = engineDifference(engine, trainerEngine);
   if (difference) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
     const { name } = member;
@@ -75,8 +75,13 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   }
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
   // Trainers on the run's own machine share features through the local cache.
-  const isApart = member.isGuest && state.directive !== null && recomputesFeatures(state);
-  const facts = { trainer: member.name, engineClass, probeDigest, ...(isApart && { computesApart: true as const }) };
+  const computesOwnFeatures = member.isGuest && state.directive !== null && recomputesFeatures(state);
+  const facts = {
+    trainer: member.name,
+    engineClass,
+    probeDigest,
+    ...(computesOwnFeatures && { computesApart: true as const }),
+  };
   const joined = record({ ...state, engine, members }, now, { kind: 'trainerReady', ...facts });
   // Stage cache keys depend on the engine, so the lookup starts as soon as the engine is known.
   const search: Effect[] = state.engine ? [] : [{ kind: 'findStages' }];

@@ -33,15 +33,16 @@ export function adviseOnPass(beats: readonly PassBeat[], { max, startSeconds }: 
   );
   if (counting.length === 0) return null;
   const throughput = sum(counting, ({ done, phaseSeconds }) => done / phaseSeconds) / counting.length;
-  const left = sum(beats, ({ total, done }) => Math.max(0, total - done)) / throughput;
-  const now = beats.length;
-  const trainers = Math.min(max, Math.floor(left / startSeconds) - now);
-  if (trainers <= now) return null;
-  const share = sum(counting, ({ waitedSeconds }) => waitedSeconds) / sum(counting, ({ phaseSeconds }) => phaseSeconds);
+  const remainingSeconds = sum(beats, ({ total, done }) => Math.max(0, total - done)) / throughput;
+  const currentTrainers = beats.length;
+  const trainers = Math.min(max, Math.floor(remainingSeconds / startSeconds) - currentTrainers);
+  if (trainers <= currentTrainers) return null;
+  const waitingShare =
+    sum(counting, ({ waitedSeconds }) => waitedSeconds) / sum(counting, ({ phaseSeconds }) => phaseSeconds);
   return {
     trainers,
-    savedSeconds: (1 - now / trainers) * (left / now - startSeconds),
-    limit: share > 0.5 ? 'decoding' : 'frozen layers',
+    savedSeconds: (1 - currentTrainers / trainers) * (remainingSeconds / currentTrainers - startSeconds),
+    limit: waitingShare > 0.5 ? 'decoding' : 'frozen layers',
   };
 }
 
@@ -60,26 +61,33 @@ const gainShareMin = 0.05;
 
 /** Recommends a trainer count for training steps, given all members' heartbeats. Null if no other count is better. */
 export function adviseOnSteps(beats: readonly StepBeat[], limits: ScalingLimits, steps: Steps): ScaleAdvice | null {
-  const now = beats.length;
+  const currentTrainers = beats.length;
   const { min, startSeconds, isOneMachine } = limits;
-  const [own, exchange] = stepTimeParts(beats);
+  const [computeSeconds, exchange] = stepTimeParts(beats);
   const max = Math.min(limits.max, steps.shards);
-  const shard = own / Math.ceil(steps.shards / now);
+  const secondsPerShard = computeSeconds / Math.ceil(steps.shards / currentTrainers);
   const bytes = Number(beats[0]?.gradientBytes ?? 0);
-  const exchanged = (trainers: number): number => {
-    if (trainers === 1 || now === 1) return (isOneMachine ? localExchangeSeconds : exchangeSeconds)(trainers, bytes);
-    return (exchange * sentGradients(trainers)) / sentGradients(now);
+  const exchangeSecondsFor = (trainers: number): number => {
+    if (trainers === 1 || currentTrainers === 1)
+      return (isOneMachine ? localExchangeSeconds : exchangeSeconds)(trainers, bytes);
+    return (exchange * sentGradients(trainers)) / sentGradients(currentTrainers);
   };
-  const left = (trainers: number): number => {
-    const step = steps.tried.get(trainers) ?? Math.ceil(steps.shards / trainers) * shard + exchanged(trainers);
-    return steps.left * step + (trainers > now ? startSeconds : 0);
+  const remainingSeconds = (trainers: number): number => {
+    const step =
+      steps.tried.get(trainers) ?? Math.ceil(steps.shards / trainers) * secondsPerShard + exchangeSecondsFor(trainers);
+    return steps.left * step + (trainers > currentTrainers ? startSeconds : 0);
   };
-  const numbers = Array.from({ length: Math.max(0, max - min + 1) }, (_, i) => min + i);
-  const least = Math.min(...numbers.map(left));
-  const trainers = numbers.find((number) => left(number) <= (1 + gainShareMin) * least) ?? now;
-  const savedSeconds = left(now) - left(trainers);
-  if (trainers === now || (trainers > now && savedSeconds < gainShareMin * left(now))) return null;
-  return { trainers, savedSeconds, limit: exchange > own ? 'exchange' : 'computing' };
+  const trainerCounts = Array.from({ length: Math.max(0, max - min + 1) }, (_, i) => min + i);
+  const least = Math.min(...trainerCounts.map(remainingSeconds));
+  const trainers =
+    trainerCounts.find((number) => remainingSeconds(number) <= (1 + gainShareMin) * least) ?? currentTrainers;
+  const savedSeconds = remainingSeconds(currentTrainers) - remainingSeconds(trainers);
+  if (
+    trainers === currentTrainers ||
+    (trainers > currentTrainers && savedSeconds < gainShareMin * remainingSeconds(currentTrainers))
+  )
+    return null;
+  return { trainers, savedSeconds, limit: exchange > computeSeconds ? 'exchange' : 'computing' };
 }
 
 /**

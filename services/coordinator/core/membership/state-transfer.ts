@@ -22,13 +22,13 @@ export function stateTransferOf(
   }: { readonly holding: readonly MemberRef[]; readonly bytes: number; readonly others: readonly MemberRef[] },
 ): StateTransfer {
   const from = holding.map(({ incarnation }) => incarnation);
-  const later = Math.max(1, Math.ceil(bytes / plan.handOverBytes)) - 1;
+  const partsAfterFirst = Math.max(1, Math.ceil(bytes / plan.handOverBytes)) - 1;
   return {
     from: from[0] as string,
     to: others.map(({ incarnation }) => incarnation),
     done: [],
     bytes,
-    wholeFrom: areLeaving(members, from) ? firstStep : firstStep + Math.ceil(later / partsEachStep(plan)),
+    wholeFrom: areLeaving(members, from) ? firstStep : firstStep + Math.ceil(partsAfterFirst / partsEachStep(plan)),
   };
 }
 

@@ -116,8 +116,8 @@ function stepsReached(
 ): readonly MemberPosition[] {
   return members.map(({ incarnation, name }, i) => {
     const { appliedStep, sums, stateBytes } = results[i]?.halted ?? noPosition;
-    const isOwn = appliedStep < train.firstStep || (appliedStep <= train.lastStep && sums !== null);
-    const isTrusted = from.includes(incarnation) && isOwn;
+    const isPlausible = appliedStep < train.firstStep || (appliedStep <= train.lastStep && sums !== null);
+    const isTrusted = from.includes(incarnation) && isPlausible;
     return { incarnation, name, sums, stateBytes, appliedStep: isTrusted ? appliedStep : holdsNothing };
   });
 }
@@ -152,10 +152,10 @@ function advanced({ train, reason }: Interrupted, leading: readonly MemberPositi
  * The next work if no step was applied. If all members had to restore a state first, it is unknown which of them did.
  */
 function unchanged({ train, reason }: Interrupted, positions: readonly MemberPosition[]): Continuation {
-  const isForAll = train.restoreDigest !== '' && train.restoring.length === 0;
+  const isRestoredByAll = train.restoreDigest !== '' && train.restoring.length === 0;
   const holding = positions.filter(
     ({ appliedStep, incarnation }) =>
-      !isForAll && appliedStep === train.firstStep - 1 && !train.restoring.includes(incarnation),
+      !isRestoredByAll && appliedStep === train.firstStep - 1 && !train.restoring.includes(incarnation),
   );
   return { reason, train: { ...train, handOver: null }, holding };
 }

@@ -88,23 +88,23 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   const interrupted = interruptedBy(state);
   if (!interrupted) return reassignWork(state, directive.work as Exclude<Work, { train: unknown }>, now);
   const chosen = chosenMembers(state);
-  const isToStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
-  if (isGeneration(state, chosen) && !isToStop && !isTransferredTooSlowly(state)) return { state, effects: [] };
+  const shouldStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
+  if (isGeneration(state, chosen) && !shouldStop && !isTransferredTooSlowly(state)) return { state, effects: [] };
   if (canEndStep(state)) return planHalt(state, before);
   return halt(state, now, {
     interrupted,
     chosen,
-    reason: isToStop ? stopText(state.stopping) : changeText(state, before),
+    reason: shouldStop ? stopText(state.stopping) : changeText(state, before),
   });
 }
 
 /** Reassigns work other than training when members are missing. New trainers wait until training resumes. */
 function reassignWork(state: JobState, work: Exclude<Work, { train: unknown }>, now: number): Decision {
-  const left = state.members.filter((member) => isTraining(state, member));
-  if (left.length === state.generation?.members.length) return { state, effects: [] };
+  const remainingMembers = state.members.filter((member) => isTraining(state, member));
+  if (remainingMembers.length === state.generation?.members.length) return { state, effects: [] };
   if (state.stopping?.isJudged) return onMemberLostAtPause(state, now);
-  if (left.length === 0) return rollBackToCheckpoint(state, now);
-  const formed = dropPendingCheckpoints(formGeneration(state, left, state.cursor.step + 1));
+  if (remainingMembers.length === 0) return rollBackToCheckpoint(state, now);
+  const formed = dropPendingCheckpoints(formGeneration(state, remainingMembers, state.cursor.step + 1));
   return reissueWork(recordGeneration(formed, now, `without ${departingNames(state)}`), work);
 }
 

@@ -103,7 +103,7 @@ export function pauseHere(state: JobState, now: number): Decision {
   const isStored = (restorePoints[0]?.step ?? 0) >= cursor.step;
   // The epoch's schedule is lost after a membership change or failover. The run then resumes from an earlier
   // checkpoint.
-  const isComing = pending.schedules.length > 0 || isBeingStored(state);
-  if (isStored || !isComing) return onTrainingStopped(stopped, now);
+  const isCheckpointExpected = pending.schedules.length > 0 || isBeingStored(state);
+  if (isStored || !isCheckpointExpected) return onTrainingStopped(stopped, now);
   return { state: { ...stopped, reason: 'saving a checkpoint' }, effects: [] };
 }

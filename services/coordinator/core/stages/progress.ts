@@ -50,13 +50,13 @@ export function jobProgress(
   const stagePlan = plan.stages[cursor.stage];
   const stage = state.stages.at(-1);
   const step = currentStep(state, heartbeats);
-  const lead = slowest(heartbeats);
+  const slowestBeat = slowest(heartbeats);
   // A trainer that has its features waits for those that compute theirs.
-  const awaited = heartbeats.find((beat) => beat.step === lead?.step && isInPass(beat)) ?? lead;
+  const awaited = heartbeats.find((beat) => beat.step === slowestBeat?.step && isInPass(beat)) ?? slowestBeat;
   const validation = lastValidation(state);
   const ratio = doneRatio(state, step);
   const latest = metricsBySplit(state, heartbeats);
-  const samplesPerSecond = state.phase === 'Training' ? (lead?.samplesPerSecond ?? 0) : 0;
+  const samplesPerSecond = state.phase === 'Training' ? (slowestBeat?.samplesPerSecond ?? 0) : 0;
   const { unit, ofSample } = plan.pace ?? { unit: 'samples', ofSample: 1 };
   const passes = heartbeats.filter(isInPass).map((beat) => ({ beat, seconds: totalPassSeconds(state, beat) }));
   const passSeconds = Math.max(0, ...passes.map(({ seconds }) => seconds));
@@ -66,9 +66,9 @@ export function jobProgress(
   const isPassAhead = stage === undefined || (passes.length === 0 && stage.epochsDone === 0 && isBeforeWork(awaited));
   const waitedSeconds = (now - (stage ?? state).startedAt) / 1000;
   const { betweenSeconds } = cursor;
-  const stepSeconds = lead?.stepSeconds ?? 0;
+  const stepSeconds = slowestBeat?.stepSeconds ?? 0;
   const reached = { step, stepSeconds, ratio, passSeconds, isPassAhead, waitedSeconds, betweenSeconds };
-  const stepsLeft = remainingSeconds(state, reached);
+  const trainingSecondsLeft = remainingSeconds(state, reached);
   return {
     stage: cursor.stage,
     stages: plan.stages.length,
@@ -87,20 +87,20 @@ export function jobProgress(
     hasValidation: validation !== null,
     validationLoss: validation?.loss ?? 0,
     validationAccuracy: validation?.accuracy ?? 0,
-    learningRate: liveLead(state, heartbeats)?.learningRate ?? stage?.epochs.at(-1)?.learningRate ?? 0,
+    learningRate: currentSlowestBeat(state, heartbeats)?.learningRate ?? stage?.epochs.at(-1)?.learningRate ?? 0,
     samplesPerSecond,
     pace: samplesPerSecond * ofSample,
     paceUnit: unit,
     // Training steps start only after the feature pass.
-    remainingSeconds: stepsLeft + passLeft,
+    remainingSeconds: trainingSecondsLeft + passLeft,
     ratio,
     metrics: { ...latest.train, ...withSplitPrefix('validation', latest), ...withSplitPrefix('test', latest) },
   };
 }
 
 /** Whether the trainers have yet to start computing features. */
-function isBeforeWork(lead: Heartbeat__Output | null): boolean {
-  return lead === null || ['', 'loading', 'idle'].includes(lead.phase);
+function isBeforeWork(slowestBeat: Heartbeat__Output | null): boolean {
+  return slowestBeat === null || ['', 'loading', 'idle'].includes(slowestBeat.phase);
 }
 
 /** Whether a trainer computes the features of its first pass. */
@@ -124,7 +124,7 @@ export type MetricsBySplit = Readonly<
 export function metricsBySplit(state: JobState, heartbeats: readonly Heartbeat__Output[]): MetricsBySplit {
   const epochs = state.stages.flatMap((stage) => stage.epochs);
   return {
-    train: liveLead(state, heartbeats)?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1)),
+    train: currentSlowestBeat(state, heartbeats)?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1)),
     validation: byName(lastValidation(state)),
     test: byName(state.test),
     retention: { ...epochs.findLast(({ retention }) => retention !== undefined)?.retention },
@@ -142,10 +142,16 @@ function withSplitPrefix(set: 'validation' | 'test', latest: MetricsBySplit): Re
 }
 
 /** The slowest trainer's heartbeat, once it refers to the steps that are being trained. */
-function liveLead({ phase, cursor }: JobState, heartbeats: readonly Heartbeat__Output[]): Heartbeat__Output | null {
-  const lead = slowest(heartbeats);
-  return phase === 'Training' && lead !== null && lead.step >= cursor.step && (lead.metrics.loss ?? 0) > 0
-    ? lead
+function currentSlowestBeat(
+  { phase, cursor }: JobState,
+  heartbeats: readonly Heartbeat__Output[],
+): Heartbeat__Output | null {
+  const slowestBeat = slowest(heartbeats);
+  return phase === 'Training' &&
+    slowestBeat !== null &&
+    slowestBeat.step >= cursor.step &&
+    (slowestBeat.metrics.loss ?? 0) > 0
+    ? slowestBeat
     : null;
 }
 

@@ -58,10 +58,10 @@ export function startTraining(state: JobState, now: number): Decision {
 function truncateToBestEpoch(state: JobState, now: number): JobState {
   const stages = state.stages.filter(({ best }) => best?.stored);
   const { resumed } = state;
-  const cut: JobState = { ...state, stages, resumed: { ...resumed, at: null } };
-  if (stages.length === 0 || currentStage(cut).ended !== null) return cut;
-  const ended = { ...currentStage(cut), ended: 'finished early on request' };
-  return closeStage({ ...cut, stages: [...stages.slice(0, -1), ended] }, now);
+  const truncated: JobState = { ...state, stages, resumed: { ...resumed, at: null } };
+  if (stages.length === 0 || currentStage(truncated).ended !== null) return truncated;
+  const ended = { ...currentStage(truncated), ended: 'finished early on request' };
+  return closeStage({ ...truncated, stages: [...stages.slice(0, -1), ended] }, now);
 }
 
 /** Runs the baseline evaluations of the pretrained model one at a time, then starts the stages. */
@@ -115,11 +115,11 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
   const previous = state.stages.at(-1);
   const input = previous && state.held ? inputAfter(state.stages, state.held) : null;
   const entry = entryOf(state, plan);
-  const sameEpochs = epochsKey(state, stage, input);
+  const epochsCacheKey = epochsKey(state, stage, input);
   const opened: StageRecord = {
     stage,
     key: stageKey(state, stage, input),
-    ...(sameEpochs && { epochsKey: sameEpochs }),
+    ...(epochsCacheKey && { epochsKey: epochsCacheKey }),
     reused: null,
     startedAt: now,
     endedAt: null,

@@ -53,8 +53,9 @@ export function remainingSeconds(state: TimedState, reached: ProgressSoFar, step
   const { pass, stepOf } = scaledTimes(state, plan.usualTimes, { measured, passSeconds: reached.passSeconds });
   const next = reached.isPassAhead ? current : current + 1;
   const passes = sumOf(plan.usualTimes.stages.slice(next).map(({ passSeconds }) => passSeconds));
-  const ownPass = pass(plan.usualTimes.stages[current]?.passSeconds ?? 0);
-  const waiting = stages.length === 0 ? startSeconds(plan.usualTimes, reached) : -elapsedPassSeconds(ownPass, reached);
+  const currentPassSeconds = pass(plan.usualTimes.stages[current]?.passSeconds ?? 0);
+  const waiting =
+    stages.length === 0 ? startSeconds(plan.usualTimes, reached) : -elapsedPassSeconds(currentPassSeconds, reached);
   const training =
     sumOf(steps.map((count, stage) => count * stepOf(stage))) +
     epochs * (reached.betweenSeconds ?? defaultEpochSeconds);
@@ -133,17 +134,18 @@ function scaledTimes(
   const trainers = generation?.members.length || plan.replicas;
   const computing = estimated.stages.map(({ shardSeconds }) => Math.ceil(plan.shards / trainers) * shardSeconds);
   const passRatio = passTimeRatio(stages, estimated, passSeconds) * trainers;
-  const estimatedPace = passRatio > computedMin ? passRatio : 1;
-  const { stage: known, seconds } = measured ?? {
+  const estimatedSlowdown = passRatio > computedMin ? passRatio : 1;
+  const { stage: referenceStage, seconds } = measured ?? {
     stage: 0,
-    seconds: defaultStepSeconds + estimatedPace * (computing[0] ?? 0),
+    seconds: defaultStepSeconds + estimatedSlowdown * (computing[0] ?? 0),
   };
-  const knownCompute = computing[known] ?? 0;
+  const referenceCompute = computing[referenceStage] ?? 0;
   // Overhead such as gradient exchange takes the same time in all stages.
-  const pace = knownCompute > seconds / 2 ? seconds / knownCompute : estimatedPace;
+  const slowdown = referenceCompute > seconds / 2 ? seconds / referenceCompute : estimatedSlowdown;
   return {
-    pass: (oneTrainer: number): number => (estimatedPace * oneTrainer) / trainers,
-    stepOf: (stage: number): number => Math.max(seconds / 2, seconds + pace * ((computing[stage] ?? 0) - knownCompute)),
+    pass: (oneTrainer: number): number => (estimatedSlowdown * oneTrainer) / trainers,
+    stepOf: (stage: number): number =>
+      Math.max(seconds / 2, seconds + slowdown * ((computing[stage] ?? 0) - referenceCompute)),
   };
 }
 
@@ -152,10 +154,10 @@ function passTimeRatio(stages: readonly StageRecord[], estimated: EstimatedTimes
   const estimatedOf = (stage: number): number => estimated.stages[stage]?.passSeconds ?? 0;
   const current = estimatedOf(stages.length - 1);
   if (passSeconds > 0 && current > 0) return passSeconds / current;
-  const isSeen = ({ reused, epochs, epochsDone }: StageRecord, stage: number): boolean =>
+  const hasMeasuredPass = ({ reused, epochs, epochsDone }: StageRecord, stage: number): boolean =>
     reused === null && estimatedOf(stage) > 0 && epochsDone > 0 && epochs.length === epochsDone;
-  const seen = stages.findLastIndex(isSeen);
-  return seen < 0 ? 0 : (stages[seen]?.epochs[0]?.seconds.features ?? 0) / estimatedOf(seen);
+  const measuredStage = stages.findLastIndex(hasMeasuredPass);
+  return measuredStage < 0 ? 0 : (stages[measuredStage]?.epochs[0]?.seconds.features ?? 0) / estimatedOf(measuredStage);
 }
 
 /**

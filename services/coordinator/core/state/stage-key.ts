@@ -33,14 +33,18 @@ export function epochsKey(state: Keyed, stage: number, input: StageInput | null)
 
 type Keyed = Pick<JobState, 'plan' | 'engine' | 'stages'>;
 
-function keyOf(state: Keyed, stage: number, of: { kind: string; stage: string; input: StageInput | null }): Digest {
+function keyOf(
+  state: Keyed,
+  stage: number,
+  stageFields: { kind: string; stage: string; input: StageInput | null },
+): Digest {
   const { plan, engine } = state;
   const ranked = rankedSet(state, stage);
   invariant(engine !== null, 'the engine is known');
   const { engineClass, probeDigest, stageProbeDigests } = engine;
   const { graph, oldGraph, weights } = plan.artifacts;
   return digestOfJson({
-    ...of,
+    ...stageFields,
     numericsVersion,
     engineClass,
     // If a trainer reports one determinism check for all stages, each stage's key depends on all of them.

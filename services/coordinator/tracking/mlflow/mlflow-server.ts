@@ -105,8 +105,11 @@ async function authorizationOf(
 /** The fields under `[mlflow]` in a file with `name = value`; none where there is no file. */
 async function credentialsIn(file: string): Promise<Readonly<Record<string, string>>> {
   const text = await readFile(file, 'utf8').catch(() => '');
-  const [, own = ''] = /^\[mlflow\]$([^[]*)/m.exec(text) ?? [];
+  const [, section = ''] = /^\[mlflow\]$([^[]*)/m.exec(text) ?? [];
   return Object.fromEntries(
-    [...own.matchAll(/^\s*(\w+)\s*[=:]\s*(.*?)\s*$/gm)].map(([, name = '', value = '']) => [name.toLowerCase(), value]),
+    [...section.matchAll(/^\s*(\w+)\s*[=:]\s*(.*?)\s*$/gm)].map(([, name = '', value = '']) => [
+      name.toLowerCase(),
+      value,
+    ]),
   );
 }

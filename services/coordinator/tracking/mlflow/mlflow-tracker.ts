@@ -34,7 +34,7 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
   };
 
   /** Sends an update. Returns false if it must be retried. */
-  const isSent = async (update: MlflowUpdate): Promise<boolean> => {
+  const trySend = async (update: MlflowUpdate): Promise<boolean> => {
     try {
       await run.send(update);
       isUnreachable = false;
@@ -51,7 +51,7 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
   };
   const sendAll = async (): Promise<void> => {
     for (let next = waiting[0]; next; next = waiting[0]) {
-      const isDone = await isSent(next);
+      const isDone = await trySend(next);
       if (isDone) waiting.splice(waiting.indexOf(next), 1);
       else if (closing.signal.aborted) return;
       const pause = isDone ? paceMilliseconds : retryMilliseconds;
@@ -66,8 +66,8 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
   const enqueue = (update: MlflowUpdate): void => {
     // The first update may be in flight.
     const last = waiting.length > 1 ? waiting.pop() : undefined;
-    const both = last && mergeUpdates(last, update);
-    waiting.push(...(both ? [both] : [...(last ? [last] : []), update]));
+    const merged = last && mergeUpdates(last, update);
+    waiting.push(...(merged ? [merged] : [...(last ? [last] : []), update]));
     if (waiting.length > requestsMax) waiting.splice(1, 1);
   };
 
@@ -80,8 +80,8 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
     async close() {
       closing.abort();
       if (waiting.length > 0) send();
-      const most = closingMilliseconds[isUnreachable ? 'away' : 'answering'];
-      await Promise.race([sending, delay(most, undefined, { ref: false })]);
+      const timeoutMilliseconds = closingMilliseconds[isUnreachable ? 'away' : 'answering'];
+      await Promise.race([sending, delay(timeoutMilliseconds, undefined, { ref: false })]);
       if (waiting.length > 0) warn(`could not log the run's outcome to MLflow at ${place}; see the output folder`);
     },
   };

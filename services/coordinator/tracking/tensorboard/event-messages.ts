@@ -105,17 +105,17 @@ export function valuesIn(file: Buffer): FoundValue[] {
   });
 }
 
-const floats = 1;
-const strings = 7;
+const floatDtype = 1;
+const stringDtype = 7;
 
 export function textValue(tag: string, markdown: string): Value {
-  const tensor = { dtype: strings, shape: {}, strings: [Buffer.from(markdown)] };
+  const tensor = { dtype: stringDtype, shape: {}, strings: [Buffer.from(markdown)] };
   return { tag, tensor, metadata: { plugin: { name: 'text' } } };
 }
 
 function hparamsValue(tag: string, content: object): Value {
   const plugin = { name: 'hparams', content: hparamsMessage.encode(hparamsMessage.fromObject(content)).finish() };
-  return { tag, tensor: { dtype: floats, shape: { dim: [{ size: 0 }] } }, metadata: { plugin } };
+  return { tag, tensor: { dtype: floatDtype, shape: { dim: [{ size: 0 }] } }, metadata: { plugin } };
 }
 
 export function parametersValue(parameters: Parameters, startedAt: number): Value {

@@ -39,8 +39,8 @@ function withColumns(list: CsvRows): CsvRows {
         const time = cellOf(row, name);
         return offset === 0 || time === '' ? time : String(Number((Number(time) - offset).toFixed(3)));
       };
-      const own = [file, inVideo('Start (s)'), inVideo('Stop (s)'), cellOf(row, 'Behavior')];
-      yield { ...row, values: [...row.values, ...own] };
+      const segmentCells = [file, inVideo('Start (s)'), inVideo('Stop (s)'), cellOf(row, 'Behavior')];
+      yield { ...row, values: [...row.values, ...segmentCells] };
     }
   };
   const points = [...rows].filter(isPoint).length;

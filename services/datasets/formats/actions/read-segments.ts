@@ -21,9 +21,9 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
   const samples = new SampleList(path.dirname(source.file));
   const videos = await measureVideos(findVideos(listed.videos, source), { samples, source });
   requireSeconds(videos, source.file);
-  const fitted = new SegmentConverter();
-  const boxes = videos.map((video) => fitted.boxesOf(video));
-  const labels = [...fitted.classes.names.keys()];
+  const converter = new SegmentConverter();
+  const boxes = videos.map((video) => converter.boxesOf(video));
+  const labels = [...converter.classes.names.keys()];
   const lines = new CountList();
   for (const [i, { id, file, seconds, line, set, group, likelyGroup }] of videos.entries()) {
     const videoSegments = (boxes[i] ?? []).flatMap((box) =>
@@ -39,12 +39,12 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
     });
     if (line !== undefined) lines.push(line);
   }
-  samples.annotationClasses = fitted.classes.names;
+  samples.annotationClasses = converter.classes.names;
   samples.groupColumn = listed.groupColumn;
   if (lines.length > 0) samples.lists.push({ file: source.file, lines, separator: listed.separator });
-  for (const one of [...listed.misplaced, ...fitted.misplaced]) samples.misplaced.push(one);
+  for (const one of [...listed.misplaced, ...converter.misplaced]) samples.misplaced.push(one);
   samples.segmentCount = videos.reduce((sum, { moments }) => sum + moments.length, listed.misplaced.length);
-  return { samples, warnings: [...listed.warnings, ...fitted.warnings] };
+  return { samples, warnings: [...listed.warnings, ...converter.warnings] };
 }
 
 interface MeasureContext {

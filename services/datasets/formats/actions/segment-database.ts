@@ -63,11 +63,13 @@ function jsonIn(text: string, file: string): unknown {
 function withSplits(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'warnings'> {
   const isUnlabeled = (set: SplitName): boolean =>
     all.every((video) => video.set !== set || video.moments.length === 0);
-  const secret = splitNames.filter((set) => all.some((video) => video.set === set) && isUnlabeled(set));
-  const videos = all.filter(({ set }) => set === undefined || !secret.includes(set));
-  const left = all.length - videos.length;
+  const unlabeledSplits = splitNames.filter((set) => all.some((video) => video.set === set) && isUnlabeled(set));
+  const videos = all.filter(({ set }) => set === undefined || !unlabeledSplits.includes(set));
+  const skippedCount = all.length - videos.length;
   const warnings =
-    left === 0 ? [] : [`skipped ${plural(left, 'video')}: the ${secret.join(' and ')} set has no labeled segment`];
+    skippedCount === 0
+      ? []
+      : [`skipped ${plural(skippedCount, 'video')}: the ${unlabeledSplits.join(' and ')} set has no labeled segment`];
   if (videos.some(({ set }) => set === undefined))
     return { videos: videos.map((video) => ({ ...video, set: undefined })), warnings };
   if (videos.some(({ set }) => set === 'train')) return { videos, warnings };

@@ -119,12 +119,12 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file }: R
   if (isEmpty) return { video };
   const lacking = indices.find((index) => value(index) === '');
   if (lacking !== undefined) return { video, reason: `has no "${header[lacking]}"` };
-  const gap = whyNoValue(name);
-  if (gap !== null) return { video, reason: `has the label "${name}", ${gap}` };
+  const noValueReason = whyNoValue(name);
+  if (noValueReason !== null) return { video, reason: `has the label "${name}", ${noValueReason}` };
   const [start, end] = [secondsIn(first), secondsIn(last)];
-  const wrong = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
-  if (wrong !== null)
-    return { video, reason: `has the invalid time "${wrong}" (expected a form like 62.5 or 0:01:02.5)` };
+  const invalidTime = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
+  if (invalidTime !== null)
+    return { video, reason: `has the invalid time "${invalidTime}" (expected a form like 62.5 or 0:01:02.5)` };
   return { video: { ...video, moments: [{ name, start, end, location: locationOf(row, file) }] } };
 }
 

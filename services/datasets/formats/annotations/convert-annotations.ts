@@ -39,14 +39,14 @@ export function convertAnnotations(
     };
   }
   const from = labeledSize(image, size, { listed, mistakes });
-  const objects = listed.objects.map((object) => scaled(withBounds(named(object)), from, size));
+  const objects = listed.objects.map((object) => scaled(withBounds(withNormalizedName(object)), from, size));
   const clipped = clipToImage(objects, size, (kind) => mistakes.count(kind, image.id));
   return wanted === 'masks'
     ? maskOf(clipped, size, { ...fitting, id: image.id })
     : { kind: 'boxes', ...size, boxes: boxesOf(clipped, size, { ...fitting, id: image.id }) };
 }
 
-function named(object: ListedObject): ListedObject {
+function withNormalizedName(object: ListedObject): ListedObject {
   const name = normalizeClassName(object.name);
   return name === null ? { ...object, isIgnored: true } : { ...object, name };
 }
@@ -67,13 +67,13 @@ function boxesOf(objects: readonly BoundedObject[], size: SampleSize, image: Ima
       continue;
     }
     const box = { label: classes.of(name), edges, isIgnored, ...keypointsOrMask(object, size, image) };
-    const near = byLeft.get(edges[0]) ?? [];
-    if (near.some((other) => isSame(other, box))) mistakes.count('repeated', id);
+    const sameLeftEdge = byLeft.get(edges[0]) ?? [];
+    if (sameLeftEdge.some((other) => isSame(other, box))) mistakes.count('repeated', id);
     else {
       boxes.push(box);
       if (isIgnored) mistakes.count('ignored', id);
     }
-    byLeft.set(edges[0], [...near, box]);
+    byLeft.set(edges[0], [...sameLeftEdge, box]);
   }
   return boxes;
 }

@@ -176,10 +176,10 @@ function shapeIn(tag: string, attributes: Element['attributes'], location: strin
   const degrees = Number(attributes.rotation ?? 0);
   if (tag === 'ellipse') {
     const [cos, sin] = [Math.cos((degrees * Math.PI) / 180), Math.sin((degrees * Math.PI) / 180)];
-    const [x = 0, y = 0, across = 0, down = 0] = numbersOf('cx', 'cy', 'rx', 'ry');
+    const [x = 0, y = 0, radiusX = 0, radiusY = 0] = numbersOf('cx', 'cy', 'rx', 'ry');
     const corners = Array.from({ length: ellipseCorners }, (_, i) => {
-      const around = (2 * Math.PI * i) / ellipseCorners;
-      const [right, below] = [across * Math.cos(around), down * Math.sin(around)];
+      const angle = (2 * Math.PI * i) / ellipseCorners;
+      const [right, below] = [radiusX * Math.cos(angle), radiusY * Math.sin(angle)];
       return [x + right * cos - below * sin, y + right * sin + below * cos];
     });
     return { polygons: [corners.flat()] };

@@ -23,15 +23,15 @@ interface PerImageLabels extends Pick<ListedImages, 'skeletons'> {
 }
 
 /** Lists the images. Images without labels are skipped with a warning. */
-export function imageList({ root }: AnnotationSource, own: PerImageLabels): ListedImages {
-  const { pairs, read, setOf = splitOfPath, isBackground = () => false, isInNone = () => false, ...more } = own;
+export function imageList({ root }: AnnotationSource, options: PerImageLabels): ListedImages {
+  const { pairs, read, setOf = splitOfPath, isBackground = () => false, isInNone = () => false, ...more } = options;
   const files = new Map(pairs.labelled.map(({ picture: image, labels }) => [image, path.join(root, labels)]));
-  const [shown, left, others]: [string[], string[], string[]] = [[], [], []];
+  const [included, unlabeled, withoutSplit]: [string[], string[], string[]] = [[], [], []];
   for (const image of pairs.pictures) {
-    if (!files.has(image) && !isBackground(image)) left.push(image);
-    else (isInNone(image) ? others : shown).push(image);
+    if (!files.has(image) && !isBackground(image)) unlabeled.push(image);
+    else (isInNone(image) ? withoutSplit : included).push(image);
   }
-  const images = shown.map((image): ListedImage => {
+  const images = included.map((image): ListedImage => {
     const labels = files.get(image);
     return {
       id: image,
@@ -43,8 +43,12 @@ export function imageList({ root }: AnnotationSource, own: PerImageLabels): List
     };
   });
   const leftOut = [
-    ...(left.length > 0 ? [`skipped ${plural(left.length, 'image')} without labels, such as ${left[0]}`] : []),
-    ...(others.length > 0 ? [`skipped ${plural(others.length, 'image')} not in any split, such as ${others[0]}`] : []),
+    ...(unlabeled.length > 0
+      ? [`skipped ${plural(unlabeled.length, 'image')} without labels, such as ${unlabeled[0]}`]
+      : []),
+    ...(withoutSplit.length > 0
+      ? [`skipped ${plural(withoutSplit.length, 'image')} not in any split, such as ${withoutSplit[0]}`]
+      : []),
   ];
   return {
     names: [],

@@ -37,11 +37,11 @@ export async function shapeObject({
       if (!first || !second) return null;
       const radius = Math.hypot(second[0] - first[0], second[1] - first[1]);
       const angles = Array.from({ length: circlePoints }, (_, i) => (2 * Math.PI * i) / circlePoints);
-      const around = angles.flatMap((angle) => [
+      const vertices = angles.flatMap((angle) => [
         first[0] + radius * Math.cos(angle),
         first[1] + radius * Math.sin(angle),
       ]);
-      return { name, polygons: [around] };
+      return { name, polygons: [vertices] };
     }
     case 'mask':
       return first && mask ? { name, polygons: await maskToRectangles(mask, first) } : null;

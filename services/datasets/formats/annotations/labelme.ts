@@ -33,18 +33,18 @@ export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (sourc
   );
   const first = found.labelled[0]?.labels ?? found.lost[0];
   if (first === undefined || !(await openJson(path.join(root, first))).fields().has('shapes')) return null;
-  const left = new Map<string, number>();
+  const skippedShapes = new Map<string, number>();
   const { pairs, others } = await pairByImagePath(found, root);
   const warnings =
     others.length === 0 ? [] : [`skipped ${plural(others.length, 'JSON file')}, such as ${others[0]}: ${why}`];
   const listed = imageList(source, {
     pairs,
-    read: (file) => objectsIn(file, source, (kind) => left.set(kind, (left.get(kind) ?? 0) + 1)),
+    read: (file) => objectsIn(file, source, (kind) => skippedShapes.set(kind, (skippedShapes.get(kind) ?? 0) + 1)),
   });
   return {
     ...listed,
     get warnings() {
-      const kinds = [...left].map(([kind, count]) => plural(count, kind)).join(', ');
+      const kinds = [...skippedShapes].map(([kind, count]) => plural(count, kind)).join(', ');
       return [...warnings, ...listed.warnings, ...(kinds === '' ? [] : [`skipped shapes without an area: ${kinds}`])];
     },
   };
@@ -62,7 +62,7 @@ async function pairByImagePath(
 ): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
   const finder = new FileFinder({ folders: [root], others: pairs.pictures.map((file) => path.join(root, file)) });
   const images = new Set(pairs.pictures);
-  const taken = new Set(pairs.labelled.map(({ picture: image }) => image));
+  const pairedImages = new Set(pairs.labelled.map(({ picture: image }) => image));
   const labelled = [...pairs.labelled];
   const [lost, others]: [string[], string[]] = [[], []];
   const read = mapConcurrently(pairs.lost, async (file) => ({ file, json: await openJson(path.join(root, file)) }));
@@ -73,9 +73,9 @@ async function pairByImagePath(
     const found = finder.find(path.posix.join(path.posix.dirname(file), written));
     const image = found === null ? '' : path.relative(root, found).replaceAll(path.sep, '/');
     if (!images.has(image)) lost.push(file);
-    else if (taken.has(image)) others.push(file);
+    else if (pairedImages.has(image)) others.push(file);
     else labelled.push({ picture: image, labels: file });
-    taken.add(image);
+    pairedImages.add(image);
   }
   return { pairs: { ...pairs, labelled, lost }, others };
 }
@@ -88,7 +88,7 @@ function fieldOf(json: JsonScanner, key: string): unknown {
 async function objectsIn(
   file: string,
   { isAsBefore }: AnnotationSource,
-  leftOut: (kind: string) => void,
+  onSkipped: (kind: string) => void,
 ): Promise<ListedObjects> {
   const json = await openJson(file);
   const [width, height] = [Number(fieldOf(json, 'imageWidth')), Number(fieldOf(json, 'imageHeight'))];
@@ -103,7 +103,7 @@ async function objectsIn(
           throw new ThawError('DataInvalid', `${file}: shapes.${i}: ${cause.message}`, { cause });
         });
     if (!object) {
-      leftOut(shape.shape_type ?? 'shape');
+      onSkipped(shape.shape_type ?? 'shape');
       continue;
     }
     // A partly occluded object consists of several polygons with one group id.

@@ -11,8 +11,8 @@ export function withBounds(object: ListedObject): BoundedObject {
   if (edges && areaOf(edges) > 0) return { ...object, edges };
   const labeled = points.flatMap(([x, y, confidence]) => (confidence > 0 ? [x, y] : []));
   const keypointBounds = labeled.length > 0 ? polygonBounds([labeled]) : edges;
-  const around = polygons ? polygonBounds(polygons) : runs ? rleBounds(runs) : keypointBounds;
-  return { ...object, edges: around ?? [0, 0, 0, 0] };
+  const bounds = polygons ? polygonBounds(polygons) : runs ? rleBounds(runs) : keypointBounds;
+  return { ...object, edges: bounds ?? [0, 0, 0, 0] };
 }
 
 /** Rescales an object to another image size. RLE masks are unchanged, because they carry their own size. */
@@ -21,7 +21,7 @@ export function scaled(object: BoundedObject, from: SampleSize, to: SampleSize):
   if (x === 1 && y === 1) return object;
   const [left, top, right, bottom] = object.edges;
   const polygons = object.polygons?.map((points) => points.map((value, i) => value * (i % 2 === 0 ? x : y)));
-  const points = object.points?.map(([across, down, confidence]) => [across * x, down * y, confidence] as const);
+  const points = object.points?.map(([dx, dy, confidence]) => [dx * x, dy * y, confidence] as const);
   return {
     ...object,
     edges: [left * x, top * y, right * x, bottom * y],
@@ -37,9 +37,9 @@ export function rotatedBoxBounds([left, top, right, bottom]: Edges, degrees: num
   const angle = (degrees * Math.PI) / 180;
   const [cos, sin] = [Math.abs(Math.cos(angle)), Math.abs(Math.sin(angle))];
   const [x, y] = [(left + right) / 2, (top + bottom) / 2];
-  const [across, down] = [Math.abs(right - left) / 2, Math.abs(bottom - top) / 2];
-  const [wide, high] = [across * cos + down * sin, across * sin + down * cos];
-  return [x - wide, y - high, x + wide, y + high];
+  const [dx, dy] = [Math.abs(right - left) / 2, Math.abs(bottom - top) / 2];
+  const [halfWidth, halfHeight] = [dx * cos + dy * sin, dx * sin + dy * cos];
+  return [x - halfWidth, y - halfHeight, x + halfWidth, y + halfHeight];
 }
 
 export function areaOf([left, top, right, bottom]: Edges): number {
@@ -53,8 +53,8 @@ const tolerance = 0.01;
 
 export function isWithin({ edges }: Pick<BoundedObject, 'edges'>, { width, height }: SampleSize): boolean {
   const [left, top, right, bottom] = edges;
-  const [across, down] = [width * tolerance + 1, height * tolerance + 1];
-  return left >= -across && top >= -down && right <= width + across && bottom <= height + down;
+  const [dx, dy] = [width * tolerance + 1, height * tolerance + 1];
+  return left >= -dx && top >= -dy && right <= width + dx && bottom <= height + dy;
 }
 
 function polygonBounds(polygons: readonly (readonly number[])[]): Edges {

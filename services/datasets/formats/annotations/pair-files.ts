@@ -93,8 +93,8 @@ export function isInClassFolder(file: string): boolean {
 function folderKey(file: string): string {
   const folders = path.posix.dirname(file).split('/');
   const named = folders.map((folder) => {
-    const own = wordsOf(folder.replace(joinedRoles, ' ')).filter((word) => !roles.has(word.toLowerCase()));
-    return own.length === wordsOf(folder).length ? folder : own.join('_');
+    const otherWords = wordsOf(folder.replace(joinedRoles, ' ')).filter((word) => !roles.has(word.toLowerCase()));
+    return otherWords.length === wordsOf(folder).length ? folder : otherWords.join('_');
   });
   return nameKey(named.filter((name) => name !== '' && name !== '.').join('/')).toLowerCase();
 }

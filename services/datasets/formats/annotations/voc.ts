@@ -40,10 +40,10 @@ function objectsIn(text: string, file: string, { isAsBefore }: AnnotationSource)
   const first = firstPixel(text);
   const objects = [...text.matchAll(/<object>([\s\S]*?)<\/object>/g)].flatMap(([, object = ''], i) => {
     // Parts, such as a person's head, have names and boxes of their own.
-    const own = object.replace(/<part>[\s\S]*?<\/part>/g, '');
-    return contentOf(own, 'deleted') === '1'
+    const withoutParts = object.replace(/<part>[\s\S]*?<\/part>/g, '');
+    return contentOf(withoutParts, 'deleted') === '1'
       ? []
-      : [objectIn(own, { first, location: `${file}: object ${i + 1}`, isAsBefore })];
+      : [objectIn(withoutParts, { first, location: `${file}: object ${i + 1}`, isAsBefore })];
   });
   return { kind: 'objects', objects, ...(size && { size }) };
 }

@@ -116,8 +116,8 @@ function objectIn(line: string, number: number, { file, classes, size, wanted }:
   const [x, y, width, height] = points as [number, number, number, number];
   const edges = [x - width / 2, y - height / 2, x + width / 2, y + height / 2] as const;
   if (wanted !== 'points' || !classes.points) return { name, edges };
-  const own = keypointsIn(all.slice(4), classes.points, size);
-  return typeof own === 'string' ? refuse(own) : { name, edges, points: own };
+  const keypoints = keypointsIn(all.slice(4), classes.points, size);
+  return typeof keypoints === 'string' ? refuse(keypoints) : { name, edges, points: keypoints };
 }
 
 /**

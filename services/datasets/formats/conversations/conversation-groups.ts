@@ -35,22 +35,22 @@ export function longParagraphs(turns: readonly Turn[]): number[] {
 /** Returns, for each conversation, the index of the first conversation of its group; undefined if it is ungrouped. */
 export function conversationGroups(conversations: readonly GroupKeys[]): (number | undefined)[] {
   const most = Math.ceil(joinedMax * conversations.length);
-  const firsts = Int32Array.from(conversations.keys());
+  const parents = Int32Array.from(conversations.keys());
   const sizes = new Int32Array(conversations.length).fill(1);
-  const firstOf = (index: number): number => {
+  const rootOf = (index: number): number => {
     let first = index;
-    while (firsts[first] !== first) {
-      firsts[first] = firsts[firsts[first] as number] as number;
-      first = firsts[first] as number;
+    while (parents[first] !== first) {
+      parents[first] = parents[parents[first] as number] as number;
+      first = parents[first] as number;
     }
     return first;
   };
   const join = (indices: readonly number[], sizeMax: number): void => {
-    const parts = [...new Set(indices.map(firstOf))];
+    const parts = [...new Set(indices.map(rootOf))];
     const size = parts.reduce((sum, part) => sum + (sizes[part] as number), 0);
     if (size > sizeMax) return;
     const first = Math.min(...parts);
-    for (const part of parts) firsts[part] = first;
+    for (const part of parts) parents[part] = first;
     sizes[first] = size;
   };
   const named = conversations.map(({ group }) => (group === undefined ? [] : [group]));
@@ -62,7 +62,7 @@ export function conversationGroups(conversations: readonly GroupKeys[]): (number
   // Merge on rare paragraphs first, so that a preamble shared by a few documents cannot use up the size limit.
   for (const indices of shared.sort((a, b) => a.length - b.length)) join(indices, most);
   return conversations.map((_, index) => {
-    const first = firstOf(index);
+    const first = rootOf(index);
     return sizes[first] === 1 ? undefined : first;
   });
 }
@@ -70,10 +70,10 @@ export function conversationGroups(conversations: readonly GroupKeys[]): (number
 /** Returns the conversation indices of each key that occurs in 2 to `most` conversations. */
 function conversationsByKey<Key>(keys: readonly (readonly Key[])[], most: number): number[][] {
   const counts = new Map<Key, number>();
-  for (const own of keys) for (const key of own) counts.set(key, (counts.get(key) ?? 0) + 1);
+  for (const conversationKeys of keys) for (const key of conversationKeys) counts.set(key, (counts.get(key) ?? 0) + 1);
   const indices = new Map<Key, number[]>();
-  for (const [index, own] of keys.entries()) {
-    for (const key of own) {
+  for (const [index, conversationKeys] of keys.entries()) {
+    for (const key of conversationKeys) {
       const count = counts.get(key) as number;
       if (count === 1 || count > most) continue;
       const known = indices.get(key);

@@ -94,8 +94,8 @@ function splitsOf(found: readonly ListedConversation[], named: string | undefine
   const hasField = named !== undefined || found.some(({ split }) => split !== undefined);
   return found.map(({ set, split, place }) => {
     if (set || !hasField) return set;
-    const own = typeof split === 'string' ? splitNamed(split) : undefined;
-    if (own) return own;
+    const fieldSplit = typeof split === 'string' ? splitNamed(split) : undefined;
+    if (fieldSplit) return fieldSplit;
     const wrong = `${named ?? 'split'}: found ${JSON.stringify(split) ?? 'none'}`;
     throw new ThawError('DataInvalid', `${place}: ${wrong}; expected ${splitNames.join(', ')}`);
   });

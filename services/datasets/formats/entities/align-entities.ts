@@ -100,11 +100,11 @@ const countedMax = 10_000;
  * count.
  */
 function inferOffsetUnit(texts: Iterable<ListedText>): OffsetConvention {
-  const fitting = new Map<OffsetConvention, number>();
+  const plausibleCounts = new Map<OffsetConvention, number>();
   let defaultConverter: OffsetConvention | undefined;
   let counted = 0;
-  for (const { text, names, counting: own } of texts) {
-    defaultConverter ??= own;
+  for (const { text, names, counting: suggestedUnit } of texts) {
+    defaultConverter ??= suggestedUnit;
     if (counted >= countedMax) break;
     if (names.length === 0 || !hasAmbiguousOffsets(text)) continue;
     counted += 1;
@@ -112,11 +112,11 @@ function inferOffsetUnit(texts: Iterable<ListedText>): OffsetConvention {
     for (const counting of offsetConventions) {
       const indexOf = offsetConverter(text, counting, true);
       const fits = names.filter((listed) => isLikely(listed, spanOf(listed, indexOf, plain), plain));
-      fitting.set(counting, (fitting.get(counting) ?? 0) + fits.length);
+      plausibleCounts.set(counting, (plausibleCounts.get(counting) ?? 0) + fits.length);
     }
   }
-  const most = Math.max(...fitting.values());
-  const best = offsetConventions.filter((counting) => fitting.get(counting) === most);
+  const most = Math.max(...plausibleCounts.values());
+  const best = offsetConventions.filter((counting) => plausibleCounts.get(counting) === most);
   const likely = defaultConverter ?? 'characters';
   return best.includes(likely) ? likely : (best[0] ?? likely);
 }

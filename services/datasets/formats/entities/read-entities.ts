@@ -61,11 +61,11 @@ export function parseEntityObject(
   if (typeof text !== 'string') return refuse('an object without a text');
   if (!Array.isArray(entities)) return refuse('a text without entities');
   const names = entities.map((one: unknown) => entityOf(one) ?? refuse(`the entity ${JSON.stringify(one)}`));
-  return { line, text, names, counting: countingIn(object) };
+  return { line, text, names, counting: offsetUnitOf(object) };
 }
 
 /** Doccano, which is recognized by its field names, counts UTF-16 code units by default. */
-function countingIn({ label, entities }: Fields): OffsetConvention {
+function offsetUnitOf({ label, entities }: Fields): OffsetConvention {
   const [first] = [label, entities].flatMap((one) => (Array.isArray(one) ? one : []));
   const isDoccano = Array.isArray(first) ? Array.isArray(label) : 'start_offset' in Object(first);
   return isDoccano ? 'units' : 'characters';
@@ -75,7 +75,7 @@ function countingIn({ label, entities }: Fields): OffsetConvention {
 function isSkipped(object: Fields): boolean {
   if (object.answer === 'reject' || object.answer === 'ignore') return true;
   const given = annotationsOf(object);
-  return given !== undefined && !given.some(isGiven);
+  return given !== undefined && !given.some(isSubmitted);
 }
 
 function annotationsOf({ annotations, completions }: Fields): Fields[] | undefined {
@@ -83,7 +83,7 @@ function annotationsOf({ annotations, completions }: Fields): Fields[] | undefin
   return Array.isArray(given) ? given : undefined;
 }
 
-const isGiven = ({ was_cancelled: wasCancelled }: Fields): boolean => wasCancelled !== true;
+const isSubmitted = ({ was_cancelled: wasCancelled }: Fields): boolean => wasCancelled !== true;
 
 /**
  * Returns the entities of the first annotation in a Label Studio export. Ignores other results, such as relations,
@@ -96,7 +96,7 @@ function labelStudioEntities(object: Fields): unknown[] | undefined {
 }
 
 function resultOf(object: Fields): Fields[] | undefined {
-  const result = annotationsOf(object)?.find(isGiven)?.result;
+  const result = annotationsOf(object)?.find(isSubmitted)?.result;
   return Array.isArray(result) ? result : undefined;
 }
 

@@ -31,8 +31,8 @@ function columnOf(header: readonly string[], column: Column): number {
   return columns[column].map((name) => keys.indexOf(name)).find((index) => index >= 0) ?? -1;
 }
 
-function fits(header: readonly string[], ...wanted: readonly Column[]): boolean {
-  return wanted.every((column) => columnOf(header, column) >= 0);
+function hasColumns(header: readonly string[], ...required: readonly Column[]): boolean {
+  return required.every((column) => columnOf(header, column) >= 0);
 }
 
 /** Returns the column that contains whole texts, as opposed to sentence numbers. */
@@ -46,16 +46,16 @@ function textColumn(header: readonly string[]): number {
  */
 export function entityTableLayout(text: string): 'rows' | 'lines' | null {
   const header = headerOf(text);
-  const hasTags = fits(header, 'tag');
-  const hasTexts = textColumn(header) >= 0 && (hasTags || fits(header, 'entities'));
-  if (hasTexts || fits(header, 'word', 'tag', 'sentence')) return 'rows';
-  if (!fits(header, 'word') || !hasTags) return null;
+  const hasTags = hasColumns(header, 'tag');
+  const hasTexts = textColumn(header) >= 0 && (hasTags || hasColumns(header, 'entities'));
+  if (hasTexts || hasColumns(header, 'word', 'tag', 'sentence')) return 'rows';
+  if (!hasColumns(header, 'word') || !hasTags) return null;
   return /\n[^\S\n]*\n\s*\S/.test(text) ? 'lines' : 'rows';
 }
 
 /** Whether a table has word and tag columns, which only NER data has. */
 export function hasWordColumns(text: string): boolean {
-  return fits(headerOf(text), 'word', 'tag');
+  return hasColumns(headerOf(text), 'word', 'tag');
 }
 
 function headerOf(text: string): string[] {
@@ -107,27 +107,27 @@ function* sentencesOf(
   { word, tag, sentence }: Readonly<Record<'word' | 'tag' | 'sentence', number>>,
   file: string,
 ): Generator<TaggedWords> {
-  let open = { line: 0, words: [] as string[], tags: [] as string[] };
+  let current = { line: 0, words: [] as string[], tags: [] as string[] };
   let name = '';
   for (const { values, line } of rows) {
-    const own = values[sentence] ?? '';
-    if (own === '' && name === '') {
+    const sentenceId = values[sentence] ?? '';
+    if (sentenceId === '' && name === '') {
       const remedy = 'expected a sentence id, at least in the first row of each sentence';
       throw new ThawError('DataInvalid', `${file}:${line}: found a word without a sentence; ${remedy}`);
     }
-    if (own !== '' && own !== name) {
-      if (open.words.length > 0) yield open;
-      [open, name] = [{ line, words: [], tags: [] }, own];
+    if (sentenceId !== '' && sentenceId !== name) {
+      if (current.words.length > 0) yield current;
+      [current, name] = [{ line, words: [], tags: [] }, sentenceId];
     }
     const [text = '', kind = ''] = [values[word], values[tag]];
     if (text === '' || kind === '') {
       const found = `found ${text === '' ? 'no word' : `the word "${text}" without a tag`}`;
       throw new ThawError('DataInvalid', `${file}:${line}: ${found}; expected a word and its tag in each row`);
     }
-    open.words.push(text);
-    open.tags.push(kind);
+    current.words.push(text);
+    current.tags.push(kind);
   }
-  if (open.words.length > 0) yield open;
+  if (current.words.length > 0) yield current;
 }
 
 function fieldOf(name: string, cell: string): readonly [string, unknown] {

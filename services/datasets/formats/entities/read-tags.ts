@@ -17,7 +17,7 @@ const outside = /^(?:[Oo0_-]|)$/;
 /** Tags with a position prefix: BIO, BIOES, BILOU or BMES. */
 const prefixed = /^[BIESLUM](?:-(.+))?$/s;
 /** The prefixes that start an entity, and those that end one. */
-const [first, last] = ['BSU', 'ELSU'];
+const [startPrefixes, endPrefixes] = ['BSU', 'ELSU'];
 /** The class of entities whose tags consist of a prefix only. */
 const unnamed = 'NAME';
 
@@ -32,16 +32,17 @@ export function* textsOfTags(all: readonly TaggedWords[], file: string): Generat
   for (const { line, words, tags } of all) {
     const names: (ListedEntity & { end: number })[] = [];
     let text = '';
-    let open: string | null = null;
+    let openClass: string | null = null;
     for (const [i, word] of words.entries()) {
       if (i > 0 && !(isUnspaced(text.at(-1)) && isUnspaced(word[0]))) text += ' ';
       const tag = tags[i] as string;
       const name = outside.test(tag) ? null : arePrefixed ? (prefixed.exec(tag)?.[1] ?? unnamed) : tag;
       const [start, end] = [text.length, text.length + word.length];
-      const own = names.at(-1);
-      if (name !== null && own && name === open && !(arePrefixed && first.includes(tag.charAt(0)))) own.end = end;
+      const lastEntity = names.at(-1);
+      if (name !== null && lastEntity && name === openClass && !(arePrefixed && startPrefixes.includes(tag.charAt(0))))
+        lastEntity.end = end;
       else if (name !== null) names.push({ classes: [name], start, end });
-      open = arePrefixed && last.includes(tag.charAt(0)) ? null : name;
+      openClass = arePrefixed && endPrefixes.includes(tag.charAt(0)) ? null : name;
       text += word;
     }
     yield { line, text, names, counting: 'units' };

@@ -23,10 +23,10 @@ export const conllWriter: LabelWriter = {
   of: 'entities',
   extension: '.conll',
   write(samples, { classes }) {
-    const blank = classes.find((name) => /\s/.test(name));
-    if (blank !== undefined) {
+    const nameWithSpace = classes.find((name) => /\s/.test(name));
+    if (nameWithSpace !== undefined) {
       const expected = 'expected a name without whitespace, or use --as doccano';
-      throw new ThawError('NotSupported', `--as conll: the class "${blank}" is not a valid tag; ${expected}`);
+      throw new ThawError('NotSupported', `--as conll: the class "${nameWithSpace}" is not a valid tag; ${expected}`);
     }
     const texts = samples.map((sample) => `${taggedWords(sample).join('')}\n`);
     return [{ path: 'labels.conll', content: texts.join('') }];
@@ -37,8 +37,8 @@ export const conllWriter: LabelWriter = {
 function taggedWords(sample: SuggestedSample): string[] {
   const { text, names } = entitiesIn(sample);
   return wordsIn(text).map(({ start, end }) => {
-    const own = names.find((name) => start < name.end && end > name.start);
-    const tag = own ? `${own.start >= start ? 'B' : 'I'}-${own.name}` : 'O';
+    const entity = names.find((name) => start < name.end && end > name.start);
+    const tag = entity ? `${entity.start >= start ? 'B' : 'I'}-${entity.name}` : 'O';
     return `${text.slice(start, end)}\t${tag}\n`;
   });
 }

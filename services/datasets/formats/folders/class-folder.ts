@@ -46,29 +46,29 @@ export function readClasses(listing: FolderListing, { root, field, of, dataRules
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
-  const left = new Map(classes.map((label) => [label, [] as string[]]));
-  const filled = new Set<string>();
+  const skippedByClass = new Map(classes.map((label) => [label, [] as string[]]));
+  const nonEmptyClasses = new Set<string>();
   const topLevel: string[] = [];
   const below = withSeparator(root);
   for (const id of listing.files) {
     const label = id.slice(0, Math.max(0, id.indexOf('/')));
-    const others = (id.includes('/') && left.get(label)) || topLevel;
+    const others = (id.includes('/') && skippedByClass.get(label)) || topLevel;
     if (others === topLevel || !isSampleFile(of, id)) others.push(id);
     else {
       samples.push({ id, file: below + id, label });
-      filled.add(label);
+      nonEmptyClasses.add(label);
     }
   }
-  const empty = [...left]
-    .filter(([label]) => !filled.has(label))
+  const empty = [...skippedByClass]
+    .filter(([label]) => !nonEmptyClasses.has(label))
     .map(([label, others]) => (others.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(others)})`));
   const sets = field === sourceField ? findSplitFolders(classes, samples.ids) : null;
   if (sets?.has('train')) return readSplits(sets, listing, { folders: classes, root, field, of, dataRules });
   rejectSplitFolders(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
-    const lone = topLevel.filter((file) => isSampleFile(of, file));
-    const others = [...left.values()].flat();
-    const warnings = skippedFileWarnings({ root, of, read: samples.length, others, topLevel: lone });
+    const topLevelSamples = topLevel.filter((file) => isSampleFile(of, file));
+    const others = [...skippedByClass.values()].flat();
+    const warnings = skippedFileWarnings({ root, of, read: samples.length, others, topLevel: topLevelSamples });
     // Under data rules 3 and earlier, split folders next to the class folders count as classes.
     const siblings = field === sourceField && !isReadBy(3, dataRules) ? siblingSplits(classes, samples.ids) : new Map();
     if (siblings.size > 0) return withSplits(samples, { warnings, sets: siblings, root });
@@ -96,8 +96,8 @@ function withSplits(samples: SampleList, { root, sets, warnings }: SiblingSplits
     const label = set ? (sample.id.split('/')[1] as string) : sample.label;
     divided.push({ ...sample, label, set: set ?? 'train' });
   }
-  const taken = `using folders as splits because their subfolders match the classes: ${[...sets.keys()].join(', ')}`;
-  return { samples: divided, warnings: [...warnings, taken] };
+  const notice = `using folders as splits because their subfolders match the classes: ${[...sets.keys()].join(', ')}`;
+  return { samples: divided, warnings: [...warnings, notice] };
 }
 
 interface SplitFolders extends FolderOptions {

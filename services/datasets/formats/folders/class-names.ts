@@ -18,8 +18,8 @@ export function classNameWarnings(column: Pick<LabelColumn, 'locationOf'>, class
     similarPairs(classes),
     'treated as two classes, but differing only in case, a final period, character width, or like 1 and 1.0',
   );
-  const gaps = classes.filter(mayBeMissingValue).map((name) => `"${name}" (${column.locationOf(name)})`);
-  warn(gaps, 'treated as a class, but often means a missing label; if so, delete the row');
+  const missingMarkers = classes.filter(mayBeMissingValue).map((name) => `"${name}" (${column.locationOf(name)})`);
+  warn(missingMarkers, 'treated as a class, but often means a missing label; if so, delete the row');
   const lost = classes.filter((name) => name.includes('\uFFFD')).map((name) => `"${name}"`);
   warn(lost, 'the class name lost characters when it was decoded with the wrong encoding');
   const garbled = classes

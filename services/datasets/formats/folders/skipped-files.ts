@@ -27,13 +27,13 @@ const desktopFiles = /(^|\/)(thumbs\.db|desktop\.ini)$/i;
 const kindsShownMax = 5;
 
 export function skippedFileWarnings({ root, of, read, others, topLevel }: SkippedFiles): string[] {
-  const passed = of.canBeInline ? desktopFiles : sidecarFiles;
-  const left = others.filter((file) => !passed.test(file));
+  const silentlySkipped = of.canBeInline ? desktopFiles : sidecarFiles;
+  const skipped = others.filter((file) => !silentlySkipped.test(file));
   const name = path.basename(root);
   const warnings: string[] = [];
-  if (left.length > 0) {
-    const all = plural(read + left.length, 'file');
-    warnings.push(`skipped ${left.length} of ${all} in ${name} because of their file type: ${fileKinds(left)}`);
+  if (skipped.length > 0) {
+    const all = plural(read + skipped.length, 'file');
+    warnings.push(`skipped ${skipped.length} of ${all} in ${name} because of their file type: ${fileKinds(skipped)}`);
   }
   if (topLevel.length > 0) {
     const lead = topLevel.length === 1 ? ':' : ', such as';

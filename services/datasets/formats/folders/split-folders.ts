@@ -44,16 +44,16 @@ export function findSplitFolders(
   const shareClasses = inner.every(
     ({ names }) => names.length > 1 && names.some((name) => inner[0]?.names.includes(name)),
   );
-  const areWords = folders.every((folder) => splitNamed(folder)) || named.every((folder) => splitNamed(folder));
-  if (!shareClasses && !areWords) return null;
+  const areSplitNames = folders.every((folder) => splitNamed(folder)) || named.every((folder) => splitNamed(folder));
+  if (!shareClasses && !areSplitNames) return null;
   return new Map([...sets.keys()].map((set, i) => [set, inner[i]?.folder ?? '']));
 }
 
 /** Returns the notice that names the split folders. `folders` are all top-level folders of the source. */
 export function splitFoldersNotice(sets: ReadonlyMap<SplitName, string>, folders: readonly string[]): string {
-  const taken = [...sets.values()];
-  const left = folders.filter((folder) => !taken.some((one) => one.split('/')[0] === folder));
-  return `using the folders ${taken.join(', ')} as splits${left.length > 0 ? `, and skipping ${left.join(', ')}` : ''}`;
+  const used = [...sets.values()];
+  const skipped = folders.filter((folder) => !used.some((one) => one.split('/')[0] === folder));
+  return `using the folders ${used.join(', ')} as splits${skipped.length > 0 ? `, and skipping ${skipped.join(', ')}` : ''}`;
 }
 
 /**

@@ -44,22 +44,22 @@ export class FilesOnDisk {
   #folder(location: string): Folder | null {
     const known = this.#folders.get(location);
     if (known !== undefined) return known;
-    const folder = listed(location, this.#extensions);
+    const folder = listFolder(location, this.#extensions);
     this.#folders.set(location, folder);
     return folder;
   }
 }
 
 /** Lists a folder; null if it cannot be read. */
-function listed(location: string, extensions: ReadonlySet<string>): Folder | null {
+function listFolder(location: string, extensions: ReadonlySet<string>): Folder | null {
   try {
     const names = readdirSync(location);
     return {
       names: new Set(names),
       byLooseName: once(() => byKey(names, looseKey)),
       byStem: once(() => {
-        const ended = names.filter((name) => extensions.has(path.extname(name).toLowerCase()));
-        return byKey(ended, (name) => looseKey(path.parse(name).name));
+        const withExtension = names.filter((name) => extensions.has(path.extname(name).toLowerCase()));
+        return byKey(withExtension, (name) => looseKey(path.parse(name).name));
       }),
     };
   } catch {

@@ -67,7 +67,7 @@ function isBlank(value = ''): boolean {
 export function requireCompleteRows({ lacking }: Pick<SampleList, 'lacking'>, file: string): void {
   const [first, ...others] = lacking;
   if (!first) return;
-  const lines = others.length > 0 ? ` (also empty in line ${firstOf(others.map(({ line }) => String(line)))})` : '';
+  const lines = others.length > 0 ? ` (also empty in line ${previewList(others.map(({ line }) => String(line)))})` : '';
   const found = `column "${first.column}" is empty`;
   throw new ThawError('DataInvalid', `${file}:${first.line}: ${found}; expected a value in every row${lines}`);
 }
@@ -76,17 +76,17 @@ export function requireCompleteRows({ lacking }: Pick<SampleList, 'lacking'>, fi
  * Checks the total of missing files and incomplete rows against the job's limit. Throws SourceNotFound or DataInvalid.
  */
 export function requireFewMissing(samples: SkippedSamples, { missingMax = 0 }: Limit): void {
-  const left = samples.missing.length + samples.lacking.length;
-  const all = samples.length + left;
-  if (left <= badSamplesAllowed(missingMax, all)) return;
+  const skipped = samples.missing.length + samples.lacking.length;
+  const all = samples.length + skipped;
+  if (skipped <= badSamplesAllowed(missingMax, all)) return;
   const code = samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid';
-  throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${limitText(missingMax, left / all)}`);
+  throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${limitText(missingMax, skipped / all)}`);
 }
 
 /** Warnings about missing files and rows that lack a value. */
 export function missingWarnings(samples: SkippedSamples): string[] {
-  const left = samples.missing.length + samples.lacking.length;
-  return left === 0 ? [] : [`${missingText(samples)}; skipping ${left === 1 ? 'it' : 'them'}`];
+  const skipped = samples.missing.length + samples.lacking.length;
+  return skipped === 0 ? [] : [`${missingText(samples)}; skipping ${skipped === 1 ? 'it' : 'them'}`];
 }
 
 /** Describes an incomplete row, as a predicate to follow its id. */
@@ -126,7 +126,7 @@ export function misplacedWarnings(
   const { length, misplaced, segmentCount = 0 } = samples;
   if (misplaced.length === 0) return [];
   const kind = labels === 'entities' || labels === 'moments' || labels === 'replies' ? labels : 'answers';
-  const [noun, what, left] = misplacedWords[kind];
+  const [noun, what, skipped] = misplacedWords[kind];
   // A question with a bad answer may still be among the samples; a text with a bad entity never is.
   const all = {
     entities: length + misplaced.length,
@@ -134,27 +134,27 @@ export function misplacedWarnings(
     moments: segmentCount,
     answers: Math.max(length, misplaced.length),
   };
-  const named = firstOf(misplaced.map(({ id, reason }) => (kind === 'replies' ? id : `${id} ${reason}`)));
+  const named = previewList(misplaced.map(({ id, reason }) => (kind === 'replies' ? id : `${id} ${reason}`)));
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
   const found = `${misplaced.length} of ${plural(all[kind], noun)} ${wrong}`;
   if (misplaced.length <= badSamplesAllowed(missingMax, all[kind]))
-    return [`${found}; skipping these ${left}: ${named}`];
+    return [`${found}; skipping these ${skipped}: ${named}`];
   const fraction = misplaced.length / all[kind];
   throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${limitText(missingMax, fraction)}`);
 }
 
 /** Returns a clause that counts the unusable samples and names the first few. */
 export function missingText({ length, missing, lacking }: SkippedSamples): string {
-  const left = missing.length + lacking.length;
+  const skipped = missing.length + lacking.length;
   const are = missing.length === 1 ? 'is' : 'are';
-  const absent = missing.length === 0 ? [] : [`${missing.length} ${are} missing (${firstOf(missing)})`];
+  const absent = missing.length === 0 ? [] : [`${missing.length} ${are} missing (${previewList(missing)})`];
   const have = lacking.length === 1 ? 'lacks' : 'lack';
   const rows = lacking.map((row) => `${row.id} ${incompleteRowText(row)}`);
-  const gaps = lacking.length === 0 ? [] : [`${lacking.length} ${have} a value (${firstOf(rows)})`];
-  return `${left} of ${length + left} listed samples cannot be used: ${[...absent, ...gaps].join(', and ')}`;
+  const incomplete = lacking.length === 0 ? [] : [`${lacking.length} ${have} a value (${previewList(rows)})`];
+  return `${skipped} of ${length + skipped} listed samples cannot be used: ${[...absent, ...incomplete].join(', and ')}`;
 }
 
-function firstOf(missing: readonly string[]): string {
+function previewList(missing: readonly string[]): string {
   const more = missing.length > namedMax ? ` and ${missing.length - namedMax} more` : '';
   return `${missing.slice(0, namedMax).join(', ')}${more}`;
 }

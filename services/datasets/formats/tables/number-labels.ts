@@ -96,9 +96,9 @@ function percentWarnings([label = '']: readonly string[], numberOf: (label: stri
 }
 
 function outlierWarnings(column: LabelColumn, numberOf: (label: string) => number): string[] {
-  const far = findOutliers(Float64Array.from(column.labels, numberOf));
-  if (far.length === 0) return [];
-  const named = far.map((value) => {
+  const outliers = findOutliers(Float64Array.from(column.labels, numberOf));
+  if (outliers.length === 0) return [];
+  const named = outliers.map((value) => {
     const label = column.labels.find((one) => numberOf(one) === value) as string;
     return `${label} (${column.locationOf(label)})`;
   });

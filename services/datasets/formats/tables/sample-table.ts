@@ -31,7 +31,7 @@ import type { CsvRows, Row } from './table-rows.ts';
 import { areRangesInFiles, parseTimeRange } from './time-ranges.ts';
 import { csvWriter, doccanoClassWriter } from './write-table.ts';
 
-const rowsAtOnce = 10_000;
+const rowsPerYield = 10_000;
 
 export const sampleTable: SampleFormat = {
   title: 'a CSV/JSONL file of samples',
@@ -55,11 +55,11 @@ export async function readSampleTable(file: string, field: string, reading: Tabl
   const { header, rows } = list;
   const isByEarlierRules = isReadBy(3, dataRules);
   const onDisk = new FilesOnDisk(isByEarlierRules ? undefined : of.extensions);
-  const whole = { ...list, rows: completeRows(rows, known) };
+  const completeTable = { ...list, rows: completeRows(rows, known) };
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
   const hasClasses = labels === undefined || labels === 'classes';
-  const found = mayGroup && !isByEarlierRules ? withSources(known, whole, { of, hasClasses }) : known;
-  const { columns, warnings: columnWarnings } = await ignoreSourceVideoTimes(found, whole, async (location) => {
+  const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
+  const { columns, warnings: columnWarnings } = await ignoreSourceVideoTimes(found, completeTable, async (location) => {
     const target = path.resolve(path.dirname(file), location);
     return remote ? null : ((await of.secondsOf?.(onDisk.find(target) ?? target)) ?? null);
   });
@@ -101,7 +101,7 @@ export async function readSampleTable(file: string, field: string, reading: Tabl
       if (columns.id !== undefined) locations.push(row.place ?? '');
     }
     // Yield to the event loop, so that signals are handled.
-    if (lines.length % rowsAtOnce === 0) await turn();
+    if (lines.length % rowsPerYield === 0) await turn();
   }
   if (tags) read.annotationClasses = tags.names;
   const idColumn = header[columns.id ?? -1];
@@ -117,8 +117,8 @@ export async function readSampleTable(file: string, field: string, reading: Tabl
   if (unlabeled > 0) warnings.push(`${file}: skipped ${plural(unlabeled, 'unlabeled row')}`);
   const arePairs = columns.textPair === undefined ? undefined : true;
   if (samples.length + samples.missing.length + samples.lacking.length > 0) return { samples, warnings, arePairs };
-  const held = unlabeled > 0 ? 'no row with a label' : 'no row below its header';
-  throw new ThawError('DataInvalid', `${field}: ${file} has ${held}`);
+  const problem = unlabeled > 0 ? 'no row with a label' : 'no row below its header';
+  throw new ThawError('DataInvalid', `${field}: ${file} has ${problem}`);
 }
 
 /** Reads the rows and finds their columns. For multi-label tasks, merges all labels of a sample into one row. */
@@ -155,11 +155,12 @@ async function ignoreSourceVideoTimes(
 ): Promise<{ readonly columns: TableColumns; readonly warnings: readonly string[] }> {
   const { stretch, warnings } = columns;
   if (!stretch || stretch.isCertain) return { columns, warnings };
-  const are = await areRangesInFiles(rows, { ...columns, stretch }, secondsOf);
+  const areWithinFiles = await areRangesInFiles(rows, { ...columns, stretch }, secondsOf);
   const [start, end] = [header[stretch.start], header[stretch.end]];
   const remedy = `to use them as time ranges, set data.columns: {start: "${start}", end: "${end}"}`;
-  if (are === true) return { columns, warnings };
-  const why = are === false ? 'the files are shorter and seem to be trimmed already' : 'no file reports its duration';
+  if (areWithinFiles === true) return { columns, warnings };
+  const why =
+    areWithinFiles === false ? 'the files are shorter and seem to be trimmed already' : 'no file reports its duration';
   const warning = `using whole files and ignoring the times in "${start}" and "${end}", because ${why}; ${remedy}`;
   return { columns: { ...columns, stretch: undefined }, warnings: [...warnings, warning] };
 }
@@ -281,17 +282,17 @@ function requireUnique(samples: SampleList, { file, lines, warnings }: LinesWith
   const files = areInFiles ? [] : [['file', samples.files] as const];
   for (const [what, values] of [['id', samples.ids] as const, ...files]) {
     if (!mayRepeat(values)) continue;
-    const seen = new Map<string, number>();
+    const firstLines = new Map<string, number>();
     let index = 0;
     for (const value of values) {
       const line = lines.at(index) as number;
-      const first = seen.get(value);
+      const first = firstLines.get(value);
       if (first !== undefined)
         throw new ThawError(
           'DataInvalid',
           [`${file}:${line}: the ${what} "${value}" is also on line ${first}`, ...warnings].join('; '),
         );
-      seen.set(value, line);
+      firstLines.set(value, line);
       index += 1;
     }
   }

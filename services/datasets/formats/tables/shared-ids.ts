@@ -31,10 +31,10 @@ export function withUniqueIds(samples: SampleList, { file, root, lines, location
   let index = 0;
   for (const sample of samples) {
     const { stretch, offset, likelyGroup = sample.id } = sample;
-    const isInList = sample.file === file || offset !== undefined;
-    const inList = `${path.basename(file)}:${locations.at(index) || lines.at(index)}`;
-    const own = isInList ? inList : path.relative(root, sample.file);
-    const id = stretch ? `${own} ${stretch.start}-${stretch.end ?? ''}` : own;
+    const isInline = sample.file === file || offset !== undefined;
+    const rowId = `${path.basename(file)}:${locations.at(index) || lines.at(index)}`;
+    const baseId = isInline ? rowId : path.relative(root, sample.file);
+    const id = stretch ? `${baseId} ${stretch.start}-${stretch.end ?? ''}` : baseId;
     named.push({ ...sample, id, likelyGroup });
     index += 1;
   }

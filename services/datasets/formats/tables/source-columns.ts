@@ -29,7 +29,7 @@ const predictabilityMin = 0.95;
  * A column can be a finer-grained label only if it has fewer values per class, or more files per value, than these
  * limits.
  */
-const [valuesOfClassMin, filesOfValueMax] = [5, 50];
+const [valuesPerClassMin, filesPerValueMax] = [5, 50];
 
 export interface SourceOptions {
   readonly of: SampleFiles;
@@ -93,10 +93,10 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
   const found = columns.flatMap(({ place, keys, ...kind }): SourceColumn[] => {
     const isKnown = groupColumnNames.has(columnKey(header[place] as string));
     const column = { place, isKnown, keys: keys.packed() };
-    const shape = statsOf(column.keys);
-    const rank = rankOf(shape, { ...kind, isKnown });
-    if (rank === null || (label !== undefined && isLabel(column, shape.values, classes.packed()))) return [];
-    return [{ ...column, rank, values: shape.values }];
+    const stats = statsOf(column.keys);
+    const rank = rankOf(stats, { ...kind, isKnown });
+    if (rank === null || (label !== undefined && isLabel(column, stats.values, classes.packed()))) return [];
+    return [{ ...column, rank, values: stats.values }];
   });
   return preferCoarser(found.sort((a, b) => b.rank - a.rank || b.values - a.values));
 }
@@ -136,9 +136,9 @@ function predictability(by: Uint32Array, target: Uint32Array): number {
     const other = target[index] as number;
     counts.set(key, histogram.set(other, (histogram.get(other) ?? 0) + 1));
   }
-  let right = 0;
-  for (const histogram of counts.values()) right += Math.max(...histogram.values());
-  return right / Math.max(1, filled);
+  let correct = 0;
+  for (const histogram of counts.values()) correct += Math.max(...histogram.values());
+  return correct / Math.max(1, filled);
 }
 
 /** Prefers a known column that contains the best one hierarchically, such as patients over their sessions. */
@@ -196,7 +196,7 @@ function rankOf({ files, values, shared, runs }: ColumnStats, kind: Kind): Sourc
 
 /** Whether a column restates the class, a superclass or a subclass, allowing for a few errors. */
 function isLabel({ keys, isKnown }: Pick<SourceColumn, 'keys' | 'isKnown'>, values: number, classes: Uint32Array) {
-  const isFiner = values < valuesOfClassMin * new Set(classes).size || keys.length > filesOfValueMax * values;
+  const isFiner = values < valuesPerClassMin * new Set(classes).size || keys.length > filesPerValueMax * values;
   return (
     isFiner &&
     (predictability(classes, keys) >= predictabilityMin ||

@@ -49,7 +49,7 @@ const nameLengthMax = 60;
 /** Finds the columns of a table. Throws DataInvalid. */
 export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): TableColumns {
   const { file, field, group, dataRules } = options;
-  const hasOwnNamesOnly = isReadBy(2, dataRules);
+  const ignoresAliases = isReadBy(2, dataRules);
   const twice = header.find((name, index) => name !== '' && header.indexOf(name) !== index);
   if (twice !== undefined)
     throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; expected unique names`);
@@ -57,7 +57,7 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): 
   const required = (column: 'path' | 'label'): number =>
     namedColumn(column, header, options) ??
     columnOf(column, header) ??
-    (hasOwnNamesOnly ? undefined : aliasedColumn(column, list, options)) ??
+    (ignoresAliases ? undefined : aliasedColumn(column, list, options)) ??
     refuse(column, header, options);
   const pair = pairColumns(list, options);
   const sample = pair?.[0] ?? inlineTextColumn(list, options);
@@ -67,34 +67,41 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): 
     textPair: pair?.[1],
     label: options.hasLabels === false ? undefined : required('label'),
   };
-  const whole = { header, rows: completeRows(rows, indices) };
+  const completeTable = { header, rows: completeRows(rows, indices) };
   // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
   const isLoose = !header.includes('path') || !header.includes('label');
-  const own = (column: string): number | undefined =>
+  const documentedColumn = (column: string): number | undefined =>
     isLoose || header.includes(column) ? columnOf(column, header) : undefined;
   const groupColumn =
     group === undefined ? undefined : (columnOf(group, header) ?? (group === 'path' ? indices.path : undefined));
   if (group !== undefined && groupColumn === undefined) refuse(group, header, options);
   const split =
-    namedColumn('split', header, options) ?? own('split') ?? asSplitColumn(whole, columnOf('split', header));
-  const likelyGroup = group === undefined && !hasOwnNamesOnly ? aliasedColumn('group', whole, options) : undefined;
-  const stretch = options.of.hasTimeRanges ? timeRangeColumns(whole, options) : undefined;
+    namedColumn('split', header, options) ??
+    documentedColumn('split') ??
+    asSplitColumn(completeTable, columnOf('split', header));
+  const likelyGroup =
+    group === undefined && !ignoresAliases ? aliasedColumn('group', completeTable, options) : undefined;
+  const stretch = options.of.hasTimeRanges ? timeRangeColumns(completeTable, options) : undefined;
   const isPresplit = split !== undefined || field !== 'spec.data.source';
   const warnings = [
-    ...(isPresplit ? [] : unusedSplitWarnings(whole)),
-    ...(stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(whole)),
+    ...(isPresplit ? [] : unusedSplitWarnings(completeTable)),
+    ...(stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(completeTable)),
     ...(indices.hasInlineSamples && indices.label !== undefined
-      ? textWarnings(whole, { ...indices, others: [own('id'), split, groupColumn, likelyGroup] }, options)
+      ? textWarnings(
+          completeTable,
+          { ...indices, others: [documentedColumn('id'), split, groupColumn, likelyGroup] },
+          options,
+        )
       : []),
   ];
   return {
     ...indices,
-    id: own('id'),
+    id: documentedColumn('id'),
     split,
     group: groupColumn,
     likelyGroup,
     stretch,
-    warnings: hasOwnNamesOnly ? [] : warnings,
+    warnings: ignoresAliases ? [] : warnings,
   };
 }
 
@@ -159,8 +166,8 @@ function inlineTextColumn(list: CsvRows, options: ColumnOptions): number | undef
   if (of.canBeInline !== true) return undefined;
   const explicit = namedColumn('text', header, options);
   if (explicit !== undefined || namedColumn('path', header, options) !== undefined) return explicit;
-  const own = columnOf('text', header);
-  if (own !== undefined) return own;
+  const documentedColumn = columnOf('text', header);
+  if (documentedColumn !== undefined) return documentedColumn;
   if (header.some((_, index) => holdsFiles(rows, index, of))) return undefined;
   return aliasedColumn('text', list, options) ?? refuse('text', header, options);
 }

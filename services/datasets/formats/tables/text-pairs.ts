@@ -33,15 +33,15 @@ const [rowsMax, wordsMin] = [200, 3];
 
 /** Returns the names of unused text columns: those whose values mostly have several words and are mostly unique. */
 export function otherTexts({ header, rows }: CsvRows, used: ReadonlySet<number | undefined>): string[] {
-  const some: (readonly string[])[] = [];
+  const firstRows: (readonly string[])[] = [];
   for (const { values } of rows) {
-    some.push(values);
-    if (some.length === rowsMax) break;
+    firstRows.push(values);
+    if (firstRows.length === rowsMax) break;
   }
   return header.filter((name, index) => {
     if (name === '' || used.has(index)) return false;
-    const values = some.map((row) => row[index] ?? '');
+    const values = firstRows.map((row) => row[index] ?? '');
     const texts = values.filter((value) => (value.match(/\p{L}{2,}/gu) ?? []).length >= wordsMin);
-    return 2 * texts.length > some.length && 2 * new Set(texts).size > texts.length;
+    return 2 * texts.length > firstRows.length && 2 * new Set(texts).size > texts.length;
   });
 }

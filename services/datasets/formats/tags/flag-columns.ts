@@ -46,7 +46,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   };
   const all = { *[Symbol.iterator]() { for (const row of rows) yield joined(row); } }; // biome-ignore format: one thing
   const others = remaining.map((index) => header[index] as string);
-  const notice = `using the columns ${listed(names)} as labels; to choose others, set data.columns: {labels: [NAME, …]}`;
+  const notice = `using the columns ${previewList(names)} as labels; to choose others, set data.columns: {labels: [NAME, …]}`;
   return { ...list, header: [...others, 'label'], rows: all, ...(!named && { notices: [notice] }) };
 }
 
@@ -74,7 +74,7 @@ function namedColumns(header: readonly string[], named: readonly string[], file:
     if (index >= 0) return index;
     throw new ThawError(
       'DataInvalid',
-      `${file}: found columns ${listed(header)}; expected "${name}" from data.columns.labels`,
+      `${file}: found columns ${previewList(header)}; expected "${name}" from data.columns.labels`,
     );
   });
 }
@@ -118,14 +118,14 @@ function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOpt
   }
   const areFlags = cells.map(({ crosses, filled, odd }) => crosses > 0 && odd <= oddMax * filled);
   const labels = commonColumnNames('label').flat();
-  const hasOwn = header.some((name, index) => labels.includes(columnKey(name)) && !areFlags[index]);
+  const hasLabelColumn = header.some((name, index) => labels.includes(columnKey(name)) && !areFlags[index]);
   const found = [...header.keys()].filter((index) => areFlags[index] && isFree(header[index] as string));
-  return hasOwn || found.length < 2 ? [] : found;
+  return hasLabelColumn || found.length < 2 ? [] : found;
 }
 
 const namedMax = 5;
 
-function listed(names: readonly string[]): string {
+function previewList(names: readonly string[]): string {
   const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
   return `${names.slice(0, namedMax).join(', ')}${more}`;
 }

@@ -71,25 +71,26 @@ interface First {
 function mergeRows(rows: Iterable<Row>, columns: TableColumns, file: string): TaggedRows {
   const tagsOf = ({ values }: Row): readonly string[] =>
     JSON.parse(values[columns.label as number] || '[]') as string[];
-  const [seen, again] = [new Set<number>(), new Set<number>()];
-  let [most, unlabeled, haveSpaces] = [0, 0, false];
+  const [seen, repeatedKeys] = [new Set<number>(), new Set<number>()];
+  let [maxLabels, unlabeled, haveSpaces] = [0, 0, false];
   for (const row of rows) {
     const [name, tags] = [sampleKey(row, columns), tagsOf(row)];
-    if (name !== null) (seen.has(textKey(name)) ? again : seen).add(textKey(name));
-    most = Math.max(most, tags.length);
+    if (name !== null) (seen.has(textKey(name)) ? repeatedKeys : seen).add(textKey(name));
+    maxLabels = Math.max(maxLabels, tags.length);
     haveSpaces ||= tags.some((tag) => tag.includes(' '));
     // Empty rows and unannotated tasks have no array at all, and are not trained on.
     if (row.values[columns.label as number] === '[]') unlabeled += 1;
   }
   const notices =
     unlabeled > 0 ? [`using ${plural(unlabeled, 'row')} without a label as negative for every class`] : [];
-  if (again.size === 0) return { rows, notices: most > 1 ? notices : [...notices, singleLabelNotice(haveSpaces)] };
+  if (repeatedKeys.size === 0)
+    return { rows, notices: maxLabels > 1 ? notices : [...notices, singleLabelNotice(haveSpaces)] };
   const firsts = new Map<string, First>();
   let [number, repeated] = [0, 0];
   for (const row of rows) {
     const name = sampleKey(row, columns);
     number += 1;
-    if (name === null || !again.has(textKey(name))) continue;
+    if (name === null || !repeatedKeys.has(textKey(name))) continue;
     const set = row.values[columns.split ?? -1] ?? '';
     const first = firsts.get(name) ?? { number, line: row.line, set, tags: new Set() };
     firsts.set(name, first);
@@ -100,12 +101,12 @@ function mergeRows(rows: Iterable<Row>, columns: TableColumns, file: string): Ta
     throw new ThawError('DataInvalid', `${file}:${row.line}: ${found}; expected one split per sample`);
   }
   const joined = function* (): Generator<Row> {
-    let own = 0;
+    let rowNumber = 0;
     for (const row of rows) {
-      own += 1;
+      rowNumber += 1;
       const first = firsts.get(sampleKey(row, columns) ?? '');
       if (!first) yield row;
-      else if (first.number === own)
+      else if (first.number === rowNumber)
         yield { ...row, values: row.values.with(columns.label as number, JSON.stringify([...first.tags])) };
     }
   };

@@ -88,17 +88,17 @@ const severalMembers = 4;
 
 /** Reads ahead, so that one read covers several small members. */
 function bufferedReader({ steps, read }: OpenTar): OpenTar['read'] {
-  let held: Buffer = Buffer.alloc(0);
+  let buffered: Buffer = Buffer.alloc(0);
   let [start, last] = [0, 0];
   return async (position, length) => {
     const at = position - start;
-    if (at < 0 || at + length > held.length) {
+    if (at < 0 || at + length > buffered.length) {
       const areSmall = (position - last) * severalMembers <= steps.long;
-      held = await read(position, Math.max(length, areSmall ? steps.long : steps.short));
+      buffered = await read(position, Math.max(length, areSmall ? steps.long : steps.short));
       start = position;
     }
     last = position;
-    return held.subarray(position - start, position - start + length);
+    return buffered.subarray(position - start, position - start + length);
   };
 }
 

@@ -76,7 +76,7 @@ export async function firstTarMembers(
 }
 
 /** Number of tars whose headers are read at once. */
-const atOnce = 8;
+const concurrency = 8;
 
 async function readTars(
   { root, tars, otherFiles }: FoundTars,
@@ -92,7 +92,7 @@ async function readTars(
   };
   const classes =
     labels === 'classes' || labels === undefined ? await findClassList({ root, files: otherFiles }) : null;
-  return listTars(mapConcurrently(tars, read, atOnce), { field, root, names: tars, of, hasLabels, classes });
+  return listTars(mapConcurrently(tars, read, concurrency), { field, root, names: tars, of, hasLabels, classes });
 }
 
 /** Read-ahead sizes for a local disk, where a few kilobytes cost as much as a few bytes. */

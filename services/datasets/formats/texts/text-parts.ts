@@ -103,9 +103,9 @@ async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
     samples.push({ id: `${name} part ${number}`, label: '', file, ...written?.add(text) });
   };
   let found = parts.isMarked ? marks : null;
-  let left = '';
+  let remainder = '';
   for await (const block of blocksOf(file, size, encoding)) {
-    const text = left + block;
+    const text = remainder + block;
     if (marks && text.search(marks) >= 0) found = marks;
     const endFrom = (start: number): number =>
       found ? textEnd(text, { start, wanted, marks: found }) : partEnd(text, start, wanted);
@@ -114,10 +114,10 @@ async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
       add(text.slice(start, end));
       start = end;
     }
-    left = text.slice(start);
+    remainder = text.slice(start);
   }
   // The end of the file ends its last text, just as with one text per file.
-  add(found && left.search(found) < 0 ? `${left}${defaultEosToken}` : left);
+  add(found && remainder.search(found) < 0 ? `${remainder}${defaultEosToken}` : remainder);
   return found !== null;
 }
 

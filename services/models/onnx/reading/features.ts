@@ -18,11 +18,11 @@ const pooling = new Set(['Reshape', 'GlobalAveragePooling2D']);
 export function withFeatures(graph: Graph): WithFeatures {
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const before = ({ inputs: [path = ''] }: Layer): Layer => layers.get(path) as Layer;
-  const read = beforeClassifier(graph, layers);
-  let pooled = read;
+  const classifierInput = beforeClassifier(graph, layers);
+  let pooled = classifierInput;
   while (pooling.has(pooled.kind) && isVector(pooled)) pooled = before(pooled);
   const isPooledMap = pooled.outputShape.length === 3 && isAveraged(pooled, graph);
-  const cut = isPooledMap ? pooled : read;
+  const cut = isPooledMap ? pooled : classifierInput;
   if (cut.outputShape.length === 1 || cut.outputShape.length === 3) return { graph, defaultCut: nameOf(cut) };
   // Tokens are reshaped to a one-column feature map, which the default head averages.
   const config = { target_shape: [-1, 1, cut.outputShape.at(-1)] };

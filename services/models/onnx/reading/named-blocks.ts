@@ -24,28 +24,31 @@ function ancestors(module: string): string[] {
   return parts.slice(1).map((_, i) => parts.slice(0, i + 1).join('.'));
 }
 
-const number = /\d+[a-z]?$/;
+const trailingIndex = /\d+[a-z]?$/;
 
 /** `kernels`: the modules of the convolutions and linear layers. */
 function blocksAmong(kernels: readonly string[]): Set<string> {
-  const inside = new Map<string, string[]>();
+  const kernelsByModule = new Map<string, string[]>();
   for (const kernel of kernels)
-    for (const module of ancestors(kernel)) inside.set(module, [...(inside.get(module) ?? []), kernel]);
+    for (const module of ancestors(kernel))
+      kernelsByModule.set(module, [...(kernelsByModule.get(module) ?? []), kernel]);
   const hasNamedParts = (module: string): boolean => {
-    const own = inside.get(module) ?? [];
-    return own.length > 1 && own.some((kernel) => /^\D/.test(kernel.slice(module.length + 1)));
+    const moduleKernels = kernelsByModule.get(module) ?? [];
+    return moduleKernels.length > 1 && moduleKernels.some((kernel) => /^\D/.test(kernel.slice(module.length + 1)));
   };
-  const numbered = [...inside.keys()].filter((module) => number.test(module) && hasNamedParts(module));
+  const numbered = [...kernelsByModule.keys()].filter((module) => trailingIndex.test(module) && hasNamedParts(module));
   // The number in `layer4.1` is a list index. The one in `conv2` counts only if there is a similar `conv1`.
   const isRepeated = (module: string): boolean =>
-    numbered.some((other) => other !== module && other.replace(number, '') === module.replace(number, ''));
+    numbered.some(
+      (other) => other !== module && other.replace(trailingIndex, '') === module.replace(trailingIndex, ''),
+    );
   const units = new Set(numbered.filter((module) => /(^|\.)\d+$/.test(module) || isRepeated(module)));
   const isBlock = (module: string): boolean => {
-    const own = inside.get(module) ?? [];
-    const deeper = own.filter((kernel) =>
+    const moduleKernels = kernelsByModule.get(module) ?? [];
+    const deeper = moduleKernels.filter((kernel) =>
       ancestors(kernel).some((other) => other.length > module.length && units.has(other)),
     );
-    return 2 * deeper.length <= own.length;
+    return 2 * deeper.length <= moduleKernels.length;
   };
   return new Set([...units].filter(isBlock));
 }

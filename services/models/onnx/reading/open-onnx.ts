@@ -60,7 +60,7 @@ function translateFile(model: OnnxModel, options: TranslateOptions, what: string
   }
 }
 
-function sizeAdvice({ size: own }: ImageInput, size: readonly number[]): string {
-  if (!own || own.join() === size.join()) return '';
-  return `. The file was exported for ${own.join(' x ')} images; remove model.input.size`;
+function sizeAdvice({ size: exportedSize }: ImageInput, size: readonly number[]): string {
+  if (!exportedSize || exportedSize.join() === size.join()) return '';
+  return `. The file was exported for ${exportedSize.join(' x ')} images; remove model.input.size`;
 }

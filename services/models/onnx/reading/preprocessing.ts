@@ -38,11 +38,11 @@ export async function readOnnxPreprocessing(
 }
 
 function fromThawMetadata({ metadata }: OnnxModel, what: string): OnnxPreprocessing {
-  const noted = ['preprocessing', 'labels'].flatMap((key) => {
+  const metadataEntries = ['preprocessing', 'labels'].flatMap((key) => {
     const text = metadata.get(key);
     return text === undefined ? [] : [[key, parseModelJson(text, `${what}: metadata.${key}`)]];
   });
-  const { preprocessing, labels } = thawMetadata(Object.fromEntries(noted), `${what}: metadata`);
+  const { preprocessing, labels } = thawMetadata(Object.fromEntries(metadataEntries), `${what}: metadata`);
   return { preprocessing: inRgb(preprocessing as DeclaredSettings), ...(labels && { labels }), warnings: [] };
 }
 

@@ -24,8 +24,8 @@ const epsilon = 1e-6;
 function convnextOf(design: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
-    const norm = (x: string, name: string, module: string, own = epsilon): string =>
-      net.add('LayerNormalization', x, { epsilon: own, name, module });
+    const norm = (x: string, name: string, module: string, normEpsilon = epsilon): string =>
+      net.add('LayerNormalization', x, { epsilon: normEpsilon, name, module });
     const patches = (x: string, side: number, settings: object): string =>
       net.add('Conv2D', x, { kernel_size: [side, side], strides: [side, side], ...settings });
     let x = patches(net.input, 4, { filters: design.widths[0], name: 'stem_conv', module: 'stem.0' });

@@ -105,8 +105,8 @@ interface Naming {
 function namesOf({ ends, parts, depths }: Naming, blockName: (stage: number, block: number) => string): Modules {
   const blocks = depths.flatMap((count, stage) =>
     Array.from({ length: count }, (_, block) => {
-      const own = Object.entries(stage === 0 ? parts.plain : parts.expanding);
-      return own.map(
+      const blockParts = Object.entries(stage === 0 ? parts.plain : parts.expanding);
+      return blockParts.map(
         ([part, name]) => [`${blockName(stage, block)}_${name}`, `blocks.${stage}.${block}.${part}`] as const,
       );
     }).flat(),

@@ -13,12 +13,12 @@ type Design = Pick<Body, 'stem' | 'stages'> & { readonly top: number };
 
 const relu = { activation: 'relu' } as const;
 const excites = { excites: true } as const;
-const both = { ...relu, ...excites };
+const reluWithSe = { ...relu, ...excites };
 
 // biome-ignore format: tables, with a line for each stage
 const v3 = {
   small: { stem: 16, top: 1024, stages: [
-    [['separable', 1, 3, 2, 1, 16, both]],
+    [['separable', 1, 3, 2, 1, 16, reluWithSe]],
     [['inverted', 1, 3, 2, 4.5, 24, relu], ['inverted', 1, 3, 1, 3.67, 24, relu]],
     [['inverted', 1, 5, 2, 4, 40, excites], ['inverted', 2, 5, 1, 6, 40, excites]],
     [['inverted', 2, 5, 1, 3, 48, excites]],
@@ -28,7 +28,7 @@ const v3 = {
   large: { stem: 16, top: 1280, stages: [
     [['separable', 1, 3, 1, 1, 16, relu]],
     [['inverted', 1, 3, 2, 4, 24, relu], ['inverted', 1, 3, 1, 3, 24, relu]],
-    [['inverted', 3, 5, 2, 3, 40, both]],
+    [['inverted', 3, 5, 2, 3, 40, reluWithSe]],
     [['inverted', 1, 3, 2, 6, 80], ['inverted', 1, 3, 1, 2.5, 80], ['inverted', 2, 3, 1, 2.3, 80]],
     [['inverted', 2, 3, 1, 6, 112, excites]],
     [['inverted', 3, 5, 2, 6, 160, excites]],

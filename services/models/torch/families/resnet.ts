@@ -73,11 +73,11 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Bl
     const shortcut = [0, 1].map((part) => `downsample.${part + Number(isDeep ?? false)}`);
     const [module, norm] = (n === 0 ? shortcut : [`conv${n}`, `bn${n}`]).map((part) => `${within}.${part}`);
     const convolved = net.add('Conv2D', x, { ...config, name: `${name}_${n}_conv`, module: module as string });
-    const isActive = n > 0 && n < (isBasic ? 2 : 3);
+    const hasRelu = n > 0 && n < (isBasic ? 2 : 3);
     return normalized(net, convolved, {
       name: `${name}_${n}`,
       norm: norm as string,
-      ...(isActive && { activation: 'relu' }),
+      ...(hasRelu && { activation: 'relu' }),
     });
   };
   const padded = (x: string, n: number): string =>
@@ -95,9 +95,13 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Bl
     x = step(padded(input, 1), 1, { ...settings(3, filters), strides });
     x = step(x, 2, { ...settings(3, filters), padding: 'same' });
   } else {
-    const narrow = Math.floor((filters / 4) * (groupWidth / 64)) * groups;
-    x = padded(step(input, 1, settings(1, narrow)), 2);
-    x = step(step(x, 2, { ...settings(3, narrow), strides, ...(groups > 1 && { groups }) }), 3, settings(1, filters));
+    const bottleneckWidth = Math.floor((filters / 4) * (groupWidth / 64)) * groups;
+    x = padded(step(input, 1, settings(1, bottleneckWidth)), 2);
+    x = step(
+      step(x, 2, { ...settings(3, bottleneckWidth), strides, ...(groups > 1 && { groups }) }),
+      3,
+      settings(1, filters),
+    );
   }
   if (design.excites) {
     const modules = [`${within}.se.fc1`, `${within}.se.fc2`] as const;

@@ -28,8 +28,8 @@ function swinOf(design: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const patches = { filters: design.width, kernel_size: [4, 4], strides: [4, 4] };
-    const whole = design.padsFirst ? padToMultiple(net, net.input, [4, 4], 'stem_pad') : net.input;
-    let x = net.add('Conv2D', whole, { ...patches, name: 'stem_conv', module: 'patch_embed.proj' });
+    const paddedMap = design.padsFirst ? padToMultiple(net, net.input, [4, 4], 'stem_pad') : net.input;
+    let x = net.add('Conv2D', paddedMap, { ...patches, name: 'stem_conv', module: 'patch_embed.proj' });
     x = net.add('LayerNormalization', x, { epsilon, name: 'stem_norm', module: 'patch_embed.norm' });
     let blocks = 0;
     for (const [stage, depth] of design.depths.entries()) {
@@ -57,8 +57,8 @@ function rearranged(
   name: string,
   how: Record<'from' | 'dims' | 'to', readonly number[]>,
 ): string {
-  const apart = net.add('Reshape', x, { target_shape: how.from, name: `${name}_apart` });
-  const permuted = net.add('Permute', apart, { dims: how.dims, name: `${name}_turned` });
+  const split = net.add('Reshape', x, { target_shape: how.from, name: `${name}_apart` });
+  const permuted = net.add('Permute', split, { dims: how.dims, name: `${name}_turned` });
   return net.add('Reshape', permuted, { target_shape: how.to, name });
 }
 
@@ -69,8 +69,8 @@ function patchMerging(net: TorchBuilder, input: string, stage: number): string {
   const [height = 0, width = 0, channels = 0] = net.shapeOf(even);
   const [rows, columns] = [height / 2, width / 2];
   const how = { from: [rows, 2, 2 * columns, channels], dims: [1, 3, 2, 4], to: [rows, columns, 4 * channels] };
-  const four = rearranged(net, even, `${name}_places`, how);
-  const normed = net.add('LayerNormalization', four, { epsilon, name: `${name}_norm`, module: `${within}.norm` });
+  const merged = rearranged(net, even, `${name}_places`, how);
+  const normed = net.add('LayerNormalization', merged, { epsilon, name: `${name}_norm`, module: `${within}.norm` });
   const settings = { units: 2 * channels, use_bias: false };
   return net.add('Dense', normed, { ...settings, name: `${name}_reduction`, module: `${within}.reduction` });
 }
@@ -90,8 +90,12 @@ function addBlock(net: TorchBuilder, input: string, block: Block): string {
   const width = net.channelsOf(input);
   const add = (kind: string, x: string, [part, module]: readonly [string, string], settings: object): string =>
     net.add(kind, x, { ...settings, name: `${name}_${part}`, module: `${within}.${module}` });
-  const seen = shiftedWindowAttention(net, add('LayerNormalization', input, ['norm1', 'norm1'], { epsilon }), block);
-  const sum = net.add('Add', [input, seen], { name: `${name}_add1` });
+  const attended = shiftedWindowAttention(
+    net,
+    add('LayerNormalization', input, ['norm1', 'norm1'], { epsilon }),
+    block,
+  );
+  const sum = net.add('Add', [input, attended], { name: `${name}_add1` });
   let x = add('LayerNormalization', sum, ['norm2', 'norm2'], { epsilon });
   x = add('Dense', x, ['mlp1', 'mlp.fc1'], { units: 4 * width, activation: 'gelu' });
   return net.add('Add', [sum, add('Dense', x, ['mlp2', 'mlp.fc2'], { units: width })], { name: `${name}_add2` });
@@ -116,9 +120,9 @@ function shiftedWindowAttention(net: TorchBuilder, input: string, block: Block):
     const cropping = [height, width].map((size, axis) => [0, (net.shapeOf(x)[axis] as number) - size]);
     return cropping.flat().some((n) => n > 0) ? net.add('Cropping2D', x, { cropping, name: `${name}_crop` }) : x;
   };
-  const whole = design.padsFirst ? rolled(padded(input), -1, 'roll') : padded(rolled(input, -1, 'roll'));
-  const seen = windowAttention(net, whole, { ...block, window, shift });
-  return design.padsFirst ? cropped(rolled(seen, 1, 'unroll')) : rolled(cropped(seen), 1, 'unroll');
+  const paddedMap = design.padsFirst ? rolled(padded(input), -1, 'roll') : padded(rolled(input, -1, 'roll'));
+  const attended = windowAttention(net, paddedMap, { ...block, window, shift });
+  return design.padsFirst ? cropped(rolled(attended, 1, 'unroll')) : rolled(cropped(attended), 1, 'unroll');
 }
 
 /** Partitions a padded feature map into windows, applies attention within each, and reassembles the map. */
@@ -226,8 +230,13 @@ const inTransformers: TransformersClass = {
   },
 };
 
-const sized = (width: number, third: number, window: number): TorchArchitecture =>
-  swinOf({ width, depths: [2, 2, third, 2], heads: [1, 2, 4, 8].map((factor) => (factor * width) / 32), window });
+const sized = (width: number, thirdStageDepth: number, window: number): TorchArchitecture =>
+  swinOf({
+    width,
+    depths: [2, 2, thirdStageDepth, 2],
+    heads: [1, 2, 4, 8].map((factor) => (factor * width) / 32),
+    window,
+  });
 
 export const swin: TorchFamily = {
   title: 'Swin',

@@ -35,12 +35,12 @@ function vitOf(design: Design): TorchArchitecture {
   return (options) => {
     const net = torchBuilder(options);
     const grid = requirePatches(patch, options);
-    const outside: Readonly<Record<string, ModuleSettings>> = {
+    const embeddingModules: Readonly<Record<string, ModuleSettings>> = {
       patches: { module: 'patch_embed.proj', ...(normsFirst && { use_bias: false }) },
       places: { stored: { embeddings: positionEmbeddings(design, grid) } },
     };
     const add: Add = (name, kind, inputs, config) =>
-      net.add(kind, inputs, { ...config, name, ...(outside[name] ?? inBlock(name)) });
+      net.add(kind, inputs, { ...config, name, ...(embeddingModules[name] ?? inBlock(name)) });
     let x = addPatches(add, net.input, { patch, width, tokens, grid });
     if (normsFirst) x = net.add('LayerNormalization', x, { epsilon, name: 'places_norm', module: 'norm_pre' });
     x = addBlocks(add, x, design, { ...design, norms: 'before' });
@@ -53,8 +53,8 @@ function vitOf(design: Design): TorchArchitecture {
 function inBlock(layer: string): ModuleSettings {
   const [, index, part = ''] = /^block_(\d+)_(\w+)$/.exec(layer) ?? [];
   const within = `blocks.${index}`;
-  const third = ['query', 'key', 'value'].indexOf(part);
-  if (third >= 0) return { module: { name: `${within}.attn.qkv`, part: { index: third, count: 3 } } };
+  const qkvIndex = ['query', 'key', 'value'].indexOf(part);
+  if (qkvIndex >= 0) return { module: { name: `${within}.attn.qkv`, part: { index: qkvIndex, count: 3 } } };
   if (part.startsWith('scale')) return { stored: { gamma: sameWeight({ name: `${within}.ls${part.at(-1)}.gamma` }) } };
   return part in modules ? { module: `${within}.${modules[part]}` } : {};
 }
@@ -114,13 +114,13 @@ function pooledByAttention(
     'query',
     'q',
   );
-  const others = ['key', 'value'].map((part, index) =>
+  const keyAndValue = ['key', 'value'].map((part, index) =>
     add('Dense', patches, part, { units: width, module: { name: 'attn_pool.kv', part: { index, count: 2 } } }),
   );
-  const found = dense(add('Attention', [query, ...others], 'attention', { heads }), 'output', 'proj');
-  const normed = add('LayerNormalization', found, 'norm', { epsilon, module: 'attn_pool.norm' });
+  const attended = dense(add('Attention', [query, ...keyAndValue], 'attention', { heads }), 'output', 'proj');
+  const normed = add('LayerNormalization', attended, 'norm', { epsilon, module: 'attn_pool.norm' });
   const wide = dense(normed, 'mlp1', 'mlp.fc1', { units: inner, activation });
-  return add('Add', [found, dense(wide, 'mlp2', 'mlp.fc2')], 'add');
+  return add('Add', [attended, dense(wide, 'mlp2', 'mlp.fc2')], 'add');
 }
 
 const sizes = {

@@ -9,7 +9,7 @@ import { negativeZeros } from '../layouts.ts';
 import { attentionAsLoaded, vit } from './vit.ts';
 
 /** For each LayerScale, the preceding module, into whose weights Thaw folds it. */
-const scaled = { layer_scale1: 'attention.output.dense', layer_scale2: 'mlp.fc2' } as const;
+const scaledModules = { layer_scale1: 'attention.output.dense', layer_scale2: 'mlp.fc2' } as const;
 
 export const dinov2: ImageFamily = {
   ...vit,
@@ -33,16 +33,22 @@ export const dinov2: ImageFamily = {
   names: {
     ...vit.names,
     backbone: 'dinov2.',
-    modules: { ...vit.names.modules, norm1: 'norm1', norm2: 'norm2', mlp1: 'mlp.fc1', mlp2: scaled.layer_scale2 },
+    modules: {
+      ...vit.names.modules,
+      norm1: 'norm1',
+      norm2: 'norm2',
+      mlp1: 'mlp.fc1',
+      mlp2: scaledModules.layer_scale2,
+    },
   },
   asLoaded: attentionAsLoaded,
 
   features(add, normed, [positions, width]) {
-    const whole = add('class_token', 'TakeToken', [normed]);
+    const classToken = add('class_token', 'TakeToken', [normed]);
     const column = add('patches_normed', 'Reshape', [normed], { target_shape: [positions, 1, width] });
     const patches = add('patches_only', 'Cropping2D', [column], { cropping: [[1, 0], [0, 0]] }); // biome-ignore format: two pairs
     const mean = add('patches_mean', 'GlobalAveragePooling2D', [patches]);
-    return add('features', 'Concatenate', [whole, mean]);
+    return add('features', 'Concatenate', [classToken, mean]);
   },
 
   fold(tensors, facts, graph) {
@@ -51,7 +57,7 @@ export const dinov2: ImageFamily = {
       const [, block, scale] = /^(.*)\.(layer_scale[12])\.lambda1$/.exec(name) ?? [];
       if (block === undefined) continue;
       for (const part of ['weight', 'bias']) {
-        const module = `${block}.${scaled[scale as keyof typeof scaled]}.${part}`;
+        const module = `${block}.${scaledModules[scale as keyof typeof scaledModules]}.${part}`;
         const tensor = tensors.get(module);
         if (tensor?.shape[0] === factors.data.length) tensors.set(module, scaleOutputs(tensor, factors.data));
       }
@@ -63,14 +69,14 @@ export const dinov2: ImageFamily = {
     vit.unfold?.(tensors, facts);
     tensors.set(`${backbone}embeddings.mask_token`, negativeZeros([1, width]));
     for (let index = 0; index < blocks; index++) {
-      for (const scale of Object.keys(scaled)) {
+      for (const scale of Object.keys(scaledModules)) {
         const ones = { shape: [width], data: new Float32Array(width).fill(1) };
         tensors.set(`${backbone}${block}${index}.${scale}.lambda1`, ones);
       }
     }
   },
   moduleOf(name) {
-    return Object.values(scaled).some((module) => name.endsWith(`.${module}`)) ? null : { name };
+    return Object.values(scaledModules).some((module) => name.endsWith(`.${module}`)) ? null : { name };
   },
 };
 

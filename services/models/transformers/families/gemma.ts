@@ -97,12 +97,12 @@ interface LlamaCppVariant {
 function gemmaGguf(facts: DecoderFacts, { architecture, period = 1, largest }: LlamaCppVariant): GgufLayout | string {
   const { blocks, sliding, queryScale, scoreCap, logitCap } = facts;
   const scalar = blocks === largest ? facts.width / facts.heads : facts.headWidth;
-  const sliders = [...Array(blocks).keys()].filter((block) => (block + 1) % period > 0);
+  const slidingBlocks = [...Array(blocks).keys()].filter((block) => (block + 1) % period > 0);
   if (facts.biases !== 'none') return 'attention_bias';
   if (!facts.isTied) return 'an untied LM head';
   if (facts.rotary.scaling?.kind === 'llama3' || sliding?.rotary.scaling) return 'RoPE scaling';
   if (queryScale && queryScale !== 1 / Math.sqrt(scalar)) return `a query_pre_attn_scalar other than ${scalar}`;
-  if (sliding && sliding.blocks.join() !== sliders.join()) return 'custom layer_types';
+  if (sliding && sliding.blocks.join() !== slidingBlocks.join()) return 'custom layer_types';
   if (architecture === 'gemma2' && !(scoreCap && logitCap)) return 'no softcapping';
   const { settings, ...layout } = decoderGguf(architecture, facts);
   return {

@@ -76,8 +76,8 @@ export const gpt2: TextFamily = {
     for (const [name, tensor] of [...tensors]) {
       if (!name.includes('.attn.c_attn.')) continue;
       tensors.delete(name);
-      const own = splitColumns(tensor, parts.length);
-      for (const [i, part] of parts.entries()) tensors.set(name.replace('c_attn', part), own[i] as Tensor);
+      const projections = splitColumns(tensor, parts.length);
+      for (const [i, part] of parts.entries()) tensors.set(name.replace('c_attn', part), projections[i] as Tensor);
     }
   },
   unfold(tensors) {

@@ -46,13 +46,13 @@ export const videomae: ClipFamily = {
    */
   fold(tensors, facts: ClipFacts, graph) {
     for (const { name, shape } of graph.layers.flatMap(({ weights }) => weights)) {
-      const stored = originName(facts, name) ?? name;
-      if (tensors.has(stored)) continue;
-      const older = tensors.get(stored.replace(/\.(q|v)\w+\.bias$/, '.$1_bias'));
-      if (older) tensors.set(stored, older);
-      else if (name.endsWith('_key/bias')) tensors.set(stored, { shape, data: new Float32Array(facts.width) });
+      const storedName = originName(facts, name) ?? name;
+      if (tensors.has(storedName)) continue;
+      const legacyBias = tensors.get(storedName.replace(/\.(q|v)\w+\.bias$/, '.$1_bias'));
+      if (legacyBias) tensors.set(storedName, legacyBias);
+      else if (name.endsWith('_key/bias')) tensors.set(storedName, { shape, data: new Float32Array(facts.width) });
       else if (name === 'backbone/places/embeddings')
-        tensors.set(stored, { shape, data: sinusoidalPositions(graph, facts) });
+        tensors.set(storedName, { shape, data: sinusoidalPositions(graph, facts) });
     }
   },
 };
@@ -62,14 +62,14 @@ function sinusoidalPositions(graph: Graph, { usualSize, tubelet, patch }: ClipFa
   const [frames = 0, rows = 0, columns = 0, width = 0] =
     graph.layers.find(({ kind }) => kind === 'Conv3D')?.outputShape ?? [];
   const [depth, side] = [Math.floor(usualSize.frames / tubelet), Math.floor(usualSize.side / patch)];
-  const near = (position: number, count: number, trained: number): number =>
+  const nearestPosition = (position: number, count: number, trained: number): number =>
     Math.floor(((position + 0.5) * trained) / count);
   const data = new Float32Array(frames * rows * columns * width);
   for (let i = 0; i < data.length; i++) {
     const [patchNumber, channel] = [Math.floor(i / width), i % width];
-    const frame = near(Math.floor(patchNumber / (rows * columns)), frames, depth);
-    const row = near(Math.floor(patchNumber / columns) % rows, rows, side);
-    const position = (frame * side + row) * side + near(patchNumber % columns, columns, side);
+    const frame = nearestPosition(Math.floor(patchNumber / (rows * columns)), frames, depth);
+    const row = nearestPosition(Math.floor(patchNumber / columns) % rows, rows, side);
+    const position = (frame * side + row) * side + nearestPosition(patchNumber % columns, columns, side);
     const angle = position / 10_000 ** ((2 * Math.floor(channel / 2)) / width);
     data[i] = channel % 2 === 0 ? Math.sin(angle) : Math.cos(angle);
   }

@@ -51,10 +51,10 @@ export const vit: ImageFamily = {
   fold(tensors, facts: ImageFacts, graph) {
     const names = namesOf(facts);
     const [positions, token] = [tensors.get(names.positions), tensors.get(names.token)];
-    const [, all = 0, width = 0] = positions?.shape ?? [];
-    if (!positions || token?.data.length !== width || !Number.isInteger(Math.sqrt(all - 1))) return;
+    const [, positionCount = 0, width = 0] = positions?.shape ?? [];
+    if (!positions || token?.data.length !== width || !Number.isInteger(Math.sqrt(positionCount - 1))) return;
     const [rows = 0, columns = 0] = graph.layers.find(({ kind }) => kind === 'Conv2D')?.outputShape ?? [];
-    const table = resizePositionEmbeddings({ shape: [all, width], data: positions.data }, [rows, columns], {
+    const table = resizePositionEmbeddings({ shape: [positionCount, width], data: positions.data }, [rows, columns], {
       tokens: 1,
       antialias: false,
     });

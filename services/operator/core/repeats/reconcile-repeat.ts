@@ -21,14 +21,14 @@ export interface RepeatDecision {
 
 export function reconcileRepeat(facts: RepeatFacts): RepeatDecision {
   const { job, runs, now } = facts;
-  const underWay = activeRun(facts);
-  const begin = !underWay && isDue(facts) ? runName(job.metadata.name, now) : null;
+  const currentRun = activeRun(facts);
+  const begin = !currentRun && isDue(facts) ? runName(job.metadata.name, now) : null;
   const status = repeatStatus(facts, begin);
   const names = runs.map(({ metadata }) => metadata.name);
   const old = runsToRemove(names, job.spec.repeat?.keep ?? names.length, status.repeat?.served ?? null);
   return {
     begin,
-    change: underWay ? changeOf(facts, underWay) : null,
+    change: currentRun ? changeOf(facts, currentRun) : null,
     remove: runs.filter((run) => old.includes(run.metadata.name) && recordedOutcome({ job: run }) !== null),
     status,
   };
@@ -37,8 +37,10 @@ export function reconcileRepeat(facts: RepeatFacts): RepeatDecision {
 function isDue(facts: RepeatFacts): boolean {
   const { metadata, status } = facts.job;
   const next = nextRunTime(facts);
-  const asked = metadata.annotations?.[annotations.runNow];
-  return next !== null && (next <= facts.now || (asked !== undefined && asked !== status?.repeat?.asked));
+  const runNowRequest = metadata.annotations?.[annotations.runNow];
+  return (
+    next !== null && (next <= facts.now || (runNowRequest !== undefined && runNowRequest !== status?.repeat?.asked))
+  );
 }
 
 /** The spec is propagated only when the parent changes, so that a run can autoscale or be scaled directly. */

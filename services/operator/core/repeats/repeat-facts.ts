@@ -44,8 +44,8 @@ export function nextRunTime(facts: RepeatFacts): number | null {
 export function refusalOf({ job: { metadata, spec } }: RepeatFacts): Problem | null {
   const [problem] = spec.repeat ? cronProblems(spec.repeat) : [];
   if (problem) return { reason: 'JobInvalid', message: `${problem.path.join('.')}: ${problem.message}` };
-  const most = nameLengthMax - stampLength;
-  if (metadata.name.length <= most) return null;
-  const expected = `expected at most ${most}, because a timestamp is appended to the name of each run`;
+  const maxLength = nameLengthMax - stampLength;
+  if (metadata.name.length <= maxLength) return null;
+  const expected = `expected at most ${maxLength}, because a timestamp is appended to the name of each run`;
   return { reason: 'JobInvalid', message: `metadata.name: found ${metadata.name.length} characters; ${expected}` };
 }

@@ -102,14 +102,14 @@ function betweenRuns(facts: RepeatFacts, { isUnderWay, lastRun, lastEnd, nextRun
     };
   }
   if (facts.job.spec.suspend) {
-    const held: ConditionState = {
+    const suspendedCondition: ConditionState = {
       status: 'True',
       reason: 'Suspended',
       message: 'no run is active, and none will start',
     };
     return {
       state: 'Suspended',
-      stated: { Running: falseCondition('Suspended', 'spec.suspend is true'), Suspended: held },
+      stated: { Running: falseCondition('Suspended', 'spec.suspend is true'), Suspended: suspendedCondition },
     };
   }
   const refusal = refusalOf(facts);

@@ -63,19 +63,22 @@ export function updateFromJob(plan: SweepPlan, trial: Trial, job: FineTuneJob | 
   const failed = conditionOf(job, 'Failed');
   if (failed?.status === 'True') return afterRun(trial, { failure: `[${failed.reason}] ${failed.message}` });
   if (conditionOf(job, 'Complete')?.status === 'True') {
-    if (plan.rules.testAll) return afterRun(trial, testedIn(plan, job));
+    if (plan.rules.testAll) return afterRun(trial, testedJobMetrics(plan, job));
     return afterRun(trial, { failure: 'the trial was tested before it could be compared' });
   }
   const { paused } = job.status ?? {};
-  const isAtRest = conditionOf(job, 'Suspended')?.status === 'True';
-  if (!isAtRest || paused?.at !== pauseText(plan, nextPause(plan, trial))) return trial;
+  const isSuspended = conditionOf(job, 'Suspended')?.status === 'True';
+  if (!isSuspended || paused?.at !== pauseText(plan, nextPause(plan, trial))) return trial;
   const { epochs = 0, value, loss, isTrained } = paused;
-  const isJudged = value !== undefined && loss !== undefined;
-  return afterRun(trial, { standing: isJudged ? { epochs, value, loss } : null, isTrained });
+  const hasScore = value !== undefined && loss !== undefined;
+  return afterRun(trial, { standing: hasScore ? { epochs, value, loss } : null, isTrained });
 }
 
 /** Reads a tested job's last validation metrics, which rank the trials, and its test metrics. */
-function testedIn({ shape: { metric, epochs } }: SweepPlan, { status }: FineTuneJob): Parameters<typeof afterRun>[1] {
+function testedJobMetrics(
+  { shape: { metric, epochs } }: SweepPlan,
+  { status }: FineTuneJob,
+): Parameters<typeof afterRun>[1] {
   const numbersIn = (texts: Readonly<Record<string, string>> = {}): Record<string, number> =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Number(text)]));
   const validation = metricsOfSplit(numbersIn(status?.progress?.metrics), 'validation');

@@ -27,14 +27,14 @@ interface DesiredState extends Omit<SweepState, 'failure'> {
 /** Computes the changes. `plan` is null if the sweep is invalid or has ended. */
 export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: DesiredState): readonly TrialChange[] {
   const { winner, outcome } = state;
-  const left = contenders(facts, plan, state);
-  const ended = [...facts.jobs.values()].flatMap((job) => {
-    const isOut = isOfSweep(facts.sweep, job) && !left.includes(job.metadata.name);
-    return isOut
+  const contenderNames = contenders(facts, plan, state);
+  const cancellations = [...facts.jobs.values()].flatMap((job) => {
+    const isEliminated = isOfSweep(facts.sweep, job) && !contenderNames.includes(job.metadata.name);
+    return isEliminated
       ? cancelled(job, winner === null && outcome ? 'the sweep has ended' : 'another trial of the sweep is better')
       : [];
   });
-  if (!plan || outcome) return ended;
+  if (!plan || outcome) return cancellations;
   const changed = wantedRuns(plan, state).flatMap(({ trial, pause: at }): TrialChange[] => {
     const pause = at && pauseText(plan, at);
     const job = jobOfTrial(facts, trial.number);
@@ -42,7 +42,7 @@ export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: D
     // Never take over an unrelated job with the same name.
     return facts.jobs.has(trialName(facts.sweep, trial.number)) ? [] : [{ kind: 'create', trial, pause }];
   });
-  return [...ended, ...changed];
+  return [...cancellations, ...changed];
 }
 
 /** Names of the jobs that can still win or continue. Only the best of the fully trained trials can. */
@@ -62,8 +62,8 @@ function continueTrial(
   job: FineTuneJob,
   { pause, suspend }: { pause: string | null; suspend: boolean },
 ): TrialChange[] {
-  const held = job.metadata.annotations?.[annotations.pause] ?? null;
-  const isSame = held === pause && job.spec.suspend === suspend;
+  const currentPause = job.metadata.annotations?.[annotations.pause] ?? null;
+  const isSame = currentPause === pause && job.spec.suspend === suspend;
   if (isSame || isOver(job)) return [];
   const body = { metadata: { annotations: { [annotations.pause]: pause } }, spec: { suspend } };
   return [{ kind: 'patch', name: job.metadata.name, body }];

@@ -19,13 +19,18 @@ interface Tested {
 export function mistakeOverlays(samples: readonly KeptSample[], { job, manifest }: Tested): readonly Overlay[][] {
   const { regions } = columnsOf(manifest, 'test');
   const { skeleton } = manifest;
-  const placing = modalityOf(job.task).coordinateTransformer?.({ settings: job.model.preprocessing, augment: [] });
-  if (!regions || !placing || objectiveOf(job.task).labels === 'tags') return [];
+  const transformFor = modalityOf(job.task).coordinateTransformer?.({ settings: job.model.preprocessing, augment: [] });
+  if (!regions || !transformFor || objectiveOf(job.task).labels === 'tags') return [];
   return samples.map(({ sample, about }) => {
     const truth = unpackAnnotations(regions.at(sample) as Uint8Array);
-    const found = decodeRetainedAnnotations(about);
-    const marks = found ? [{ regions: toOriginalCoordinates(found, placing(truth, null), truth) }] : [];
-    return [...marks, { regions: truth, isTruth: true }].map((one) => ({ ...one, ...(skeleton && { skeleton }) }));
+    const predicted = decodeRetainedAnnotations(about);
+    const predictionOverlays = predicted
+      ? [{ regions: toOriginalCoordinates(predicted, transformFor(truth, null), truth) }]
+      : [];
+    return [...predictionOverlays, { regions: truth, isTruth: true }].map((one) => ({
+      ...one,
+      ...(skeleton && { skeleton }),
+    }));
   });
 }
 
@@ -33,14 +38,26 @@ type Regions = NonNullable<ReturnType<typeof decodeRetainedAnnotations>>;
 
 /** Maps annotations from model input coordinates back to the original image. */
 function toOriginalCoordinates(
-  found: Regions,
-  placement: InputTransform,
+  predicted: Regions,
+  inputTransform: InputTransform,
   { width, height }: Pick<Regions, 'width' | 'height'>,
 ): Regions {
-  const back = { width, height, map: inverse(placement.map) };
-  if (found.kind === 'answer' || found.kind === 'tags') return found;
-  if (found.kind === 'boxes') return { ...transformBoxes(found.boxes, back), kind: 'boxes' };
-  const { mask } = found;
-  const toRow: Affine = { xx: found.width / mask.width, xy: 0, yx: 0, yy: found.height / mask.height, left: 0, top: 0 };
-  return { kind: 'mask', width, height, mask: transformMask(mask, { ...back, map: composeAffine(toRow, back.map) }) };
+  const toOriginal = { width, height, map: inverse(inputTransform.map) };
+  if (predicted.kind === 'answer' || predicted.kind === 'tags') return predicted;
+  if (predicted.kind === 'boxes') return { ...transformBoxes(predicted.boxes, toOriginal), kind: 'boxes' };
+  const { mask } = predicted;
+  const maskToInput: Affine = {
+    xx: predicted.width / mask.width,
+    xy: 0,
+    yx: 0,
+    yy: predicted.height / mask.height,
+    left: 0,
+    top: 0,
+  };
+  return {
+    kind: 'mask',
+    width,
+    height,
+    mask: transformMask(mask, { ...toOriginal, map: composeAffine(maskToInput, toOriginal.map) }),
+  };
 }

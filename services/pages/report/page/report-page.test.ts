@@ -303,7 +303,7 @@ describe('look-alikes', () => {
   it('are reported as absent or as not checked', () => {
     const nearDuplicates = { compared, found: { validation: 0, test: 0 }, listed: [] };
     assert.match(textOf(someData({ report: { nearDuplicates } })), /None among the images compared: 9 of 100 in train/);
-    assert.match(textOf(someData()), /across splitsNot checked\./);
+    assert.match(textOf(someData()), /Near-duplicatesNot checked\./);
   });
 });
 

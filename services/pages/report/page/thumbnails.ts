@@ -53,8 +53,8 @@ export async function makeThumbnails(files: readonly ShownFile[], options: Thumb
 async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promise<Thumbnail> {
   const { root, remote, modality, settings = {} } = options;
   try {
-    const asked = shown.marked?.map(({ regions }) => regions).find(({ kind }) => kind === 'answer') as AnswerSpan;
-    if (asked?.window) return quotedAnswer(asked, asked.window);
+    const answerSpan = shown.marked?.map(({ regions }) => regions).find(({ kind }) => kind === 'answer') as AnswerSpan;
+    if (answerSpan?.window) return quotedAnswer(answerSpan, answerSpan.window);
     if (modality.quote && shown.piece) {
       const sample = { file: path.resolve(root, shown.path), content: undefined, offset: 0, ...shown.piece };
       const text = await modality.quote(await readSampleFile(sample), settings);
@@ -79,20 +79,20 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
   }
 }
 
-const aroundAnswer = 150;
+const contextCharacters = 150;
 
 /**
  * Highlights the answer at its labeled position, because the same words may occur elsewhere. Highlights nothing if the
  * window does not contain the answer.
  */
-function quotedAnswer({ first, last, right: [right = ''] }: AnswerSpan, window: ContextWindow): Thumbnail {
+function quotedAnswer({ first, last, right: [reference = ''] }: AnswerSpan, window: ContextWindow): Thumbnail {
   const { question, text, words } = window;
   const start = words.find(({ token }) => token === first)?.start ?? 0;
   const end = words.find(({ token, tokens }) => token + tokens - 1 === last)?.end ?? 0;
   // The answer may be a part of these words, as in languages without spaces.
-  const own = text.slice(0, end).indexOf(right, start);
-  const [from, to] = own < 0 ? [start, end] : [own, own + right.length];
-  return { kind: 'asked', question, ...quoteAround(text, from, to, aroundAnswer) };
+  const answerOffset = text.slice(0, end).indexOf(reference, start);
+  const [from, to] = answerOffset < 0 ? [start, end] : [answerOffset, answerOffset + reference.length];
+  return { kind: 'asked', question, ...quoteAround(text, from, to, contextCharacters) };
 }
 
 function shortened(text: string, charactersMax: number): string {

@@ -21,9 +21,16 @@ async function verifyFolder(
   const { level, inputLevel, routes, store } = options;
   const report = options.onChoice ?? (() => {});
   const missing = (): readonly SampleRef[] => refs.filter((ref) => !level || store.tierOf(level, ref) === null);
-  const last = routes.at(-1);
-  if (level && last) {
-    const verifying = { ...options, folder, boundary: level, fromInput: last.run, passes: last.passes, report };
+  const routeFromSamples = routes.at(-1);
+  if (level && routeFromSamples) {
+    const verifying = {
+      ...options,
+      folder,
+      boundary: level,
+      fromInput: routeFromSamples.run,
+      passes: routeFromSamples.passes,
+      report,
+    };
     await verifyLevel(level, missing(), { ...verifying, fromLevel: identity });
     for (const { from, run } of routes) {
       if (from === null) continue;
@@ -38,8 +45,8 @@ async function verifyFolder(
 async function rescan(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
   const { level, inputLevel, routes, store } = options;
   const hasMissing = (wanted: Level): boolean => refs.some((ref) => store.tierOf(wanted, ref) === null);
-  const filled = level ?? inputLevel;
-  if (!filled || !hasMissing(filled)) return;
+  const targetLevel = level ?? inputLevel;
+  if (!targetLevel || !hasMissing(targetLevel)) return;
   const levels = [level, inputLevel, ...routes.map(({ from }) => from), ...(routes.at(-1)?.passes ?? [])];
   for (const one of levels.filter((wanted) => wanted !== null)) {
     for (const folder of store.folders) await folder.rescan(one);

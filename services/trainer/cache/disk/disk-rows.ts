@@ -80,29 +80,29 @@ interface OpenLevel {
 export function diskRows(options: DiskRowsOptions): DiskRows {
   const { root, budgetBytes, keyOf, counts, log } = options;
   const open = new Map<string, OpenLevel>();
-  let writes = budgetBytes > 0;
+  let canWrite = budgetBytes > 0;
   let bytesWritten = 0;
 
   const giveUpWriting = (reason: string): void => {
-    if (writes) log.warn({ root }, `the feature cache stopped writing to disk: ${reason}; the job continues`);
-    writes = false;
+    if (canWrite) log.warn({ root }, `the feature cache stopped writing to disk: ${reason}; the job continues`);
+    canWrite = false;
   };
-  /** Runs `work`. If it throws, disables writing and returns `other`. */
-  const orGiveUp = <T>(work: () => T, other: T): T => {
+  /** Runs `work`. If it throws, disables writing and returns `fallback`. */
+  const orDisableWrites = <T>(work: () => T, fallback: T): T => {
     try {
       return work();
     } catch (thrown) {
       giveUpWriting(thrown instanceof Error ? thrown.message : String(thrown));
-      return other;
+      return fallback;
     }
   };
-  const damaged = (file: string, what: string): void => {
+  const reportDamage = (file: string, what: string): void => {
     counts.corrupt += 1;
     log.warn({ file }, `the feature cache is damaged: ${file}: ${what}; recomputing the affected entries`);
   };
   const readPacks = (opened: OpenLevel): void => {
-    orGiveUp(() => {
-      for (const file of packsOf(levelDirectory(root, opened.level))) readPack(opened, file, damaged);
+    orDisableWrites(() => {
+      for (const file of packsOf(levelDirectory(root, opened.level))) readPack(opened, file, reportDamage);
       readNotes(opened, options);
     }, undefined);
   };
@@ -139,10 +139,10 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     const found = findRow(level, ref);
     if (!found) return undefined;
     const { sample, place: location } = found;
-    const row = orGiveUp(() => readPackRow(location.file, sample, location, level.rowBytes), null);
+    const row = orDisableWrites(() => readPackRow(location.file, sample, location, level.rowBytes), null);
     if (row) return row;
     open.get(level.key)?.locations.delete(sample);
-    damaged(levelDirectory(root, level), `checksum mismatch for sample ${sample}`);
+    reportDamage(levelDirectory(root, level), `checksum mismatch for sample ${sample}`);
     return undefined;
   };
 
@@ -157,14 +157,14 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       return refs.map((ref) => readRow(level, ref));
     },
     append(level, entries) {
-      if (!writes) return;
+      if (!canWrite) return;
       const opened = openLevel(level);
       const rows = rowsToAppend(opened, entries, keyOf);
-      if (rows.length > 0) bytesWritten += orGiveUp(() => appendBlock(opened, rows, options), 0);
+      if (rows.length > 0) bytesWritten += orDisableWrites(() => appendBlock(opened, rows, options), 0);
     },
     reserveLevels(demands: readonly Demand[]) {
-      if (!writes) return;
-      orGiveUp(() => {
+      if (!canWrite) return;
+      orDisableWrites(() => {
         const wanted = demands.map(({ level, refs }) => ({ opened: openLevel(level), refs }));
         const needs = wanted.map(({ opened, refs }) =>
           opened.isDisabled ? 0 : spaceFor(countMissing(opened, refs), opened.level),
@@ -180,7 +180,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       }, undefined);
     },
     roomFor(level) {
-      const share = writes ? (open.get(level.key)?.shareBytes ?? 0) : 0;
+      const share = canWrite ? (open.get(level.key)?.shareBytes ?? 0) : 0;
       return Math.max(0, Math.floor(share / packBlockBytes(1, level.rowBytes)));
     },
     retain(levels) {
@@ -192,17 +192,17 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       }
       for (const level of levels) {
         const opened = openLevel(level);
-        if (opened.locations.size > 0) orGiveUp(() => markUsed(root, level, options.now()), undefined);
+        if (opened.locations.size > 0) orDisableWrites(() => markUsed(root, level, options.now()), undefined);
       }
     },
     timed(level, rowSeconds) {
       const opened = openLevel(level);
-      orGiveUp(() => notePacks(opened, opened.own ? [opened.own] : [], rowSeconds, options), undefined);
+      orDisableWrites(() => notePacks(opened, opened.own ? [opened.own] : [], rowSeconds, options), undefined);
     },
     markVerified(level, rowSeconds = 0) {
       const opened = openLevel(level);
       opened.isVerified = true;
-      orGiveUp(() => notePacks(opened, [...opened.packs.values()], rowSeconds, options), undefined);
+      orDisableWrites(() => notePacks(opened, [...opened.packs.values()], rowSeconds, options), undefined);
     },
     disable(level) {
       const opened = openLevel(level);
@@ -223,7 +223,7 @@ function spaceFor(rows: number, { rowBytes }: Level): number {
 }
 
 /** Reads the block indices appended to a pack since it was last read. */
-function readPack(opened: OpenLevel, name: string, damaged: (file: string, what: string) => void): void {
+function readPack(opened: OpenLevel, name: string, reportDamage: (file: string, what: string) => void): void {
   const { level, packs, locations } = opened;
   const pack = packs.get(name) ?? { name, file: openSync(name, 'r'), end: 0, isDamaged: false };
   packs.set(name, pack);
@@ -236,7 +236,7 @@ function readPack(opened: OpenLevel, name: string, damaged: (file: string, what:
   pack.end = found.end;
   if (found.damage === null || pack.isDamaged || (found.unfinished && isBeingWritten(name))) return;
   pack.isDamaged = true;
-  damaged(name, found.damage);
+  reportDamage(name, found.damage);
 }
 
 /** Adds writer notes to packs. Notes count against the budget, so a note that exceeds it is removed again. */

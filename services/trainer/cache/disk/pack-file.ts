@@ -12,7 +12,7 @@ const packVersion = 1;
 const packMagic = 'THAWROWS';
 const blockMagic = 'BLCK';
 const checksumBytes = 16;
-const keyAt = 16;
+const levelKeyOffset = 16;
 export const packHeaderBytes = 48 + checksumBytes;
 const blockStartBytes = 8;
 const entryBytes = sampleKeyBytes + checksumBytes;
@@ -41,7 +41,7 @@ export function packHeader({ levelKey, rowBytes }: PackKind): Buffer {
   header.write(packMagic, 0, 'latin1');
   header.writeUInt32LE(packVersion, 8);
   header.writeUInt32LE(rowBytes, 12);
-  header.write(levelKey, keyAt, 'hex');
+  header.write(levelKey, levelKeyOffset, 'hex');
   checksum(header.subarray(0, 48)).copy(header, 48);
   return header;
 }
@@ -134,11 +134,11 @@ export function indexPack(read: ReadBytes, range: { from: number; to: number }, 
   }
   let start = Math.max(range.from, packHeaderBytes);
   while (start < range.to) {
-    const begin = read(start, blockStartBytes);
-    const rows = begin && blockIndex(read, start, begin);
+    const blockHeader = read(start, blockStartBytes);
+    const rows = blockHeader && blockIndex(read, start, blockHeader);
     const next = start + packBlockBytes(rows?.length ?? 0, kind.rowBytes);
     if (!rows || next > range.to) {
-      const unfinished = begin?.every((byte) => byte === 0) ?? true;
+      const unfinished = blockHeader?.every((byte) => byte === 0) ?? true;
       return {
         places: locations,
         end: start,
@@ -155,9 +155,9 @@ export function indexPack(read: ReadBytes, range: { from: number; to: number }, 
   return { places: locations, end: start, damage: null, unfinished: false };
 }
 
-function blockIndex(read: ReadBytes, start: number, begin: Buffer): { sample: string; sum: Buffer }[] | null {
-  const count = begin.readUInt32LE(4);
-  if (begin.toString('latin1', 0, 4) !== blockMagic || count < 1 || count > blockRowsMax) return null;
+function blockIndex(read: ReadBytes, start: number, blockHeader: Buffer): { sample: string; sum: Buffer }[] | null {
+  const count = blockHeader.readUInt32LE(4);
+  if (blockHeader.toString('latin1', 0, 4) !== blockMagic || count < 1 || count > blockRowsMax) return null;
   const indexBytes = blockStartBytes + count * entryBytes;
   const index = read(start, indexBytes + checksumBytes);
   if (!index?.subarray(indexBytes).equals(checksum(index.subarray(0, indexBytes)))) return null;

@@ -52,10 +52,16 @@ export function storedLevels(root: string): StoredLevel[] {
   if (!existsSync(root)) return [];
   const levels = readdirSync(root).map((key): StoredLevel => {
     const directory = path.join(root, key);
-    const about = statSync(path.join(directory, levelFile), { throwIfNoEntry: false });
+    const levelFileStats = statSync(path.join(directory, levelFile), { throwIfNoEntry: false });
     const files = packsOf(directory).flatMap((pack) => [pack, noteOf(pack)]);
     const bytes = files.reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
-    return { key, directory, name: nameIn(directory), bytes: bytes + (about?.size ?? 0), usedAt: about?.mtimeMs ?? 0 };
+    return {
+      key,
+      directory,
+      name: nameIn(directory),
+      bytes: bytes + (levelFileStats?.size ?? 0),
+      usedAt: levelFileStats?.mtimeMs ?? 0,
+    };
   });
   return levels.sort((a, b) => a.usedAt - b.usedAt || (a.key < b.key ? -1 : 1));
 }

@@ -16,11 +16,11 @@ const claimEnding = '.claim';
 const claimSecondsMax = 600;
 
 export function rowClaims({ root, keyOf, now }: Pick<DiskRowsOptions, 'root' | 'keyOf' | 'now'>): RowClaims {
-  const own = `${process.pid}-${randomBytes(8).toString('hex')}${claimEnding}`;
+  const claimFileName = `${process.pid}-${randomBytes(8).toString('hex')}${claimEnding}`;
   const created = new Set<string>();
   return {
     claim(level, refs, seconds) {
-      const file = path.join(levelDirectory(root, level), own);
+      const file = path.join(levelDirectory(root, level), claimFileName);
       try {
         if (refs.length === 0) {
           if (created.delete(file)) rmSync(file, { force: true });
@@ -40,7 +40,7 @@ export function rowClaims({ root, keyOf, now }: Pick<DiskRowsOptions, 'root' | '
     },
     ofOthers(level) {
       const directory = levelDirectory(root, level);
-      const others = namesIn(directory).filter((name) => name.endsWith(claimEnding) && name !== own);
+      const others = namesIn(directory).filter((name) => name.endsWith(claimEnding) && name !== claimFileName);
       const claimed = new Set(others.flatMap((name) => claimedIn(path.join(directory, name), now())));
       return (ref) => claimed.size > 0 && claimed.has(keyOf(ref) ?? '');
     },

@@ -21,7 +21,7 @@ export interface RowLocations {
 const checksumBytes = 16;
 
 export function rowLocations(): RowLocations {
-  const numbers = new Map<string, number>();
+  const slotBySample = new Map<string, number>();
   const files: string[] = [];
   let fileOf = new Uint32Array(0);
   let offsets = new Float64Array(0);
@@ -41,23 +41,23 @@ export function rowLocations(): RowLocations {
   };
   return {
     get size() {
-      return numbers.size;
+      return slotBySample.size;
     },
-    has: (sample) => numbers.has(sample),
+    has: (sample) => slotBySample.has(sample),
     get(sample) {
-      const number = numbers.get(sample);
-      if (number === undefined) return undefined;
+      const slot = slotBySample.get(sample);
+      if (slot === undefined) return undefined;
       return {
-        file: files[fileOf[number] as number] as string,
-        offset: offsets[number] as number,
-        checksum: Buffer.from(checksums.subarray(number * checksumBytes, (number + 1) * checksumBytes)),
+        file: files[fileOf[slot] as number] as string,
+        offset: offsets[slot] as number,
+        checksum: Buffer.from(checksums.subarray(slot * checksumBytes, (slot + 1) * checksumBytes)),
       };
     },
     add(file, locations) {
       grow(used + locations.size);
       for (const [sample, { offset, checksum }] of locations) {
-        if (numbers.has(sample)) continue;
-        numbers.set(sample, used);
+        if (slotBySample.has(sample)) continue;
+        slotBySample.set(sample, used);
         fileOf[used] = files.length;
         offsets[used] = offset;
         checksums.set(checksum, used * checksumBytes);
@@ -65,9 +65,10 @@ export function rowLocations(): RowLocations {
       }
       files.push(file);
     },
-    delete: (sample) => void numbers.delete(sample),
+    delete: (sample) => void slotBySample.delete(sample),
     deleteFile(file) {
-      for (const [sample, number] of numbers) if (files[fileOf[number] as number] === file) numbers.delete(sample);
+      for (const [sample, slot] of slotBySample)
+        if (files[fileOf[slot] as number] === file) slotBySample.delete(sample);
     },
   };
 }

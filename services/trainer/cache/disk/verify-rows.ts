@@ -53,16 +53,16 @@ export async function verifyLevel(level: Level, refs: readonly SampleRef[], opti
   if (block.length === 0) return;
   const started = performance.now();
   const { input, present } = await options.loadBlock(block);
-  const [own, ...passed] = runAtPositions(options.fromInput, block, input, options);
+  const [boundaryRows, ...intermediateRows] = runAtPositions(options.fromInput, block, input, options);
   const seconds = (performance.now() - started) / 1000;
   addTiming(costsOf(counts.costs, boundary).fromInput, seconds, block.length);
   counts.proved += present.filter(Boolean).length;
-  await compare(level, { block, present, rows: own as Uint8Array, seconds }, options);
-  for (const [i, passing] of passes.entries()) {
-    if (!block.every((ref) => folder.hasUnverified(passing, ref))) continue;
+  await compare(level, { block, present, rows: boundaryRows as Uint8Array, seconds }, options);
+  for (const [i, intermediate] of passes.entries()) {
+    if (!block.every((ref) => folder.hasUnverified(intermediate, ref))) continue;
     await compare(
-      passing,
-      { block, present, rows: passed[i] as Uint8Array, seconds },
+      intermediate,
+      { block, present, rows: intermediateRows[i] as Uint8Array, seconds },
       { ...options, fromLevel: identity },
     );
   }
@@ -73,10 +73,10 @@ function blockToVerify(
   isUnverified: (ref: SampleRef) => boolean,
   { readBefore = [], ...layout }: Pick<VerifyOptions, keyof BlockLayout | 'readBefore'>,
 ): readonly SampleRef[] {
-  const wanted = refs.filter(isUnverified).slice(0, layout.blockSize + readBefore.length);
-  const known = wanted.length > 0 ? readBefore.filter(isUnverified) : [];
-  const each = new Map([...known, ...wanted].map((ref) => [refKey(ref), ref]));
-  return packBlocks([...each.values()], layout)[0] ?? [];
+  const candidates = refs.filter(isUnverified).slice(0, layout.blockSize + readBefore.length);
+  const alreadyRead = candidates.length > 0 ? readBefore.filter(isUnverified) : [];
+  const uniqueRefs = new Map([...alreadyRead, ...candidates].map((ref) => [refKey(ref), ref]));
+  return packBlocks([...uniqueRefs.values()], layout)[0] ?? [];
 }
 
 type VerifyInputOptions = Pick<

@@ -41,7 +41,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
   });
   let isReachable = true;
 
-  const damaged = (file: string, what: string): void => {
+  const reportDamage = (file: string, what: string): void => {
     counts.corrupt += 1;
     const location = `${files.displayName}: ${file}`;
     log.warn({ place: location }, `shared features are unusable: ${location}: ${what}; recomputing them`);
@@ -80,7 +80,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       try {
         locations.add(name, await files.index(level, name));
       } catch (thrown) {
-        damaged(name, reasonOf(thrown));
+        reportDamage(name, reasonOf(thrown));
       }
     });
     await Promise.all(indexing);
@@ -113,11 +113,11 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
           for (const [i, { sample }] of wanted.entries()) {
             const row = rows[i];
             if (row) read.set(sample, row);
-            else damaged(file, `checksum mismatch for sample ${sample}`);
+            else reportDamage(file, `checksum mismatch for sample ${sample}`);
             if (!row) locations?.delete(sample);
           }
         } catch (thrown) {
-          damaged(file, reasonOf(thrown));
+          reportDamage(file, reasonOf(thrown));
           locations?.deleteFile(file);
         }
       });

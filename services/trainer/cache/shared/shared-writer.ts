@@ -84,8 +84,10 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
     rowOf({ key }, sample) {
       const found = waiting.get(key)?.bySample.get(sample);
       if (found || inFlight.size === 0) return found?.row;
-      const left = [...inFlight.keys()].find(({ level, bySample }) => level.key === key && bySample.has(sample));
-      return left?.bySample.get(sample)?.row;
+      const beingWritten = [...inFlight.keys()].find(
+        ({ level, bySample }) => level.key === key && bySample.has(sample),
+      );
+      return beingWritten?.bySample.get(sample)?.row;
     },
     add(level, rows) {
       if (rows.length === 0) return;

@@ -194,8 +194,8 @@ function receiveAnnouncement(state: State, frame: Frame): Effect[] {
   const record = recordOf(state, frame.step);
   if (record) {
     const isNew = recordAnnouncement(state, record, frame.source, frame.payload);
-    const again = isNew ? resendFirstAnnouncement(state, record, frame.source) : [];
-    return again.concat(scaleWhenAllAnnounced(state, record));
+    const resent = isNew ? resendFirstAnnouncement(state, record, frame.source) : [];
+    return resent.concat(scaleWhenAllAnnounced(state, record));
   }
   if (current && (frame.step < current.step || frame.step > current.step + 1)) return [refuse(state, frame)];
   const early = ahead[frame.source];

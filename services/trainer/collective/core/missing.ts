@@ -12,24 +12,24 @@ const ownerAttempts = 2;
  * Returns the step's missing frames, grouped by the member to ask. `attempt` counts the NACKs since the last progress.
  */
 export function missingOf(record: StepRecord, attempt: number): Map<number, Missing[]> {
-  const asked = new Map<number, Missing[]>();
+  const missingByMember = new Map<number, Missing[]>();
   const ask = (member: number, missing: Missing): void => {
-    const list = asked.get(member) ?? [];
+    const list = missingByMember.get(member) ?? [];
     if (list.length < missingPerNackMax) list.push(missing);
-    asked.set(member, list);
+    missingByMember.set(member, list);
   };
-  if (record.done) return asked;
+  if (record.done) return missingByMember;
   if (!record.scale) {
     for (const [member, heard] of record.heard.entries()) {
       if (!heard) ask(member, { phase: phases.announce, slice: 0, chunk: 0 });
     }
-    return asked;
+    return missingByMember;
   }
   eachMissingPart(record, (source, slice, chunk) => ask(source, { phase: phases.part, slice, chunk }));
   eachMissingSum(record, (owner, slice, chunk) => {
     ask(holderOf(record, owner, attempt), { phase: phases.sum, slice, chunk });
   });
-  return asked;
+  return missingByMember;
 }
 
 /** Members that this step is blocked on. */

@@ -3,7 +3,7 @@
 
 const quietMillisecondsMin = 250;
 const quietMillisecondsMax = 2000;
-const typicalFactor = 4;
+const gapFactor = 4;
 /**
  * Wait before the very first request. It is short, because a member that subscribed late has missed announcements for
  * certain.
@@ -21,28 +21,25 @@ export interface NackPacer {
 }
 
 export function nackPacer(): NackPacer {
-  let typical = 0;
+  let averageGap = 0;
   let progressAt: number | null = null;
-  let askAt = 0;
+  let nextNackAt = 0;
   let attempt = 0;
-  const quiet = (): number =>
-    Math.min(
-      quietMillisecondsMax,
-      Math.max(quietMillisecondsMin, typicalFactor * typical) * 2 ** Math.min(attempt, 10),
-    );
+  const backoffMilliseconds = (): number =>
+    Math.min(quietMillisecondsMax, Math.max(quietMillisecondsMin, gapFactor * averageGap) * 2 ** Math.min(attempt, 10));
   return {
     tick(now, progressed) {
       if (progressed || progressAt === null) {
-        if (progressAt !== null) typical += smoothing * (now - progressAt - typical);
+        if (progressAt !== null) averageGap += smoothing * (now - progressAt - averageGap);
         attempt = 0;
-        askAt = now + (progressAt === null ? firstQuietMilliseconds : quiet());
+        nextNackAt = now + (progressAt === null ? firstQuietMilliseconds : backoffMilliseconds());
         progressAt = now;
         return null;
       }
-      if (now < askAt) return null;
-      const asked = attempt++;
-      askAt = now + quiet();
-      return asked;
+      if (now < nextNackAt) return null;
+      const dueAttempt = attempt++;
+      nextNackAt = now + backoffMilliseconds();
+      return dueAttempt;
     },
   };
 }

@@ -97,15 +97,15 @@ export function addPart(record: StepRecord, source: number, location: ChunkLocat
   const bit = location.chunk * geometry.members + source;
   if (arrived[bit]) return false;
   arrived[bit] = 1;
-  const before = contributions[location.chunk] as number;
-  contributions[location.chunk] = before + 1;
-  if (before === 0) {
+  const partsAdded = contributions[location.chunk] as number;
+  contributions[location.chunk] = partsAdded + 1;
+  if (partsAdded === 0) {
     if (source !== self || isSoleContributor(record)) writeIntegers(sums.subarray(location.start, location.end), part);
   } else {
     // The local part stays in `parts` until a second part arrives, which saves a copy.
-    const isOwnAlone = before === 1 && source !== self && arrived[location.chunk * geometry.members + self];
+    const hasOnlyLocalPart = partsAdded === 1 && source !== self && arrived[location.chunk * geometry.members + self];
     const sum = sums.subarray(location.start, location.end);
-    writeSum(sum, isOwnAlone ? parts.subarray(location.start, location.end) : sum, part);
+    writeSum(sum, hasOnlyLocalPart ? parts.subarray(location.start, location.end) : sum, part);
   }
   return complete(record, location.chunk);
 }
@@ -115,18 +115,18 @@ export function complete(record: StepRecord, chunk: number): boolean {
   const { geometry, ownSlice, contributions, contributors } = record;
   const number = chunkNumber(geometry, ownSlice, chunk);
   if (record.isHeld[number] || contributions[chunk] !== contributors?.length) return false;
-  hold(record, number);
+  markSumComplete(record, number);
   // The co-owner's part is an implicit acknowledgment. A sole contributor receives no parts, so the co-owner
   // acknowledges with its sum instead.
-  const isAddedElsewhere = (geometry.slices[ownSlice]?.owners.length ?? 0) > 1;
-  if (!isAddedElsewhere || !isSoleContributor(record)) acknowledge(record, ownSlice, chunk);
+  const hasCoOwner = (geometry.slices[ownSlice]?.owners.length ?? 0) > 1;
+  if (!hasCoOwner || !isSoleContributor(record)) acknowledge(record, ownSlice, chunk);
   return true;
 }
 
 /** Stores a sole contributor's part as the final sum. The slice's owners reach the same sum, but later. */
 export function storeOwnPart(record: StepRecord, { slice, chunk, start, end }: ChunkLocation): void {
   record.sums.set(record.parts.subarray(start, end), start);
-  hold(record, chunkNumber(record.geometry, slice, chunk));
+  markSumComplete(record, chunkNumber(record.geometry, slice, chunk));
 }
 
 /** Stores a sum received from its owner or a peer, unless already present. Returns true if the send window advanced. */
@@ -134,7 +134,7 @@ export function storeSum(record: StepRecord, location: ChunkLocation, sum: Integ
   const number = chunkNumber(record.geometry, location.slice, location.chunk);
   if (!record.isHeld[number]) {
     writeIntegers(record.sums.subarray(location.start, location.end), sum);
-    hold(record, number);
+    markSumComplete(record, number);
   }
   return acknowledge(record, location.slice, location.chunk);
 }
@@ -146,7 +146,7 @@ function acknowledge({ acknowledged }: StepRecord, slice: number, chunk: number)
   return true;
 }
 
-function hold(record: StepRecord, number: number): void {
+function markSumComplete(record: StepRecord, number: number): void {
   record.isHeld[number] = 1;
   record.held += 1;
 }

@@ -77,12 +77,12 @@ const blockElements = pageBytes / elementBytes - 2;
 export const pagesBytes = 2 * pagesPerThread * pageBytes;
 
 const workspaces = new WeakMap<ArrayBufferLike, Workspace>();
-let ownWorkspace: Workspace | null = null;
+let threadWorkspace: Workspace | null = null;
 
 /** Compiles the kernels, once per thread. Throws EngineUnavailable if the CPU has no SIMD that Node can use. */
 export function loadVectorKernels(): Workspace {
-  ownWorkspace ??= workspaceIn(kernelMemory(pagesPerThread * pageBytes), 0);
-  return ownWorkspace;
+  threadWorkspace ??= workspaceIn(kernelMemory(pagesPerThread * pageBytes), 0);
+  return threadWorkspace;
 }
 
 /** Lets this thread process vectors in `memory` in place. `thread` selects one of the two sets of scratch pages. */

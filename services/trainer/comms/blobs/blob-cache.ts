@@ -20,7 +20,7 @@ export interface BlobCache {
   partOf(digest: string): string;
 }
 
-export function blobCache(directory: string, findings: DigestCache | null = null): BlobCache {
+export function blobCache(directory: string, digestCache: DigestCache | null = null): BlobCache {
   const fileOf = (digest: string) => path.join(directory, fileNameOf(digest));
   return {
     fileOf,
@@ -32,14 +32,14 @@ export function blobCache(directory: string, findings: DigestCache | null = null
       ),
     async verify(digest) {
       const file = fileOf(digest);
-      const found = await cachedDigestOf(file, findings).catch(missing);
+      const found = await cachedDigestOf(file, digestCache).catch(nullIfMissing);
       if (found !== null && found !== digest) await rm(file, { force: true });
       return found === digest;
     },
   };
 }
 
-function missing(error: NodeJS.ErrnoException): null {
+function nullIfMissing(error: NodeJS.ErrnoException): null {
   if (error.code === 'ENOENT') return null;
   throw toThawError(error, 'StorageFailed');
 }

@@ -51,7 +51,7 @@ export interface BlobExchange {
 }
 
 const advertiseMilliseconds = 10_000;
-const heldMax = 32;
+const advertisedBlobsMax = 32;
 /** Closing does not wait for calls in progress; their clients switch to another source. */
 const closingMilliseconds = 0;
 
@@ -63,10 +63,10 @@ interface Growing {
 
 export async function openBlobExchange(options: BlobExchangeOptions): Promise<BlobExchange> {
   const { coordinator, cache, incarnation, name, listen, access, patienceSeconds, observer } = options;
-  const held = new Set<string>();
+  const cachedDigests = new Set<string>();
   const growing = new Map<string, Growing>();
   const server = await serveBlobs(listen, access, {
-    fileOf: (digest) => (held.has(digest) ? cache.fileOf(digest) : null),
+    fileOf: (digest) => (cachedDigests.has(digest) ? cache.fileOf(digest) : null),
     growing: (digest) => growing.get(digest) ?? null,
     offered: (blob) => states.offered(blob),
     sent: observer.served,
@@ -74,14 +74,18 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
   const self = { incarnation, name, address: advertisedAddress(listen, server.port) };
   const states = stateUploader({ coordinator, self, patienceSeconds, unreachable: observer.unreachable });
   const advertise = (): void => {
-    const advertisement = { holder: self, held: [...held].slice(-heldMax), fetching: [...growing.keys()] };
+    const advertisement = {
+      holder: self,
+      held: [...cachedDigests].slice(-advertisedBlobsMax),
+      fetching: [...growing.keys()],
+    };
     if (advertisement.held.length + advertisement.fetching.length === 0) return;
     // A failure does not matter, because the list is sent again.
     coordinator.hold(advertisement, () => undefined);
   };
   const advertiseTimer = setInterval(advertise, advertiseMilliseconds);
 
-  const get = async (digest: string): Promise<void> => {
+  const downloadToCache = async (digest: string): Promise<void> => {
     const blob = await growingBlob({ part: cache.partOf(digest), file: cache.fileOf(digest) });
     try {
       await download(digest, blob, {
@@ -103,10 +107,10 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
   return {
     store: states.store,
     async fetch(digest) {
-      if (await cache.verify(digest)) return nowHeld(digest);
+      if (await cache.verify(digest)) return markCached(digest);
       const isDone = (): Promise<boolean> => cache.has(digest);
-      await onePerHost(`${cache.fileOf(digest)}.lock`, { isDone, work: () => get(digest) });
-      if (await cache.verify(digest)) return nowHeld(digest);
+      await onePerHost(`${cache.fileOf(digest)}.lock`, { isDone, work: () => downloadToCache(digest) });
+      if (await cache.verify(digest)) return markCached(digest);
       throw new ThawError('BlobCorrupt', `${cache.fileOf(digest)} does not match its digest after being written`);
     },
     async close() {
@@ -115,8 +119,8 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
     },
   };
 
-  function nowHeld(digest: string): string {
-    held.add(digest);
+  function markCached(digest: string): string {
+    cachedDigests.add(digest);
     advertise();
     return cache.fileOf(digest);
   }

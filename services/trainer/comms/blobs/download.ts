@@ -63,17 +63,17 @@ async function attempt(digest: string, blob: GrowingBlob, options: Attempt): Pro
   options.located(located.totalBytes);
   const source = failed.length < failedMax ? located.source : null;
   const { totalBytes, pieceDigests } = located;
-  const wanted = { digest, totalBytes, pieceDigests, offset: blob.bytes };
-  const take = async (piece: Uint8Array): Promise<void> => {
+  const request = { digest, totalBytes, pieceDigests, offset: blob.bytes };
+  const appendPiece = async (piece: Uint8Array): Promise<void> => {
     await blob.append(piece);
     received(piece.length, source);
   };
   if (!source) {
-    await fetchPieces(coordinator, wanted, take);
+    await fetchPieces(coordinator, request, appendPiece);
     return true;
   }
   try {
-    await withPeer(source.address, access, (client) => fetchPieces(client, wanted, take));
+    await withPeer(source.address, access, (client) => fetchPieces(client, request, appendPiece));
     return true;
   } catch (thrown) {
     if (thrown instanceof ThawError && thrown.code === 'StorageFailed') throw thrown;

@@ -35,7 +35,7 @@ export async function onePerHost(
 ): Promise<void> {
   // The timeout counts polls instead of elapsed time, because a paused machine stalls the owner too.
   const pollsMax = timing.staleMilliseconds / timing.pollMilliseconds;
-  let seen = { modified: Number.NaN, polls: 0 };
+  let lastTouch = { modified: Number.NaN, polls: 0 };
   while (!(await isDone())) {
     if (await create(file)) {
       await asOwner(file, timing, async () => {
@@ -44,8 +44,8 @@ export async function onePerHost(
       return;
     }
     const modified = (await stat(file).catch(() => null))?.mtimeMs ?? Number.NaN;
-    if (modified !== seen.modified) seen = { modified, polls: 0 };
-    else if (++seen.polls > pollsMax) await rm(file, { force: true });
+    if (modified !== lastTouch.modified) lastTouch = { modified, polls: 0 };
+    else if (++lastTouch.polls > pollsMax) await rm(file, { force: true });
     await delay(timing.pollMilliseconds);
   }
 }

@@ -35,7 +35,7 @@ const declined: ReadonlySet<status> = new Set([
   status.PERMISSION_DENIED,
 ]);
 /** After a failed pull, how long to push before trying again. */
-const sendingMilliseconds = 600_000;
+const pushMilliseconds = 600_000;
 
 export function stateUploader({
   coordinator,
@@ -45,7 +45,7 @@ export function stateUploader({
 }: StateUploaderOptions): StateUploader {
   const offers = new Map<string, Chunks>();
   let offersMade = 0;
-  let sendingUntil = 0;
+  let pushUntil = 0;
 
   const offer = async (bytes: Uint8Array) => {
     offersMade += 1;
@@ -54,8 +54,8 @@ export function stateUploader({
     offers.set(name, blob.chunks);
     const what = `storing ${bytes.length} bytes`;
     const attempt = () => askToPull(coordinator, self, name);
-    const asked = retried(what, { attempt, received: () => 0, patienceSeconds: patienceSeconds() });
-    const reply = await asked.finally(() => offers.delete(name));
+    const pendingPull = retried(what, { attempt, received: () => 0, patienceSeconds: patienceSeconds() });
+    const reply = await pendingPull.finally(() => offers.delete(name));
     if ('reason' in reply) return reply;
     const digest = blob.digest();
     if (reply.digest === digest) return { digest, bytes: bytes.length };
@@ -65,10 +65,10 @@ export function stateUploader({
   return {
     offered: (name) => offers.get(name) ?? null,
     async store(bytes) {
-      if (performance.now() >= sendingUntil) {
+      if (performance.now() >= pushUntil) {
         const stored = await offer(bytes);
         if (!('reason' in stored)) return stored;
-        sendingUntil = performance.now() + sendingMilliseconds;
+        pushUntil = performance.now() + pushMilliseconds;
         unreachable(stored.reason);
       }
       return storeBlob(coordinator, bytes, { patienceSeconds: patienceSeconds() });

@@ -11,7 +11,7 @@ import type { GraphBuilder } from './graph.ts';
  * oneDNN has a separate kernel for narrow matmuls, which sums in a different order. It is selected when 1 / rows + 1 /
  * columns reaches this limit with AVX-512, or a higher one with AVX2. Chunks must stay below the limit.
  */
-const narrowFrom = 0.00196;
+const narrowThreshold = 0.00196;
 /** Chunk heights are multiples of this, to fill the CPU's SIMD registers exactly. */
 const rowsStep = 16;
 /** Minimum rows per chunk: with one step fewer, every matmul would be narrow. */
@@ -54,7 +54,7 @@ export function rowsPerChunk({ rows, columns, depth }: MatmulShape): number {
   const width = Math.min(columns, ...columnChunks({ columns, depth }));
   for (let chunks = Math.floor(rows / (rowsMin - rowsStep)); chunks > 1; chunks--) {
     const height = Math.max(rowsMin, rowsStep * Math.ceil(rows / chunks / rowsStep));
-    if (1 / height + 1 / width < narrowFrom) return height;
+    if (1 / height + 1 / width < narrowThreshold) return height;
   }
   return rows;
 }

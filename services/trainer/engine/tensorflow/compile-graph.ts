@@ -84,11 +84,11 @@ function compile<Argument>(
     return tf.engine().makeTensorFromTensorInfo(backend.tensorOf(addInput(first, make)));
   };
   /** The data of tensors that are fed in place of constants, which the program keeps alive. */
-  const held: object[] = [];
+  const retained: object[] = [];
   const inputFor = (tensor: tf.TensorInfo): Node | undefined => {
     if (!isBrief || elementsOf(tensor.shape) <= briefConstantMax) return undefined;
     backend.incRef(tensor.dataId);
-    held.push(tensor.dataId);
+    retained.push(tensor.dataId);
     return addInput(tensor, () => tensor);
   };
   const outputs: Node[] = [];
@@ -108,7 +108,7 @@ function compile<Argument>(
     dispose() {
       session.dispose();
       graph.dispose();
-      for (const dataId of held) backend.disposeData(dataId);
+      for (const dataId of retained) backend.disposeData(dataId);
     },
   };
 }

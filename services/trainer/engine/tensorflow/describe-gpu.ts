@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { gpuProblem } from '../../../setup/gpus.mjs';
 
 /** Loads a library and looks up its functions by their C declarations. */
-export type LoadFunctions = (file: string) => (declaration: string) => (...given: unknown[]) => unknown;
+export type LoadFunctions = (file: string) => (declaration: string) => (...args: unknown[]) => unknown;
 
 /** Numbers of a CUdevice_attribute. */
 const attributes = { multiprocessors: 16, major: 75, minor: 76 } as const;
@@ -27,15 +27,15 @@ export async function describeGpu(
   { allowsTf32, driverInfo = driverText() }: { readonly allowsTf32: boolean; readonly driverInfo?: Promise<string> },
 ): Promise<string> {
   const cuda = load('libcuda.so.1');
-  const number = (declaration: string, ...given: unknown[]): number => {
+  const queryInt = (declaration: string, ...args: unknown[]): number => {
     const found = new Int32Array(1);
-    cuda(declaration)(found, ...given);
+    cuda(declaration)(found, ...args);
     return found[0] as number;
   };
   // The first GPU that this process may see is the one that TensorFlow computes on.
-  const device = number('int cuDeviceGet(_Out_ int *device, int ordinal)', 0);
+  const device = queryInt('int cuDeviceGet(_Out_ int *device, int ordinal)', 0);
   const attribute = (which: number): number =>
-    number('int cuDeviceGetAttribute(_Out_ int *value, int attribute, int device)', which, device);
+    queryInt('int cuDeviceGetAttribute(_Out_ int *value, int attribute, int device)', which, device);
   const name = Buffer.alloc(nameBytes);
   cuda('int cuDeviceGetName(_Out_ uint8_t *name, int bytes, int device)')(name, nameBytes, device);
   const model = name.toString('utf8').replace(/\0.*$/s, '');
@@ -58,7 +58,7 @@ export async function describeGpu(
   ].join(', ');
 }
 
-function versionOf(property: (...given: unknown[]) => unknown): string {
+function versionOf(property: (...args: unknown[]) => unknown): string {
   return versionParts
     .map((part) => {
       const value = new Int32Array(1);

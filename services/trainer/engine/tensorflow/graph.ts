@@ -112,13 +112,13 @@ export function buildGraph(library: Library, matmulPrecision: MatmulPrecision = 
       library.TF_DeleteTensor(pointer); // the graph has a copy
       return finish(description)[0] as Node;
     },
-    operation(type, given, attributes = {}, outputs = 1) {
-      const all = given.flat();
+    operation(type, rawInputs, attributes = {}, outputs = 1) {
+      const all = rawInputs.flat();
       // These operations only move data, so they stay in 16 bits and only the embedding rows in use are cast.
       const preserved = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
       const half = matmulPrecision === 'bfloat16' && isLargeMatmul(type, all) ? 'BF16' : preserved;
-      const taken = (node: Node): Node => converted(node, half, all);
-      const inputs = given.map((input) => ('oper' in input ? taken(input) : input.map(taken)));
+      const castInput = (node: Node): Node => converted(node, half, all);
+      const inputs = rawInputs.map((input) => ('oper' in input ? castInput(input) : input.map(castInput)));
       const description = begin(type);
       for (const input of inputs) {
         if ('oper' in input) library.TF_AddInput(description, input);

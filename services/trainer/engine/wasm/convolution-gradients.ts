@@ -31,8 +31,8 @@ function filterGradient(x: tf.Tensor, dy: tf.Tensor, attributes: FilterAttribute
   const padded = paddedInput(x, window);
   const gradient = tf.reshape(dy, [-1, window.outChannels]) as tf.Tensor2D;
   const products = filterCells(window).map((cell) => {
-    const seen = tf.reshape(gatherAtCell(cell, padded, window), [-1, window.inChannels]) as tf.Tensor2D;
-    return tf.matMul(seen, gradient, true, false);
+    const cellInputs = tf.reshape(gatherAtCell(cell, padded, window), [-1, window.inChannels]) as tf.Tensor2D;
+    return tf.matMul(cellInputs, gradient, true, false);
   });
   return tf.reshape(tf.concat(products, 0), filterShape);
 }

@@ -34,8 +34,8 @@ function filterGradient(x: tf.Tensor, dy: tf.Tensor, attributes: FilterAttribute
   const padded = paddedInput(x, window);
   const gradient = tf.reshape(dy, [-1, channels, multiplier]);
   const sums = filterCells(window).map((cell) => {
-    const seen = tf.reshape(gatherAtCell(cell, padded, window), [-1, channels, 1]);
-    return tf.sum(tf.mul(seen, gradient), 0);
+    const cellInputs = tf.reshape(gatherAtCell(cell, padded, window), [-1, channels, 1]);
+    return tf.sum(tf.mul(cellInputs, gradient), 0);
   });
   return tf.reshape(tf.concat(sums, 0), filterShape);
 }
@@ -59,8 +59,8 @@ function inputGradient(dy: tf.Tensor, filter: tf.Tensor, attributes: InputAttrib
       outWidth,
       -1,
     ]);
-    const own = tf.slice(reversed, [0, 0, 0, output], [height, width, channels, 1]);
-    return tf.depthwiseConv2d(spreadGradient(part, window), own, 1, 'valid');
+    const filterSlice = tf.slice(reversed, [0, 0, 0, output], [height, width, channels, 1]);
+    return tf.depthwiseConv2d(spreadGradient(part, window), filterSlice, 1, 'valid');
   });
   return tf.addN(parts);
 }

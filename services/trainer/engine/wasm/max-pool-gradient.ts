@@ -31,11 +31,11 @@ interface Pooled {
 /** Each output's gradient goes to the first cell of its window, in row-major order, that has the maximum value. */
 function maxPoolGradient(dy: tf.Tensor, { input, output, window }: Pooled): tf.Tensor {
   const padded = paddedInput(input, window, Number.NEGATIVE_INFINITY);
-  let open: tf.Tensor = tf.onesLike(output);
+  let unassigned: tf.Tensor = tf.onesLike(output);
   const parts = filterCells(window).map((cell) => {
     const isLargest = tf.cast(tf.equal(gatherAtCell(cell, padded, window), output), 'float32');
-    const chosen = tf.mul(isLargest, open);
-    open = tf.sub(open, chosen);
+    const chosen = tf.mul(isLargest, unassigned);
+    unassigned = tf.sub(unassigned, chosen);
     return scatterAtCell(tf.mul(dy, chosen), cell, window);
   });
   return unpadded(tf.addN(parts), window);

@@ -54,7 +54,7 @@ export function filterCells({ filterHeight, filterWidth }: Window): FilterCell[]
 /** Pads the input, [batch, height, width, channels], with `value` where the window looks beyond it. */
 export function paddedInput(x: tf.Tensor, { padInfo }: Window, value = 0): tf.Tensor {
   const { top, bottom, left, right } = padInfo;
-  return tf.pad(x, around([top, bottom], [left, right]), value);
+  return tf.pad(x, spatialPadding([top, bottom], [left, right]), value);
 }
 
 /** Gathers the inputs under one filter cell, for all outputs: [batch, outHeight, outWidth, channels]. */
@@ -72,7 +72,7 @@ export function scatterAtCell(values: tf.Tensor, { row, column }: FilterCell, wi
   const [, height, width] = strided.shape as Shape4D;
   const below = inHeight + padInfo.top + padInfo.bottom - row - height;
   const right = inWidth + padInfo.left + padInfo.right - column - width;
-  return tf.pad(strided, around([row, below], [column, right]));
+  return tf.pad(strided, spatialPadding([row, below], [column, right]));
 }
 
 /** Cuts the input out of the padded one. */
@@ -91,10 +91,10 @@ export function spreadGradient(dy: tf.Tensor, window: Window): tf.Tensor4D {
   const [top, left] = [filterHeight - 1 - padInfo.top, filterWidth - 1 - padInfo.left];
   const bottom = inHeight + filterHeight - 1 - height - top;
   const right = inWidth + filterWidth - 1 - width - left;
-  return tf.pad(strided, around([top, bottom], [left, right])) as tf.Tensor4D;
+  return tf.pad(strided, spatialPadding([top, bottom], [left, right])) as tf.Tensor4D;
 }
 
-function around(rows: [number, number], columns: [number, number]): Pads {
+function spatialPadding(rows: [number, number], columns: [number, number]): Pads {
   return [[0, 0], rows, columns, [0, 0]];
 }
 

@@ -30,7 +30,7 @@ export function prefixFeatures(options: PrefixFeaturesOptions) {
   const blockSize = blockSizeOf(model.graph);
   const stable = (prefix: Prefix) =>
     stableFeatures(prefix, { input, blockSize }, hasFixedPositions ? otherNeighbors : rearranged);
-  const known = new Map<string, Float32Array>();
+  const featuresByBoundary = new Map<string, Float32Array>();
   const keyOf = ({ boundary }: Partition): string => boundary.join();
   const ticked = (prefix: Prefix): Prefix => {
     return (block) => {
@@ -44,7 +44,7 @@ export function prefixFeatures(options: PrefixFeaturesOptions) {
     try {
       const prefix = ticked((block) => program.run(block));
       for (const [i, features] of stable(prefix).entries()) {
-        known.set(keyOf(targets[i] as Partition), features);
+        featuresByBoundary.set(keyOf(targets[i] as Partition), features);
       }
     } finally {
       program.dispose();
@@ -52,10 +52,10 @@ export function prefixFeatures(options: PrefixFeaturesOptions) {
   }
   return (program: PrefixOf): Float32Array => {
     const key = keyOf(program.partition);
-    const held = known.get(key);
-    if (held) return held;
+    const cached = featuresByBoundary.get(key);
+    if (cached) return cached;
     const [features] = stable(ticked((block) => [program.features(block)]));
-    known.set(key, features as Float32Array);
+    featuresByBoundary.set(key, features as Float32Array);
     return features as Float32Array;
   };
 }
@@ -66,9 +66,9 @@ function sharedPasses(model: EngineModel, partitions: readonly Partition[]): Par
   const deepestFirst = partitions.filter(prefixComputes).sort((a, b) => b.prefix.length - a.prefix.length);
   for (const one of deepestFirst) {
     if (groups.flat().some((other) => sameBoundary(one, other))) continue;
-    const leadsToIt = (targets: readonly Partition[]): boolean =>
+    const canSharePass = (targets: readonly Partition[]): boolean =>
       isPrefixOf(one, targets[0] as Partition) && model.canPass({ from: null, targets: [...targets, one] });
-    const group = groups.find(leadsToIt);
+    const group = groups.find(canSharePass);
     if (group) group.push(one);
     else groups.push([one]);
   }
@@ -123,8 +123,8 @@ function stableFeatures(prefix: Prefix, block: Block, other: Arrangement): reado
   if (isStableIn(other)) return features;
   const defect = (other === rearranged && changes.find((change) => !isStableIn(change))) || other;
   const again = [prefix(input), prefix(input)];
-  const repeats = again.every((found) => features.every((first, i) => sameBytes(first, found[i] as Float32Array)));
-  if (!repeats) throw nondeterminismError('the output of the frozen prefix differs between two runs');
+  const isRepeatable = again.every((found) => features.every((first, i) => sameBytes(first, found[i] as Float32Array)));
+  if (!isRepeatable) throw nondeterminismError('the output of the frozen prefix differs between two runs');
   throw nondeterminismError(`a sample's features depend on ${defect.dependsOn}`);
 }
 

@@ -130,10 +130,16 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
       );
       const otherJobBoundaries = boundariesOfOtherJobs(graph, program.partition, job.trainers.cache?.alsoFor ?? []);
       const finer = beforeStoredFeatures(graph);
-      const known = [...cuts.map(({ partition }) => partition), ...otherJobBoundaries, ...(finer ? [finer] : [])];
-      const levels = levelsAt(graph, distinct(known));
-      const [old] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
-      store.retain([...levels, ...(old ? [old] : [])].map(({ level }) => level).concat(input));
+      const candidateBoundaries = [
+        ...cuts.map(({ partition }) => partition),
+        ...otherJobBoundaries,
+        ...(finer ? [finer] : []),
+      ];
+      const levels = levelsAt(graph, distinct(candidateBoundaries));
+      const [previousTaskLevel] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
+      store.retain(
+        [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map(({ level }) => level).concat(input),
+      );
       const opened = routesTo(program, {
         model,
         levels,
@@ -161,9 +167,9 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
           ...options,
           ...callbacks,
           blockSize,
-          positionOf: old && positionOf,
+          positionOf: previousTaskLevel && positionOf,
           loadBlock,
-          level: old?.level ?? null,
+          level: previousTaskLevel?.level ?? null,
           boundaryFloats: one.partition.boundaryFloats,
           routes: [{ from: null, passes: [], run: (input) => [one.features(input)] }],
           inputLevel: null,

@@ -156,9 +156,9 @@ export function createStages(options: StagesOptions): Stages {
     return runtime;
   };
 
-  const isEnteredAt = (held: TrainState, index: number): boolean => {
+  const isEnteredAt = (trainState: TrainState, index: number): boolean => {
     const { select, optimizer } = stageAt(stages, index);
-    return isEntered(held, selectTrainable(context.graph, select).tensors, { optimizer, stage: index });
+    return isEntered(trainState, selectTrainable(context.graph, select).tensors, { optimizer, stage: index });
   };
 
   const replaceState = (restored: TrainState): void => {
@@ -194,11 +194,11 @@ export function createStages(options: StagesOptions): Stages {
     },
     outline: () => outlineOf(state),
     takeOver(outline) {
-      const taken = outlinedState(outline, state);
-      const isOpenFor = (held: TrainState): boolean => current !== null && isEnteredAt(held, current.index);
-      if (!isOpenFor(taken) || !isOpenFor(state)) return replaceState(taken);
+      const incoming = outlinedState(outline, state);
+      const isOpenFor = (trainState: TrainState): boolean => current !== null && isEnteredAt(trainState, current.index);
+      if (!isOpenFor(incoming) || !isOpenFor(state)) return replaceState(incoming);
       // The open stage matches the incoming state, so it stays open and only the values change.
-      for (const [name, tensor] of taken) state.set(name, tensor);
+      for (const [name, tensor] of incoming) state.set(name, tensor);
     },
     copyPart: (from, words, to) => copyPart(state, from, words, to),
     isElementwiseIn: (index) => isEnteredAt(state, index),

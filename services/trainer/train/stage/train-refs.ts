@@ -22,12 +22,12 @@ export function rowsNewIn({ job, manifest }: Data): (rows: Uint32Array, view: nu
   const duplicates = duplicateViews(job);
   if (!duplicates) return (rows) => rows;
   /** For each sample, a bit mask of the outcomes seen so far. */
-  const given = new Uint8Array(ids.length);
+  const seenOutcomes = new Uint8Array(ids.length);
   return (rows, view) =>
     rows.filter((row) => {
       const bit = 1 << duplicates.outcomeOf(ids.at(row) as string, view);
-      const before = given[row] as number;
-      given[row] = before | bit;
+      const before = seenOutcomes[row] as number;
+      seenOutcomes[row] = before | bit;
       return (before & bit) === 0;
     });
 }

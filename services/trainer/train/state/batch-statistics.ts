@@ -40,10 +40,10 @@ export function shardStatistics(rule: StatisticsRule, moments: Float32Array, sam
     const { offset, channels, valuesPerSample } = entry;
     const values = samples * valuesPerSample;
     for (const [c, { mean, meanScale, squareScale }] of channelsOf(rule, entry).entries()) {
-      const away = (moments[offset + c] as number) - mean;
-      const spread = (moments[offset + channels + c] as number) + away * away;
-      sums[offset + c] = toInteger(values * away * 2 ** meanScale, contributionsMax);
-      sums[offset + channels + c] = toInteger(values * spread * 2 ** squareScale, contributionsMax);
+      const meanOffset = (moments[offset + c] as number) - mean;
+      const meanSquaredOffset = (moments[offset + channels + c] as number) + meanOffset * meanOffset;
+      sums[offset + c] = toInteger(values * meanOffset * 2 ** meanScale, contributionsMax);
+      sums[offset + channels + c] = toInteger(values * meanSquaredOffset * 2 ** squareScale, contributionsMax);
     }
   }
   return sums;
@@ -69,10 +69,10 @@ export function pooledMoments(rule: StatisticsRule, sums: BigInt64Array, samples
     const { offset, channels, valuesPerSample } = entry;
     const values = samples * valuesPerSample;
     for (const [c, { mean, meanScale, squareScale }] of channelsOf(rule, entry).entries()) {
-      const away = (Number(sums[offset + c]) * 2 ** -meanScale) / values;
-      const spread = (Number(sums[offset + channels + c]) * 2 ** -squareScale) / values;
-      pooled[offset + c] = mean + away;
-      pooled[offset + channels + c] = Math.max(0, spread - away * away);
+      const meanOffset = (Number(sums[offset + c]) * 2 ** -meanScale) / values;
+      const meanSquaredOffset = (Number(sums[offset + channels + c]) * 2 ** -squareScale) / values;
+      pooled[offset + c] = mean + meanOffset;
+      pooled[offset + channels + c] = Math.max(0, meanSquaredOffset - meanOffset * meanOffset);
     }
   }
   return pooled;

@@ -93,14 +93,14 @@ export interface TransferableState {
  * Header words of a part: the outline's length in the first part, otherwise the previous step's gradient norm and
  * penalty.
  */
-const headWords = 4;
+const headerWords = 4;
 const bytesPerWord = Int32Array.BYTES_PER_ELEMENT;
 
 type Sizes = Pick<HandOver__Output, 'bytes' | 'partBytes'>;
 
 /** The layout of each part, as the collective takes it: one vector of 32-bit words. */
 export function partLayout({ bytes, partBytes }: Sizes): TensorLayout {
-  const length = headWords + Math.ceil(Math.min(bytes, partBytes) / bytesPerWord);
+  const length = headerWords + Math.ceil(Math.min(bytes, partBytes) / bytesPerWord);
   return tensorLayout([{ name: 'state', shape: [length] }]);
 }
 
@@ -156,7 +156,7 @@ export class StateParts {
       this.words[0] = outline.length;
       this.#outlineBytes(outline.length).set(outline);
     }
-    const start = headWords + Math.ceil((outline?.length ?? 0) / bytesPerWord);
+    const start = headerWords + Math.ceil((outline?.length ?? 0) / bytesPerWord);
     if (this.#next) this.#next = this.#state.copyPart(this.#next, this.words.subarray(start), to);
     this.#isFirst = false;
   }
@@ -166,8 +166,8 @@ export class StateParts {
   }
 
   #outlineBytes(length: number): Uint8Array {
-    const room = this.words.byteLength - headWords * bytesPerWord;
+    const room = this.words.byteLength - headerWords * bytesPerWord;
     invariant(length <= room, `the outline of the state takes ${length} bytes; a part has ${room}`);
-    return new Uint8Array(this.words.buffer, headWords * bytesPerWord, length);
+    return new Uint8Array(this.words.buffer, headerWords * bytesPerWord, length);
   }
 }

@@ -63,17 +63,17 @@ export function enterStage(
   options: { readonly optimizer: Optimizer; readonly reset: boolean; readonly source: Weights },
 ): void {
   for (const { name, shape } of specs) {
-    const held = state.get(name);
+    const existing = state.get(name);
     const source = options.source.get(name);
-    invariant(held !== undefined || source !== undefined, `${name} has no value at the source`);
-    const value = held?.value ?? Float32Array.from(source?.data ?? []);
-    const wanted = slotNames(options.optimizer);
-    const keep = held !== undefined && !options.reset && wanted.every((slot) => held.slots.has(slot));
-    const slots = wanted.map(
-      (slot) => [slot, (keep && held.slots.get(slot)) || new Float32Array(value.length)] as const,
+    invariant(existing !== undefined || source !== undefined, `${name} has no value at the source`);
+    const value = existing?.value ?? Float32Array.from(source?.data ?? []);
+    const requiredSlots = slotNames(options.optimizer);
+    const keep = existing !== undefined && !options.reset && requiredSlots.every((slot) => existing.slots.has(slot));
+    const slots = requiredSlots.map(
+      (slot) => [slot, (keep && existing.slots.get(slot)) || new Float32Array(value.length)] as const,
     );
-    const average = held?.average && { average: held.average };
-    state.set(name, { shape, value, slots: new Map(slots), updates: keep ? held.updates : 0, ...average });
+    const average = existing?.average && { average: existing.average };
+    state.set(name, { shape, value, slots: new Map(slots), updates: keep ? existing.updates : 0, ...average });
   }
 }
 
@@ -85,14 +85,16 @@ export function isEntered(
   specs: readonly Pick<WeightSpec, 'name'>[],
   { optimizer, stage }: { readonly optimizer: Optimizer; readonly stage: number },
 ): boolean {
-  const wanted = slotNames(optimizer);
+  const requiredSlots = slotNames(optimizer);
   const isOfStage = ({ slots, average }: TensorState): boolean =>
-    slots.size === wanted.length && wanted.every((slot) => slots.has(slot)) && (average?.stage ?? stage) === stage;
+    slots.size === requiredSlots.length &&
+    requiredSlots.every((slot) => slots.has(slot)) &&
+    (average?.stage ?? stage) === stage;
   return (
     state.size === specs.length &&
     specs.every(({ name }) => {
-      const held = state.get(name);
-      return held !== undefined && isOfStage(held);
+      const existing = state.get(name);
+      return existing !== undefined && isOfStage(existing);
     })
   );
 }
@@ -182,8 +184,8 @@ export function decodeState(bytes: Uint8Array, what: string): TrainState {
     const [, slot = '', tensor = ''] = /^slot\/([^/]+)\/(.+)$/.exec(name) ?? [];
     if (name.startsWith(slotPrefix)) state.get(tensor)?.slots.set(slot, data);
     const trained = name.startsWith(averagePrefix) ? name.slice(averagePrefix.length) : '';
-    const held = state.get(trained);
-    if (held) held.average = { stage: averaged[trained] ?? 0, values: data };
+    const existing = state.get(trained);
+    if (existing) existing.average = { stage: averaged[trained] ?? 0, values: data };
   }
   return state;
 }

@@ -142,13 +142,13 @@ function measure(tensors: readonly Trained[]): Measured {
   let squares = 0;
   let penalty = 0;
   for (const tensor of tensors) {
-    let ofTensor = 0;
+    let tensorPenalty = 0;
     for (const range of blocksOf(tensor.sums.length)) {
       if (isPenalized(tensor)) value.set(tensor.held.value.subarray(range.start, range.end));
-      ofTensor = readGradient(tensor, range, ofTensor);
+      tensorPenalty = readGradient(tensor, range, tensorPenalty);
       squares = kernels.addSquares(bytesIn(range), squares);
     }
-    penalty += ofTensor / 2;
+    penalty += tensorPenalty / 2;
   }
   return { gradientNorm: Math.sqrt(squares), penalty };
 }

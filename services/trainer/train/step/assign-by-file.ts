@@ -16,28 +16,28 @@ export function assignByFile(
 ): Uint16Array {
   const samples = work.length;
   const hashes = members.map((member) => createHash('sha256').update(member).digest().readUInt32LE());
-  let all = 0;
-  for (let sample = 0; sample < samples; sample++) all += work[sample] as number;
-  const room = members.map(() => all / members.length);
+  let totalWork = 0;
+  for (let sample = 0; sample < samples; sample++) totalWork += work[sample] as number;
+  const capacityLeft = members.map(() => totalWork / members.length);
   const owners = new Uint16Array(samples);
   let [file, number, owner] = ['', 0, 0];
   // This order keeps a file's samples adjacent, and does not depend on the members.
   for (const [position, sample] of hashOrder(samples, fileOf).entries()) {
-    const own = fileOf(sample);
-    const isNext = position === 0 || own !== file;
-    if (isNext) [file, number] = [own, position];
-    if (isNext || (room[owner] as number) <= 0) owner = firstWithRoom(number, hashes, room);
+    const sampleFile = fileOf(sample);
+    const isNewFile = position === 0 || sampleFile !== file;
+    if (isNewFile) [file, number] = [sampleFile, position];
+    if (isNewFile || (capacityLeft[owner] as number) <= 0) owner = firstWithRoom(number, hashes, capacityLeft);
     owners[sample] = owner;
-    (room[owner] as number) -= work[sample] as number;
+    (capacityLeft[owner] as number) -= work[sample] as number;
   }
   return owners;
 }
 
-function firstWithRoom(file: number, members: readonly number[], room: readonly number[]): number {
+function firstWithRoom(file: number, members: readonly number[], capacityLeft: readonly number[]): number {
   let [first, highest] = [0, -1];
   for (const [member, hash] of members.entries()) {
     const rank = mixed(mixed(file) ^ hash);
-    if ((room[member] as number) <= 0 || rank <= highest) continue;
+    if ((capacityLeft[member] as number) <= 0 || rank <= highest) continue;
     [first, highest] = [member, rank];
   }
   return first;

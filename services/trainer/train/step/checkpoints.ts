@@ -49,13 +49,14 @@ export function createCheckpoints(
   stages: Pick<Stages, 'encode' | 'changes'>,
 ): Checkpoints {
   const inFlight = new Set<Promise<void>>();
-  let carriedOut = 0;
+  let lastExecutedPlan = 0;
   let newest: { readonly changes: number; readonly blob: Promise<Blob> } | null = null;
 
   const take = async (done: StepDone, isStoring: boolean): Promise<void> => {
     const { term, revision, step, sums } = done;
-    const taken = { term, revision, step, plan: carriedOut, sums: { ...sums } };
-    if (done.isPartial) return link.send({ snapshotTaken: { ...taken, digest: '', bytes: 0, pauseSeconds: 0 } });
+    const checkpointFields = { term, revision, step, plan: lastExecutedPlan, sums: { ...sums } };
+    if (done.isPartial)
+      return link.send({ snapshotTaken: { ...checkpointFields, digest: '', bytes: 0, pauseSeconds: 0 } });
     const started = performance.now();
     while (inFlight.size >= inFlightMax) await Promise.race(inFlight);
     const bytes = stages.encode();
@@ -66,7 +67,8 @@ export function createCheckpoints(
     link.observe({ kind: 'snapshot', pauseSeconds, bytes: length });
     const reported = stored
       .then(
-        ({ digest }) => link.send({ snapshotTaken: { ...taken, digest, bytes: isStoring ? length : 0, pauseSeconds } }),
+        ({ digest }) =>
+          link.send({ snapshotTaken: { ...checkpointFields, digest, bytes: isStoring ? length : 0, pauseSeconds } }),
         (thrown: unknown) => link.fail(toThawError(thrown)),
       )
       .finally(() => inFlight.delete(reported));
@@ -77,8 +79,8 @@ export function createCheckpoints(
     known: () => link.plan()?.number ?? 0,
     async afterStep(done) {
       const { acknowledgedPlan, endStoredBy, self } = done;
-      const plan = acknowledgedPlan > carriedOut ? link.plan() : null;
-      carriedOut = Math.max(carriedOut, acknowledgedPlan);
+      const plan = acknowledgedPlan > lastExecutedPlan ? link.plan() : null;
+      lastExecutedPlan = Math.max(lastExecutedPlan, acknowledgedPlan);
       if (endStoredBy !== null) await take(done, endStoredBy === self);
       else if (plan && !(plan.halt && plan.number === acknowledgedPlan))
         await take(done, plan.number === acknowledgedPlan && plan.snapshot?.member === self);

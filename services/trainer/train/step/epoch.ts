@@ -123,9 +123,9 @@ function sharesOf(work: EpochWork): (step: number) => Share {
     const shards = hostedShards({ generation: { ...generation, shardOwners }, self });
     return { shards, batches: epochBatches(work, shards) };
   };
-  const own = shareIn(generation.shardOwners);
-  const before = directive.handOver ? shareIn(directive.handOver.shardOwners) : own;
-  return (step) => (step < handOver.wholeFrom ? before : own);
+  const regularShare = shareIn(generation.shardOwners);
+  const shareDuringTransfer = directive.handOver ? shareIn(directive.handOver.shardOwners) : regularShare;
+  return (step) => (step < handOver.wholeFrom ? shareDuringTransfer : regularShare);
 }
 
 export function hostedShards({ generation, self }: Pick<EpochWork, 'generation' | 'self'>): number[] {
@@ -205,8 +205,8 @@ async function computeGradient(
   const { batch, count } = await batches.make(step, shard);
   if (count === 0) {
     // A shard without readable samples contributes zeros, with the same length as the other shards.
-    const nothing = new BigInt64Array(runtime.statistics.moved.length);
-    return { shard, gradient: null, count, weight: 0, loss: 0, statistics: packMetrics(null, nothing) };
+    const zeros = new BigInt64Array(runtime.statistics.moved.length);
+    return { shard, gradient: null, count, weight: 0, loss: 0, statistics: packMetrics(null, zeros) };
   }
   const { gradient, loss, figures: metrics, moments } = runtime.program.gradients(batch, gradients.next());
   const statistics = packMetrics(metrics, runtime.measure(moments, count) ?? new BigInt64Array(0));

@@ -68,8 +68,11 @@ async function evaluatePart(
   for (let start = 0; start < rows.length; start += blockSize) {
     const refs = refsOf(set, rows.slice(start, start + blockSize));
     const upcoming = refsOf(set, rows.slice(start + blockSize, start + 2 * blockSize));
-    const known = labels(refs);
-    const truths = Array.from({ length: blockSize }, (_, row): Label => known[row] ?? (known[0] as Label));
+    const sampleLabels = labels(refs);
+    const truths = Array.from(
+      { length: blockSize },
+      (_, row): Label => sampleLabels[row] ?? (sampleLabels[0] as Label),
+    );
     const { answers: predictions, losses, present } = await evaluateBlock({ refs, upcoming, truths }, options);
     const size = predictions.length / blockSize;
     for (const [row, { index: sample }] of refs.entries()) {

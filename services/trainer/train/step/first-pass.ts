@@ -44,14 +44,14 @@ function samplesRead(work: FillWork): SamplePosition[] {
   const { context, directive } = work;
   const { train, validation } = context.manifest.sets;
   const batches = epochBatches(work, [...context.shards.keys()]);
-  const isLeft = new Uint8Array(train.ids.length);
+  const isPending = new Uint8Array(train.ids.length);
   for (let step = directive.firstStep; step <= directive.lastStep; step++) {
-    for (const { index } of batches.cached(step)) isLeft[index] = 1;
+    for (const { index } of batches.cached(step)) isPending[index] = 1;
   }
   const locations: SamplePosition[] = [];
   const take = (index: number): void => {
-    if (isLeft[index] === 1) locations.push({ set: 'train', index });
-    isLeft[index] = 0;
+    if (isPending[index] === 1) locations.push({ set: 'train', index });
+    isPending[index] = 0;
   };
   // The probe's samples come first, because every trainer has read them and uses them to verify shared features.
   for (const { index } of probeSamples(context)) take(index);

@@ -32,10 +32,10 @@ type Rules = Pick<ResolvedTrain, 'seed' | 'mixup' | 'cutmix'>;
 export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixKey): Mix | null {
   if (!mixup && !cutmix) return null;
   const stream = keyedStream(seed, 'mixup', 'share', step, shard);
-  const cuts = mixup && cutmix ? stream.uniform() < 0.5 : cutmix !== null;
-  const { alpha, at } = (cuts ? cutmix : mixup) as Mixing;
+  const isCutMix = mixup && cutmix ? stream.uniform() < 0.5 : cutmix !== null;
+  const { alpha, at } = (isCutMix ? cutmix : mixup) as Mixing;
   const share = symmetricBeta(stream, alpha);
-  return { at, share, cut: cuts ? { x: stream.uniform(), y: stream.uniform() } : null };
+  return { at, share, cut: isCutMix ? { x: stream.uniform(), y: stream.uniform() } : null };
 }
 
 /** The row of every row's partner; a row without a sample is its own partner. */

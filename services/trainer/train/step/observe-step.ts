@@ -45,7 +45,7 @@ export function observeStep(work: EpochWork, { result, applied, contributions, s
 }
 
 /** Weight of the latest step in the moving average of step times. */
-const newestShare = 0.2;
+const smoothing = 0.2;
 
 /**
  * Moving averages of the local and exchange time per step. The first step of a generation or stage is skipped, because
@@ -55,8 +55,7 @@ function smoothedTimes({ link: { board }, directive, generation }: EpochWork, se
   const isFirst = board.get('generation') !== generation.number || board.get('stage') !== directive.stage;
   if (isFirst) return { ownSeconds: 0, exchangeSeconds: 0 };
   const { exchange, ...own } = seconds;
-  const smoothed = (before: number, now: number): number =>
-    before === 0 ? now : before + newestShare * (now - before);
+  const smoothed = (before: number, now: number): number => (before === 0 ? now : before + smoothing * (now - before));
   const ownSeconds = Object.values(own).reduce((sum, part) => sum + part, 0);
   return {
     ownSeconds: smoothed(board.get('ownSeconds'), ownSeconds),

@@ -18,26 +18,26 @@ export interface StepGradients {
 
 export function createStepGradients(collective: Pick<Collective, 'gradientAt'>): StepGradients {
   let at = '';
-  const held = new Map<number, ShardContribution>();
+  const contributions = new Map<number, ShardContribution>();
   return {
     begin(stage, step, shards) {
       const key = `${stage}/${step}`;
       const isValid = (shard: number): boolean => key === at && shards.includes(shard);
-      for (const shard of [...held.keys()]) if (!isValid(shard)) held.delete(shard);
+      for (const shard of [...contributions.keys()]) if (!isValid(shard)) contributions.delete(shard);
       at = key;
     },
-    found: (shard) => held.get(shard) ?? null,
+    found: (shard) => contributions.get(shard) ?? null,
     next() {
-      const taken = [...held.values()].flatMap(({ gradient }) => gradient ?? []);
+      const vectorsInUse = [...contributions.values()].flatMap(({ gradient }) => gradient ?? []);
       for (let number = 0; ; number++) {
         const vector = collective.gradientAt(number);
-        if (!taken.some((gradient) => isSameVector(gradient, vector))) return vector;
+        if (!vectorsInUse.some((gradient) => isSameVector(gradient, vector))) return vector;
       }
     },
     add(contribution) {
-      held.set(contribution.shard, contribution);
+      contributions.set(contribution.shard, contribution);
       return contribution;
     },
-    clear: () => held.clear(),
+    clear: () => contributions.clear(),
   };
 }

@@ -25,17 +25,17 @@ const scaled = (xx: number, yy: number, left = 0, top = 0): Affine => ({ xx, xy:
 
 /** Returns the transform that resizeTo applies: squash, center crop or letterbox. */
 function resizeTransform(size: SampleSize, { width, height, resize, cropFraction = 1 }: Geometry): Affine {
-  const [across, down] = [width / size.width, height / size.height];
-  if (resize === 'squash') return scaled(across, down);
-  const [wider, higher] =
+  const [scaleX, scaleY] = [width / size.width, height / size.height];
+  if (resize === 'squash') return scaled(scaleX, scaleY);
+  const [resizedWidth, resizedHeight] =
     resize === 'crop' ? [Math.floor(width / cropFraction), Math.floor(height / cropFraction)] : [width, height];
-  const scale = (resize === 'crop' ? Math.max : Math.min)(wider / size.width, higher / size.height);
+  const scale = (resize === 'crop' ? Math.max : Math.min)(resizedWidth / size.width, resizedHeight / size.height);
   return scaled(scale, scale, (width - scale * size.width) / 2, (height - scale * size.height) / 2);
 }
 
 function cropTransform({ left, top, ...window }: Window, { width, height }: Geometry): Affine {
-  const [across, down] = [width / window.width, height / window.height];
-  return scaled(across, down, -left * across, -top * down);
+  const [scaleX, scaleY] = [width / window.width, height / window.height];
+  return scaled(scaleX, scaleY, -left * scaleX, -top * scaleY);
 }
 
 function stepTransform(step: Step, geometry: Geometry): Affine {

@@ -26,11 +26,11 @@ export function warped(pixels: Uint8Array, { height, width }: ImageGeometry, war
       const sourceX = centerX + (x - centerX) * xx + (y - centerY) * xy + moveX;
       const sourceY = centerY + (x - centerX) * yx + (y - centerY) * yy + moveY;
       const [left, top] = [Math.floor(sourceX), Math.floor(sourceY)];
-      const [right, down] = [sourceX - left, sourceY - top];
+      const [fractionX, fractionY] = [sourceX - left, sourceY - top];
       for (let c = 0; c < 3; c++) {
-        const upper = at(left, top, c) * (1 - right) + at(left + 1, top, c) * right;
-        const lower = at(left, top + 1, c) * (1 - right) + at(left + 1, top + 1, c) * right;
-        output[(y * width + x) * 3 + c] = Math.round(upper * (1 - down) + lower * down);
+        const upper = at(left, top, c) * (1 - fractionX) + at(left + 1, top, c) * fractionX;
+        const lower = at(left, top + 1, c) * (1 - fractionX) + at(left + 1, top + 1, c) * fractionX;
+        output[(y * width + x) * 3 + c] = Math.round(upper * (1 - fractionY) + lower * fractionY);
       }
     }
   }

@@ -29,7 +29,7 @@ interface Header {
 const fileHeaderBytes = 14;
 const compressionNames: Readonly<Record<number, string>> = { 1: 'RLE8', 2: 'RLE4', 4: 'JPEG', 5: 'PNG' };
 /** Compression types that define their own channel bit masks. */
-const hasMasks = [3, 6];
+const bitfieldCompressions = [3, 6];
 const defaultMasks: Color = [0x7c00, 0x3e0, 0x1f];
 
 export function isBitmap(bytes: Uint8Array): boolean {
@@ -47,8 +47,9 @@ export function readBitmap(bytes: Uint8Array): Bitmap {
   const start = file.getUint32(10, true);
   // Rows begin at multiples of four bytes.
   const rowBytes = Math.ceil((width * bits) / 32) * 4;
-  const wanted = start + rowBytes * height;
-  if (bytes.length < wanted) throw new BadSample(`the BMP is truncated: it has ${bytes.length} of ${wanted} bytes`);
+  const expectedBytes = start + rowBytes * height;
+  if (bytes.length < expectedBytes)
+    throw new BadSample(`the BMP is truncated: it has ${bytes.length} of ${expectedBytes} bytes`);
   const pixels = new Uint8Array(width * height * 3);
   const paint = painterOf(header)(file, header, pixels);
   for (let y = 0; y < height; y++) {
@@ -71,7 +72,7 @@ function headerOf(file: DataView): Header {
 }
 
 function requireKnown({ width, height, bits, compression }: Header): void {
-  const isMasked = hasMasks.includes(compression) && (bits === 16 || bits === 32);
+  const isMasked = bitfieldCompressions.includes(compression) && (bits === 16 || bits === 32);
   if (compression !== 0 && !isMasked) {
     const name = compressionNames[compression] ?? `number ${compression}`;
     throw new BadSample(`unsupported BMP compression ${name}: save the image as PNG`);
@@ -83,7 +84,7 @@ function requireKnown({ width, height, bits, compression }: Header): void {
 
 function painterOf({ bits, compression }: Header) {
   if (bits <= 8) return fromPalette;
-  return bits === 16 || hasMasks.includes(compression) ? fromMasks : fromBytes;
+  return bits === 16 || bitfieldCompressions.includes(compression) ? fromMasks : fromBytes;
 }
 
 /** Decodes BGR rows. The fourth byte of a 32-bit pixel is ignored. */
@@ -118,8 +119,8 @@ function fromPalette(file: DataView, { bytes, width, bits }: Header, pixels: Uin
 
 function fromMasks(file: DataView, { width, bits, compression }: Header, pixels: Uint8Array): PaintRow {
   const masksAt = fileHeaderBytes + 40;
-  const hasOwn = hasMasks.includes(compression) && file.byteLength >= masksAt + 12;
-  const masks = hasOwn ? [0, 4, 8].map((at) => file.getUint32(masksAt + at, true)) : defaultMasks;
+  const hasCustomMasks = bitfieldCompressions.includes(compression) && file.byteLength >= masksAt + 12;
+  const masks = hasCustomMasks ? [0, 4, 8].map((at) => file.getUint32(masksAt + at, true)) : defaultMasks;
   const channels = masks.map((mask) => {
     const shift = mask === 0 ? 0 : 31 - Math.clz32(mask & -mask);
     return { mask, shift, largest: Math.max(1, mask >>> shift) };

@@ -44,22 +44,22 @@ export function resizeTo(image: Sharp, { height, width, resize, cropFraction = 1
   const settings = { fit: fits[resize], ...scaling };
   if (resize !== 'crop' || cropFraction === 1) return image.resize(width, height, settings);
   // As in timm and transformers, resize to slightly more than the input size, then center-crop.
-  const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
-  const [left, top] = [Math.round((wider - width) / 2), Math.round((higher - height) / 2)];
-  return image.resize(wider, higher, settings).extract({ left, top, width, height });
+  const [resizedWidth, resizedHeight] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
+  const [left, top] = [Math.round((resizedWidth - width) / 2), Math.round((resizedHeight - height) / 2)];
+  return image.resize(resizedWidth, resizedHeight, settings).extract({ left, top, width, height });
 }
 
 /** Resizes as for a center crop, but crops at one end of the longer side. */
 async function cropAtEnd(image: Sharp, geometry: ImageGeometry, end: number): Promise<Sharp> {
   const { height, width, cropFraction = 1 } = geometry;
-  const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
-  const { autoOrient: shown } = await image.metadata().catch(throwBadSample);
-  const isPortrait = shown.height * wider > shown.width * higher;
+  const [resizedWidth, resizedHeight] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
+  const { autoOrient: uprightSize } = await image.metadata().catch(throwBadSample);
+  const isPortrait = uprightSize.height * resizedWidth > uprightSize.width * resizedHeight;
   const [first, last] = isPortrait ? ['top', 'bottom'] : ['left', 'right'];
-  const left = Math.round((wider - width) * (isPortrait ? 0.5 : end));
-  const top = Math.round((higher - height) * (isPortrait ? end : 0.5));
+  const left = Math.round((resizedWidth - width) * (isPortrait ? 0.5 : end));
+  const top = Math.round((resizedHeight - height) * (isPortrait ? end : 0.5));
   const settings = { fit: fits.crop, position: end === 0 ? first : last, ...scaling };
-  return image.resize(wider, higher, settings).extract({ left, top, width, height });
+  return image.resize(resizedWidth, resizedHeight, settings).extract({ left, top, width, height });
 }
 
 /** Runs a sharp pipeline and returns its pixels. Throws BadSample for decoding errors and rethrows others. */

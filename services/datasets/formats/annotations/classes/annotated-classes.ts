@@ -47,7 +47,7 @@ export function annotatedClasses(
 function requireEnoughClasses(present: readonly string[], { labels, place }: ClassOptions): void {
   if (present.length >= (labels === 'masks' ? 2 : 1)) return;
   const found = present.length === 0 ? 'has no annotations' : `has only one class ("${present[0]}")`;
-  const wanted = { masks: 'at least two classes', moments: 'action segments with start, end and class' };
-  const expected = `expected ${labels === 'masks' || labels === 'moments' ? wanted[labels] : 'objects with bounding boxes'}`;
+  const expectedByType = { masks: 'at least two classes', moments: 'action segments with start, end and class' };
+  const expected = `expected ${labels === 'masks' || labels === 'moments' ? expectedByType[labels] : 'objects with bounding boxes'}`;
   throw new ThawError('DataInvalid', `spec.data.source: ${place} ${found}; ${expected}`);
 }

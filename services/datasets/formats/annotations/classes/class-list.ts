@@ -50,8 +50,8 @@ type Folder = Pick<AnnotationSource, 'root' | 'files' | 'named'>;
  * Throws DataInvalid.
  */
 export async function findClassList({ root, files, named }: Folder): Promise<ClassList | null> {
-  const own = named === undefined ? null : await readClassList(named);
-  if (own) return own;
+  const explicitList = named === undefined ? null : await readClassList(named);
+  if (explicitList) return explicitList;
   for (const name of listNames) {
     const found = files.filter((file) => name.test(path.posix.basename(file))).sort((a, b) => depthOf(a) - depthOf(b));
     const above = ['data.yaml', 'classes.txt'].filter((one) => name.test(one)).map((one) => path.join('..', one));

@@ -171,7 +171,7 @@ function* imagesOf(list: CocoFile, { index, root, missing }: ImageContext): Gene
       missing.push(name);
       continue;
     }
-    const read = async (shown: SampleSize): Promise<ListedAnnotations> => {
+    const read = async (uprightSize: SampleSize): Promise<ListedAnnotations> => {
       const offsets = index.annotations.get(String(id)) as readonly number[];
       const objects = Array.from({ length: offsets.length / 2 }, (_, i) => {
         const what = `annotation ${i + 1} of ${name}`;
@@ -180,24 +180,24 @@ function* imagesOf(list: CocoFile, { index, root, missing }: ImageContext): Gene
         return objectOf(value, { classes: index.classes, pointCounts, location: `${location}: ${what}`, isAsBefore });
       });
       const size = width && height ? { width, height } : undefined;
-      return index.isOfLabelStudio && size && isRotated(size, shown)
-        ? { kind: 'objects', objects: objects.map((object) => upright(object, size, shown)) }
+      return index.isOfLabelStudio && size && isRotated(size, uprightSize)
+        ? { kind: 'objects', objects: objects.map((object) => upright(object, size, uprightSize)) }
         : { kind: 'objects', objects, size };
     };
     yield { id: path.relative(root, file).replaceAll(path.sep, '/'), file, location, read, set, group: groupOf(name) };
   }
 }
 
-function isRotated(listed: SampleSize, shown: SampleSize): boolean {
-  return listed.width === shown.height && listed.height === shown.width;
+function isRotated(listed: SampleSize, uprightSize: SampleSize): boolean {
+  return listed.width === uprightSize.height && listed.height === uprightSize.width;
 }
 
 /**
  * Corrects a Label Studio object in an EXIF-rotated photograph. Label Studio exports boxes in pixels of the upright
  * image, but scales polygons to the unrotated width and height.
  */
-function upright(object: ListedObject, listed: SampleSize, shown: SampleSize): ListedObject {
-  return object.polygons ? scaled(withBounds(object), listed, shown) : object;
+function upright(object: ListedObject, listed: SampleSize, uprightSize: SampleSize): ListedObject {
+  return object.polygons ? scaled(withBounds(object), listed, uprightSize) : object;
 }
 
 /** Merges the annotations of an image that is listed twice. Throws DataInvalid if the image is in two splits. */

@@ -28,11 +28,11 @@ export function rasterizeInstance(
 }
 
 function resizeRle(runs: Rle, edges: Edges, { width, height }: SampleSize): InstanceMask {
-  const own = maskFromRleCounts(runs.counts, runs.height);
-  const fits = (own.borders.at(-1) ?? 0) <= width * height;
-  if (runs.width === width && runs.height === height && fits) return own;
-  const [across, down] = [runs.width / width, runs.height / height];
-  return maskWithinBox(edges, height, (x, y) => isInMask(own, (x + 0.5) * across, (y + 0.5) * down));
+  const sourceMask = maskFromRleCounts(runs.counts, runs.height);
+  const fits = (sourceMask.borders.at(-1) ?? 0) <= width * height;
+  if (runs.width === width && runs.height === height && fits) return sourceMask;
+  const [scaleX, scaleY] = [runs.width / width, runs.height / height];
+  return maskWithinBox(edges, height, (x, y) => isInMask(sourceMask, (x + 0.5) * scaleX, (y + 0.5) * scaleY));
 }
 
 /** Upsampling factor of the grid on which polygon edges are traced. */

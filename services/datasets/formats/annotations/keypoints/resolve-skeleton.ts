@@ -27,14 +27,14 @@ export function requireSameKeypoints(
 ): void {
   if (isDeepStrictEqual(names, expected.names)) return;
   const at = names.findIndex((name, i) => name !== expected.names[i]);
-  const [found, wanted] =
+  const [found, expectedText] =
     names.length === expected.names.length
       ? [`"${names[at]}" as keypoint ${at + 1}`, `"${expected.names[at]}"`]
       : [`${names.length} keypoints`, String(expected.names.length)];
   const remedy = names[at] === String(at + 1) ? '; name them with kpt_names in data.yaml' : '';
   throw new ThawError(
     'DataInvalid',
-    `${place}: found ${found}; expected ${wanted} as in ${of}: all objects need the same keypoints${remedy}`,
+    `${place}: found ${found}; expected ${expectedText} as in ${of}: all objects need the same keypoints${remedy}`,
   );
 }
 

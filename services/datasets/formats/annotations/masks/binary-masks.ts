@@ -17,7 +17,7 @@ export async function maskReader(files: readonly string[], read: ReadMask): Prom
   const raw = await Promise.all(files.map((file) => read(file)));
   const found = (await layerReader(raw, files, read)) ?? edgeReader(raw, read);
   if (found) return { examples: await Promise.all(files.map(found)), read: found };
-  return { examples: raw.map(withWhite), read: async (file) => withWhite(await read(file)) };
+  return { examples: raw.map(withEightBitWhite), read: async (file) => withEightBitWhite(await read(file)) };
 }
 
 /** A reader for black shapes on transparent layers; undefined for other masks. */
@@ -30,8 +30,8 @@ async function layerReader(
   const levels = new Set<number>();
   for (const file of files) for (const level of new Set((await read(file, 'alpha')).values)) levels.add(level);
   if (levels.size < 2 || !levels.has(0)) return undefined;
-  const most = Math.max(...levels);
-  return async (file) => binarize(await read(file, 'alpha'), (level) => 2 * level >= most);
+  const maxAlpha = Math.max(...levels);
+  return async (file) => binarize(await read(file, 'alpha'), (level) => 2 * level >= maxAlpha);
 }
 
 /** A reader for binary masks with intermediate gray levels; undefined for other masks. */
@@ -46,13 +46,14 @@ function edgeReader(raw: readonly PngValues[], read: ReadMask): MaskReader['read
   const hasJpegArtifacts = grays.some((level) => level >= white - jpegTolerance / 2);
   const isEdge = (level: number): boolean =>
     hasJpegArtifacts && (level < jpegTolerance || level > white - jpegTolerance);
-  if (!raw.every((png) => areEdges(png, isEdge))) return undefined;
+  if (!raw.every((png) => isGrayOnlyAtEdges(png, isEdge))) return undefined;
   // A mask outside the sample may still contain class indices, which the legend rejects.
   const isBinary = (png: PngValues): boolean =>
-    areEdges(png, isEdge) && (grays.length > 0 || png.values.some((value) => grayLevel(value, png) > classIndexMax));
+    isGrayOnlyAtEdges(png, isEdge) &&
+    (grays.length > 0 || png.values.some((value) => grayLevel(value, png) > classIndexMax));
   return async (file) => {
     const png = await read(file);
-    return isBinary(png) ? binarize(png, (value) => grayLevel(value, png) > white / 2) : withWhite(png);
+    return isBinary(png) ? binarize(png, (value) => grayLevel(value, png) > white / 2) : withEightBitWhite(png);
   };
 }
 
@@ -69,7 +70,7 @@ function grayLevel(value: number, png: PngValues): number {
 }
 
 /** Whether gray occurs only at edges. A real class would fill a 3 x 3 pixel square somewhere. */
-function areEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
+function isGrayOnlyAtEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
   const { values, width, height } = png;
   for (let y = 1; y < height - 1; y++) {
     for (let x = 1; x < width - 1; x++) {
@@ -92,7 +93,7 @@ function binarize(png: PngValues, isWhite: (value: number) => boolean): PngValue
 }
 
 /** Replaces 16-bit white with 255, the value for unlabeled pixels in a class index mask. */
-function withWhite(png: PngValues): PngValues {
+function withEightBitWhite(png: PngValues): PngValues {
   if (png.kind !== 'grey' || png.white <= white || !png.values.includes(png.white)) return png;
   return { ...png, white, values: png.values.map((value) => (value === png.white ? white : value)) };
 }

@@ -24,15 +24,15 @@ export function classIndexMask({ width, height, values, names }: ListedMask, cla
  * size.
  */
 export function connectedComponents({ width, height, values, names }: ListedMask, size: SampleSize): ListedObject[] {
-  const [across, down] = [size.width / width, size.height / height];
-  const seen = new Uint8Array(values.length);
+  const [scaleX, scaleY] = [size.width / width, size.height / height];
+  const visited = new Uint8Array(values.length);
   const objects: ListedObject[] = [];
   for (let start = 0; start < values.length; start++) {
     const value = values[start] as number;
     const name = names[value];
-    if (seen[start] || name === null || name === undefined || name === background) continue;
-    const [left, top, right, bottom] = floodFill({ width, height, values }, start, seen);
-    objects.push({ name, edges: [left * across, top * down, right * across, bottom * down] });
+    if (visited[start] || name === null || name === undefined || name === background) continue;
+    const [left, top, right, bottom] = floodFill({ width, height, values }, start, visited);
+    objects.push({ name, edges: [left * scaleX, top * scaleY, right * scaleX, bottom * scaleY] });
   }
   return objects;
 }
@@ -41,20 +41,20 @@ export function connectedComponents({ width, height, values, names }: ListedMask
 function floodFill(
   { width, height, values }: Pick<ListedMask, 'width' | 'height' | 'values'>,
   start: number,
-  seen: Uint8Array,
+  visited: Uint8Array,
 ): readonly [number, number, number, number] {
   let [left, top, right, bottom] = [width, height, 0, 0];
-  const open = [start];
-  seen[start] = 1;
-  for (let at = open.pop(); at !== undefined; at = open.pop()) {
+  const stack = [start];
+  visited[start] = 1;
+  for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
     const [x, y] = [at % width, Math.floor(at / width)];
     [left, top, right, bottom] = [Math.min(left, x), Math.min(top, y), Math.max(right, x + 1), Math.max(bottom, y + 1)];
     for (let row = Math.max(0, y - 1); row <= Math.min(height - 1, y + 1); row++) {
       for (let column = Math.max(0, x - 1); column <= Math.min(width - 1, x + 1); column++) {
         const next = row * width + column;
-        if (seen[next] || values[next] !== values[start]) continue;
-        seen[next] = 1;
-        open.push(next);
+        if (visited[next] || values[next] !== values[start]) continue;
+        visited[next] = 1;
+        stack.push(next);
       }
     }
   }

@@ -41,14 +41,14 @@ function cornersOf([left, top, right, bottom]: Edges): number[] {
 }
 
 function areaOf({ polygons, runs, edges }: DrawnObject, { width, height }: SampleSize): number {
-  if (polygons) return polygons.reduce((sum, points) => sum + areaWithin(points), 0);
-  if (edges) return areaWithin(cornersOf(edges));
+  if (polygons) return polygons.reduce((sum, points) => sum + polygonArea(points), 0);
+  if (edges) return polygonArea(cornersOf(edges));
   if (!runs) return 0;
   const pixels = runs.counts.reduce((sum, count, i) => sum + (i % 2 === 1 ? count : 0), 0);
   return (pixels * width * height) / (runs.width * runs.height);
 }
 
-function areaWithin(points: readonly number[]): number {
+function polygonArea(points: readonly number[]): number {
   let twice = 0;
   for (let i = 0; i < points.length; i += 2) {
     const next = (i + 2) % points.length;

@@ -35,11 +35,11 @@ export const masks = annotationFormat('PNG masks', [maskWriter], async (source) 
     images.filter((file) => !isMask.has(file)),
     found,
   );
-  const some = evenly(pairs.labelled, examinedMax).map(({ labels }) => path.join(root, labels));
+  const sampledMasks = evenly(pairs.labelled, examinedMax).map(({ labels }) => path.join(root, labels));
   const usesRawValues = source.isAsBefore || colorFile(source) !== undefined;
   const { examples, read: valuesOf } = usesRawValues
-    ? { examples: await Promise.all(some.map((file) => valuesIn(file))), read: valuesIn }
-    : await maskReader(some, valuesIn);
+    ? { examples: await Promise.all(sampledMasks.map((file) => valuesIn(file))), read: valuesIn }
+    : await maskReader(sampledMasks, valuesIn);
   const legend = await findMaskLegend(source, examples);
   const listed = imageList(source, {
     pairs,
@@ -68,8 +68,8 @@ function evenly<T>(all: readonly T[], count: number): T[] {
 async function masksAmong(images: readonly string[], source: AnnotationSource): Promise<string[]> {
   const stemOf = (file: string): string => file.slice(0, -path.posix.extname(file).length);
   const inFolders = images.filter((file) => maskFolder.test(path.posix.dirname(file)));
-  const called = images.filter((file) => maskName.test(path.posix.basename(stemOf(file))));
-  const all = new Set([...inFolders, ...(arePhotographs(called, images) ? [] : called)]);
+  const namedLikeMasks = images.filter((file) => maskName.test(path.posix.basename(stemOf(file))));
+  const all = new Set([...inFolders, ...(arePhotographs(namedLikeMasks, images) ? [] : namedLikeMasks)]);
   const labeled = all.size > 0 && !source.isAsBefore ? await namesInCvat(source) : new Set();
   const named = images.filter((file) => all.has(file) && !labeled.has(path.posix.basename(file)));
   if (named.length > 0) return named.length < images.length ? named : [];
@@ -81,11 +81,11 @@ async function masksAmong(images: readonly string[], source: AnnotationSource): 
  * Whether JPEGs match a mask pattern only by chance, as a_l.jpg might. That is assumed if some of them pair with no
  * image.
  */
-function arePhotographs(called: readonly string[], images: readonly string[]): boolean {
-  if (!called.some((file) => /\.jpe?g$/i.test(file))) return false;
-  const names = new Set(called);
+function arePhotographs(namedLikeMasks: readonly string[], images: readonly string[]): boolean {
+  if (!namedLikeMasks.some((file) => /\.jpe?g$/i.test(file))) return false;
+  const names = new Set(namedLikeMasks);
   const others = images.filter((file) => !names.has(file));
-  return pairFiles(others, called).labelled.length < called.length;
+  return pairFiles(others, namedLikeMasks).labelled.length < namedLikeMasks.length;
 }
 
 /** Rejects per-object masks whose file names do not identify their image or class. */

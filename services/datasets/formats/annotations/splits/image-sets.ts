@@ -59,11 +59,11 @@ export async function readImageSets(
     return folder?.set ?? (entry?.hasFolder ? entry.set : (splitOfPath(image) ?? entry?.set));
   };
   const sets = new Set(lists.length + paths.length === 0 ? [] : images.map(setOf));
-  const areAll = sets.has('train') && (sets.has('validation') || sets.has('test'));
+  const areSplitsComplete = sets.has('train') && (sets.has('validation') || sets.has('test'));
   return {
     setOf,
     isBackground: (image) => listed.get(image) !== undefined,
-    isInNone: (image) => areAll && listed.get(image) === undefined && setOf(image) === undefined,
+    isInNone: (image) => areSplitsComplete && listed.get(image) === undefined && setOf(image) === undefined,
   };
 }
 
@@ -78,8 +78,8 @@ async function splitFilesIn({ root, files, wanted, isAsBefore }: Source): Promis
     const isLeftOut = name === undefined || (isAsBefore && folder !== '');
     return isLeftOut ? [] : [{ file, folder, of, set: splitNamed(name) }];
   });
-  const own = lists.filter(({ of }) => of === kind);
-  const read = (own.length > 0 ? own : lists).map(async ({ file, folder, set }) => {
+  const taskLists = lists.filter(({ of }) => of === kind);
+  const read = (taskLists.length > 0 ? taskLists : lists).map(async ({ file, folder, set }) => {
     return { folder, set, lines: await linesIn(path.join(root, file), isAsBefore) };
   });
   return Promise.all(read);

@@ -36,16 +36,16 @@ export class ListedNames {
       const found = this.#byName.get(key) ?? [];
       return folder === '' ? found : found.filter((image) => image.startsWith(`${folder}/`));
     };
-    const near = parts.length > 1 ? longest(parts, below(parts.slice(-2).join('/'))) : [];
-    const candidates = near.length > 0 ? near : below(parts.at(-1) ?? '');
+    const folderMatches = parts.length > 1 ? longest(parts, below(parts.slice(-2).join('/'))) : [];
+    const candidates = folderMatches.length > 0 ? folderMatches : below(parts.at(-1) ?? '');
     // A path whose folder does not exist here still matches if only one image has that name.
-    if (parts.length > 1 && candidates.length > 1 && near.length === 0) return;
+    if (parts.length > 1 && candidates.length > 1 && folderMatches.length === 0) return;
     for (const image of candidates) {
       const before = this.#entries.get(image);
-      const hasFolder = near.length > 0;
+      const hasFolder = folderMatches.length > 0;
       if (before?.hasFolder && !hasFolder) continue;
-      const isOther = before?.set !== undefined && set !== undefined && before.set !== set;
-      const isAmbiguous = candidates.length > 1 && (isOther || before?.isAmbiguous === true);
+      const isConflict = before?.set !== undefined && set !== undefined && before.set !== set;
+      const isAmbiguous = candidates.length > 1 && (isConflict || before?.isAmbiguous === true);
       this.#entries.set(image, { hasFolder, isAmbiguous, set: isAmbiguous ? undefined : (set ?? before?.set) });
     }
   }

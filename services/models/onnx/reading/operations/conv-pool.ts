@@ -60,14 +60,14 @@ function convolution(call: Call, x: Value): Value {
     weights: { [name]: kernel, bias },
     names: namesOf(call, name, 'bias'),
   };
-  const [down, across] = axes.map(({ stride }) => stride);
-  const hasStrides = axes.every(({ dilation }) => dilation === 1) && (!isDepthwise || down === across);
-  if (hasStrides) return addWindowLayer(call, x, axes, layer);
+  const [strideY, strideX] = axes.map(({ stride }) => stride);
+  const supportsStrides = axes.every(({ dilation }) => dilation === 1) && (!isDepthwise || strideY === strideX);
+  if (supportsStrides) return addWindowLayer(call, x, axes, layer);
   // TensorFlow does not support these strides, so compute all positions and subsample.
-  const everywhere = axes.map((axis) => ({ ...axis, stride: 1 }));
+  const unstridedAxes = axes.map((axis) => ({ ...axis, stride: 1 }));
   return axes.reduce(
     (map, { stride }, i) => gathered(call.net, map, i + 2, range(Math.ceil(sizeOf(map, i + 2) / stride), 0, stride)),
-    addWindowLayer(call, x, everywhere, layer),
+    addWindowLayer(call, x, unstridedAxes, layer),
   );
 }
 
@@ -76,14 +76,14 @@ function maxPooling(call: Call, x: Value): Value {
   const layer = { kind: 'MaxPooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
   // Zero padding cannot change a maximum after a ReLU. Edge padding never changes it.
   if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return addWindowLayer(call, x, axes, layer);
-  const framed = axes.reduce((image, { size, before, after }, i) => {
+  const edgePadded = axes.reduce((image, { size, before, after }, i) => {
     const positions = range(before + size + after, -before).map((position) =>
       Math.max(0, Math.min(size - 1, position)),
     );
     return gathered(call.net, image, i + 2, positions);
   }, x);
   const inside = axes.map((axis) => ({ ...axis, size: axis.before + axis.size + axis.after, before: 0, after: 0 }));
-  return addWindowLayer(call, framed, inside, layer);
+  return addWindowLayer(call, edgePadded, inside, layer);
 }
 
 function averagePooling(call: Call, x: Value): Value {

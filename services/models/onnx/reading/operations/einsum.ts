@@ -18,25 +18,25 @@ interface Term {
 
 export function einsum(call: Call): Value {
   const { net } = call;
-  const [leftAxes = [], rightAxes = [], wanted = []] = lettersOf(stringOf(call, 'equation', ''));
+  const [leftAxes = [], rightAxes = [], outputAxes = []] = lettersOf(stringOf(call, 'equation', ''));
   const left = { value: inputOf(call, 0), letters: leftAxes };
   const right = { value: inputOf(call, 1), letters: rightAxes };
-  const outer = leftAxes.filter((letter) => rightAxes.includes(letter) && wanted.includes(letter));
-  const inner = leftAxes.filter((letter) => rightAxes.includes(letter) && !wanted.includes(letter));
+  const outer = leftAxes.filter((letter) => rightAxes.includes(letter) && outputAxes.includes(letter));
+  const inner = leftAxes.filter((letter) => rightAxes.includes(letter) && !outputAxes.includes(letter));
   const rows = leftAxes.filter((letter) => !rightAxes.includes(letter));
   const columns = rightAxes.filter((letter) => !leftAxes.includes(letter));
-  const each = outer.map((letter) => [letter]);
+  const batchGroups = outer.map((letter) => [letter]);
   const flat = batchedMatmul(
     net,
-    grouped(net, left, [...each, rows, inner]),
-    grouped(net, right, [...each, inner, columns]),
+    grouped(net, left, [...batchGroups, rows, inner]),
+    grouped(net, right, [...batchGroups, inner, columns]),
   );
   const shape = [...flat.shape.slice(0, -2), ...sizesOf(left, rows), ...sizesOf(right, columns)];
   const whole = { value: reshaped(net, flat, shape), letters: [...outer, ...rows, ...columns] };
   // A subscript that occurs in only one operand and not in the output is summed last.
-  const summed = whole.letters.filter((letter) => !wanted.includes(letter));
-  const ordered = grouped(net, whole, [...wanted.map((letter) => [letter]), summed]);
-  return reshaped(net, sumAlong(net, ordered, [wanted.length]), sizesOf(whole, wanted));
+  const summed = whole.letters.filter((letter) => !outputAxes.includes(letter));
+  const ordered = grouped(net, whole, [...outputAxes.map((letter) => [letter]), summed]);
+  return reshaped(net, sumAlong(net, ordered, [outputAxes.length]), sizesOf(whole, outputAxes));
 }
 
 /** Parses the subscripts of both operands and of the output. */

@@ -36,12 +36,12 @@ export function combined(net: ModelBuilder, operation: ArithmeticOperation, left
   if (given.every(isConstant)) return computed(given, scalarOperations[operation]);
   const shape = broadcastShape(given.map((one) => one.shape));
   const operands = given.map((one) => withRank(net, one, shape.length));
-  const lead = largestOf(operands);
+  const largest = largestOf(operands);
   const longAxes = range(shape.length).filter((axis) => shape[axis] !== 1);
-  const order = memoryOrder(lead, longAxes);
+  const order = memoryOrder(largest, longAxes);
   const constant = operands.find(isConstant);
   if (constant)
-    return withConstant(net, lead, { operation, constant, reversed: constant === operands[0], shape, order });
+    return withConstant(net, largest, { operation, constant, reversed: constant === operands[0], shape, order });
   const inputs = operands.map((one) => arranged(net, one, order));
   const kind = kerasKinds[operation];
   return viewOf(net.add(kind ? { kind, inputs } : { kind: 'Arithmetic', config: { operation }, inputs }), shape, order);
@@ -97,12 +97,12 @@ export function rescaled(net: ModelBuilder, x: Value, { scale, offset }: Rescali
 }
 
 /** Broadcasts a value to a shape. */
-export function broadcastTo(net: ModelBuilder, x: Value, wanted: Shape): Value {
-  const shape = broadcastShape([x.shape, wanted]);
+export function broadcastTo(net: ModelBuilder, x: Value, targetShape: Shape): Value {
+  const shape = broadcastShape([x.shape, targetShape]);
   if (isConstant(x)) return broadcastConstant(x, shape);
-  const own = withRank(net, x, shape.length);
-  const missing = shape.map((size, axis) => (own.shape[axis] === size ? 1 : size));
-  return product(net, own, { shape: missing, data: zeros(missing, false).fill(1) });
+  const unsqueezed = withRank(net, x, shape.length);
+  const missing = shape.map((size, axis) => (unsqueezed.shape[axis] === size ? 1 : size));
+  return product(net, unsqueezed, { shape: missing, data: zeros(missing, false).fill(1) });
 }
 
 const functions: Readonly<Record<FunctionName, (x: number) => number>> = {

@@ -23,8 +23,12 @@ export function arranged(
   if (runs.length <= 1) return inShape(net, x.layer, shape);
   const stored = runs.toSorted((a, b) => b.stride - a.stride);
   const sizes = stored.map(({ size }) => size);
-  const apart = inShape(net, x.layer, sizes);
-  return inShape(net, net.shared('Permute', { dims: runs.map((run) => stored.indexOf(run) + 1) }, apart), shape);
+  const splitIntoRuns = inShape(net, x.layer, sizes);
+  return inShape(
+    net,
+    net.shared('Permute', { dims: runs.map((run) => stored.indexOf(run) + 1) }, splitIntoRuns),
+    shape,
+  );
 }
 
 function inShape(net: ModelBuilder, layer: Layer, shape: Shape): Layer {
@@ -45,8 +49,8 @@ export function tableOf(
   order: readonly number[],
   shape: Shape,
 ): Required<Pick<NewLayer, 'config' | 'weights'>> & Pick<NewLayer, 'names'> {
-  const left = range(x.shape.length).filter((axis) => !order.includes(axis));
-  const { data } = transposedConstant(x, [...left, ...order]);
+  const omittedAxes = range(x.shape.length).filter((axis) => !order.includes(axis));
+  const { data } = transposedConstant(x, [...omittedAxes, ...order]);
   const table = { ...x, data: data.map((value) => Math.max(-hugeNumber, Math.min(hugeNumber, value))) };
   return {
     config: { table: shape, learns: learns(x) },
@@ -77,10 +81,14 @@ export function addElementwise(net: ModelBuilder, x: Value, kind: string, config
 export function alongAxis(net: ModelBuilder, x: Value, axis: number, layer: Omit<NewLayer, 'inputs'>): SymbolicTensor {
   const from = toSymbolic(net, x);
   const order = [...memoryOrder(from).filter((other) => other !== axis), axis];
-  const own = from.layer.outputShape;
+  const layerShape = from.layer.outputShape;
   // A 1 x 1 feature map keeps its spatial axes.
-  const isPixel = order.length === 1 && own.at(-1) === sizeOf(x, axis) && own.at(-1) === elementsOf(own);
+  const isPixel =
+    order.length === 1 && layerShape.at(-1) === sizeOf(x, axis) && layerShape.at(-1) === elementsOf(layerShape);
   const keepsShape = isPixel && layer.kind !== 'Dense';
-  const added = net.add({ ...layer, inputs: [arranged(net, from, order, keepsShape ? own : sizesAlong(x, order))] });
+  const added = net.add({
+    ...layer,
+    inputs: [arranged(net, from, order, keepsShape ? layerShape : sizesAlong(x, order))],
+  });
   return viewOf(added, x.shape.with(axis, added.outputShape.at(-1) as number), order);
 }

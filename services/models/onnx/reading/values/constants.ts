@@ -46,7 +46,7 @@ function read(x: Constant, offsets: readonly (readonly number[])[]): Constant {
   const from = x.data;
   let at = 0;
   const walk = (depth: number, offset: number): void => {
-    if (depth >= 0) for (const own of outer[depth] as readonly number[]) walk(depth - 1, offset + own);
+    if (depth >= 0) for (const axisOffset of outer[depth] as readonly number[]) walk(depth - 1, offset + axisOffset);
     else for (let i = 0; i < innermost.length; i++) data[at++] = from[offset + (innermost[i] as number)] as number;
   };
   walk(outer.length - 1, start);

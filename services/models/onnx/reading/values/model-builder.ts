@@ -47,11 +47,11 @@ export function modelBuilder(): ModelBuilder {
   const layers = new Map<string, Layer>();
   const weights = new Map<string, Tensor>();
   const modules = new Map<string, string>();
-  const known = new Map<string, Layer>();
+  const sharedLayers = new Map<string, Layer>();
   const freeName = uniqueNames([]);
   let scope: NodeScope = { module: '', operation: 'input' };
   let latest = '';
-  const keep = (layer: Layer, values: NewLayer['weights'] = {}): Layer => {
+  const storeWeights = (layer: Layer, values: NewLayer['weights'] = {}): Layer => {
     for (const { name, shape } of layer.weights) {
       const value = values[name.slice(layer.path.length + 1)];
       if (value) weights.set(name, weightOf(value, name, shape));
@@ -64,7 +64,7 @@ export function modelBuilder(): ModelBuilder {
     modules.set(latest, scope.module);
     const paths = inputs.map(({ path }) => path);
     const layer = { path: latest, kind, config: { ...config, ...(names && { onnx: names }) }, inputs: paths };
-    return keep(addLayer(layers, layer), values);
+    return storeWeights(addLayer(layers, layer), values);
   };
   return {
     layers,
@@ -76,12 +76,12 @@ export function modelBuilder(): ModelBuilder {
     add,
     shared(kind, config, input) {
       const key = JSON.stringify([kind, config, input.path]);
-      const layer = known.get(key) ?? add({ kind, config, inputs: [input] });
-      known.set(key, layer);
+      const layer = sharedLayers.get(key) ?? add({ kind, config, inputs: [input] });
+      sharedLayers.set(key, layer);
       return layer;
     },
     amend: (layer, more) =>
-      keep(addLayer(layers, { ...layer, config: { ...layer.config, ...more.config } }), more.weights),
+      storeWeights(addLayer(layers, { ...layer, config: { ...layer.config, ...more.config } }), more.weights),
     latest: () => layers.get(latest) as Layer,
   };
 }

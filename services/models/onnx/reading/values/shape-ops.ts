@@ -32,9 +32,9 @@ export function transposed(x: Value, order: readonly number[]): Value {
 }
 
 /** Gathers along an axis. Negative indices count from the end. */
-export function gathered(net: ModelBuilder, x: Value, axis: number, wanted: readonly number[]): Value {
+export function gathered(net: ModelBuilder, x: Value, axis: number, signedIndices: readonly number[]): Value {
   const size = sizeOf(x, axis);
-  const indices = wanted.map((index) => (index < 0 ? index + size : index));
+  const indices = signedIndices.map((index) => (index < 0 ? index + size : index));
   const outside = indices.find((index) => !(index >= 0 && index < size));
   if (outside !== undefined) throw malformed(`the index ${outside}`, `an index within ${size} entries`);
   if (indices.length === size && indices.every((index, i) => index === i)) return x;

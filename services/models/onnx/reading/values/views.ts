@@ -28,17 +28,17 @@ export function runsOf({ axes }: SymbolicTensor, order: readonly number[]): Stri
 export function reshapedView(x: SymbolicTensor, shape: Shape): SymbolicTensor | null {
   const runs = runsOf(x, range(x.shape.length));
   const axes: StridedRun[][] = [];
-  for (const wanted of shape) {
-    const own: StridedRun[] = [];
-    for (let missing = wanted; missing > 1; ) {
+  for (const axisSize of shape) {
+    const axisRuns: StridedRun[] = [];
+    for (let remaining = axisSize; remaining > 1; ) {
       const { size, stride } = runs.shift() as StridedRun;
-      const taken = Math.min(size, missing);
-      if (size % taken !== 0 || missing % taken !== 0) return null;
-      own.push({ size: taken, stride: (stride * size) / taken });
-      if (taken < size) runs.unshift({ size: size / taken, stride });
-      missing /= taken;
+      const runSize = Math.min(size, remaining);
+      if (size % runSize !== 0 || remaining % runSize !== 0) return null;
+      axisRuns.push({ size: runSize, stride: (stride * size) / runSize });
+      if (runSize < size) runs.unshift({ size: size / runSize, stride });
+      remaining /= runSize;
     }
-    axes.push(own);
+    axes.push(axisRuns);
   }
   return { shape, layer: x.layer, axes };
 }

@@ -7,8 +7,8 @@ import type { PageData } from '../page-data.ts';
 
 export function completionsSection({ report: { task, completions = [] } }: PageData): readonly Section[] {
   if (completions.length === 0) return [];
-  const given = task === 'chat' ? 'questions' : 'prompts';
-  const about = `The ${given} are from the test set. Tokens are sampled as in thaw generate.`;
+  const promptNoun = task === 'chat' ? 'questions' : 'prompts';
+  const about = `The ${promptNoun} are from the test set. Tokens are sampled as in thaw generate.`;
   return [{ id: 'completions', title: 'Sample generations', body: [note(about), ...completions.map(comparison)] }];
 }
 

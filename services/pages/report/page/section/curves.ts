@@ -29,8 +29,8 @@ type EpochColumn = Column<EpochMetrics>;
 
 /** Columns for the metrics of the job's task; logs of an older version of Thaw may lack some. */
 function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
-  const known = namedMetricsIn(epochs.findLast(({ validation }) => validation)?.validation ?? {});
-  const others = known.filter(({ name, isOptional }) => name !== 'loss' && !isOptional);
+  const validationMetrics = namedMetricsIn(epochs.findLast(({ validation }) => validation)?.validation ?? {});
+  const others = validationMetrics.filter(({ name, isOptional }) => name !== 'loss' && !isOptional);
   const column = (title: string, name: string, of: (epoch: EpochMetrics) => object | null): EpochColumn => ({
     title,
     isNumber: true,
@@ -39,17 +39,17 @@ function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
       return found ? measuredText(name, found.value) : none;
     },
   });
-  const isTrained = epochs.some(({ accuracy }) => accuracy !== undefined);
+  const hasTrainingAccuracy = epochs.some(({ accuracy }) => accuracy !== undefined);
   return [
-    ...(isTrained ? [column('training accuracy', 'accuracy', (epoch) => epoch)] : []),
+    ...(hasTrainingAccuracy ? [column('training accuracy', 'accuracy', (epoch) => epoch)] : []),
     ...others.map(({ name, title }) => column(`validation ${title}`, name, ({ validation }) => validation)),
   ];
 }
 
 function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetrics[]): Markup {
-  const every = Math.max(1, Math.ceil(epochs.length / rowsMax));
+  const stride = Math.max(1, Math.ceil(epochs.length / rowsMax));
   const bests = new Set(stages.map(({ best }) => best.epoch));
-  const rows = epochs.filter(({ epoch }, i) => i % every === 0 || i === epochs.length - 1 || bests.has(epoch));
+  const rows = epochs.filter(({ epoch }, i) => i % stride === 0 || i === epochs.length - 1 || bests.has(epoch));
   const table = tableMarkup<EpochMetrics>({
     caption: 'Metrics per epoch',
     rows,
@@ -67,6 +67,6 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetric
       { title: 'time', isNumber: true, cell: ({ seconds }) => secondsText(seconds) },
     ],
   });
-  const left = every === 1 ? null : note(`One epoch in ${every} is shown; events.jsonl has all of them.`);
-  return markup`${collapsible('All epochs as a table (★ is the best of its stage)', table)}${left}`;
+  const truncationNote = stride === 1 ? null : note(`One epoch in ${stride} is shown; events.jsonl has all of them.`);
+  return markup`${collapsible('All epochs as a table (★ is the best of its stage)', table)}${truncationNote}`;
 }

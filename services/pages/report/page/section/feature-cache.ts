@@ -9,14 +9,14 @@ import type { PageData } from '../page-data.ts';
 
 export function featureCacheSection({ report }: PageData): Section {
   const frame = { id: 'feature-cache', title: 'Feature cache' };
-  const gain = report.featureCache;
-  if (!gain || gain.computed + gain.fromMemory + gain.fromDisk === 0) {
+  const cacheReport = report.featureCache;
+  if (!cacheReport || cacheReport.computed + cacheReport.fromMemory + cacheReport.fromDisk === 0) {
     return { ...frame, body: note('No frozen layer ran in this run.') };
   }
-  const { read, savedSeconds, choices } = gain;
+  const { read, savedSeconds, choices } = cacheReport;
   const body = [
     markup`<p class="brought"><b>${secondsText(savedSeconds)}</b> <span>of compute saved across all trainers</span></p>`,
-    factList(facts(gain)),
+    factList(facts(cacheReport)),
     note(
       `The cache avoided running about ${countText(read, 'sample')} through the frozen layers again. The saving is that number times the difference between compute and read time per sample, as measured by each trainer. Features that were only cached as a by-product of another stage add nothing to it.`,
     ),
@@ -25,8 +25,8 @@ export function featureCacheSection({ report }: PageData): Section {
   return { ...frame, body };
 }
 
-function facts(gain: FeatureCacheReport): Fact[] {
-  const { computed, fromMemory, fromDisk, misses, proved, corrupt, memoryBytes, writtenBytes } = gain;
+function facts(cacheReport: FeatureCacheReport): Fact[] {
+  const { computed, fromMemory, fromDisk, misses, proved, corrupt, memoryBytes, writtenBytes } = cacheReport;
   const shown: readonly (readonly [count: number, fact: Fact])[] = [
     [1, ['computed', countText(computed, 'sample')]],
     [1, ['read', `${groupedText(fromMemory)} from memory, ${groupedText(fromDisk)} from disk`]],

@@ -18,17 +18,17 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
   const epochs = history.epochs.filter(({ retention }) => retention !== null);
   const chosen = test.epoch + 1;
   const chart = previousTaskChart(chartedRun(report, history.epochs), before);
-  const left = after ? `; with the exported weights it is ${percentText(after.accuracy)}` : '';
+  const afterText = after ? `; with the exported weights it is ${percentText(after.accuracy)}` : '';
   const rule =
     maxDrop === null
       ? 'This accuracy was only monitored and could not end a stage.'
       : `A stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when this accuracy drops by more than ${(100 * maxDrop).toFixed(1)} points.`;
-  const key = legend([
+  const legendMarkup = legend([
     { name: 'previous task (epoch 0: before training)', swatch: { kind: 'line', style: 2 } },
     { name: `tested and exported (epoch ${chosen})`, swatch: { kind: 'mark' } },
   ]);
-  const body = markup`<div class="halves"><div>${chart}${key}</div><div>
-<p>Before training, the pretrained classifier's accuracy was ${percentText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${left}. ${rule}</p>
+  const body = markup`<div class="halves"><div>${chart}${legendMarkup}</div><div>
+<p>Before training, the pretrained classifier's accuracy was ${percentText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${afterText}. ${rule}</p>
 ${note('The pretrained classifier head is unchanged, so any drop comes from fine-tuning the backbone. The trained model contains only the new head.')}
 ${collapsible('Forgetting as a table', epochTable(epochs))}</div></div>`;
   return [{ id: 'forgetting', title: 'Forgetting', body }];

@@ -18,11 +18,13 @@ export function mistakesSection({ report: { test }, job, thumbnails }: PageData)
   const areLabelled = worstMistakes.every(({ truth }) => truth !== undefined);
   const areMarked = !areLabelled && worstMistakes.some(({ prediction }) => prediction !== undefined);
   const areLarge = areMarked || thumbnails.some(({ kind }) => kind === 'asked');
-  const unseen = thumbnails.filter(({ kind }) => kind === 'none').length;
+  const missingThumbnails = thumbnails.filter(({ kind }) => kind === 'none').length;
   const body = [
     note(introduction({ wrong, shown: worstMistakes.length, noun, areLabelled, areMarked })),
     markup`<ul class="${areLarge ? 'mistakes large' : 'mistakes'}">${worstMistakes.map((mistake, i) => card(mistake, `test ${noun} ${mistake.id}`, thumbnails[i]))}</ul>`,
-    unseen > 0 ? note(`${countText(unseen, noun)} could not be displayed; the reason is shown instead.`) : null,
+    missingThumbnails > 0
+      ? note(`${countText(missingThumbnails, noun)} could not be displayed; the reason is shown instead.`)
+      : null,
   ];
   return { id: 'mistakes', title: 'Worst mistakes', body: worstMistakes.length === 0 ? body.slice(0, 1) : body };
 }
@@ -58,9 +60,9 @@ function verdict({ truth, prediction, figures = {} }: WorstMistake, thumbnail: T
   return markup`<p><b>${truth}</b><br>predicted as <b class="wrong">${prediction ?? ''}</b></p>`;
 }
 
-function card(mistake: WorstMistake, alternative: string, thumbnail: Thumbnail | undefined): Markup {
+function card(mistake: WorstMistake, altText: string, thumbnail: Thumbnail | undefined): Markup {
   const { id, probability } = mistake;
   const confidence =
     probability === undefined ? null : markup`<p class="sure">${percentText(probability)} confidence</p>`;
-  return markup`<li>${thumbnailMarkup(thumbnail, alternative)}${verdict(mistake, thumbnail)}${confidence}<p class="file">${id}</p></li>`;
+  return markup`<li>${thumbnailMarkup(thumbnail, altText)}${verdict(mistake, thumbnail)}${confidence}<p class="file">${id}</p></li>`;
 }

@@ -15,17 +15,17 @@ export function nearDuplicatesSection({ report, job, nearDuplicatePairs }: PageD
   const isCompared = Object.values(check?.compared ?? {}).some((count) => count > 0);
   if (check === undefined || !isCompared) return { ...frame, body: note('Not checked.') };
   const { compared, found, listed } = check;
-  const looked = Object.entries(compared)
+  const comparedText = Object.entries(compared)
     .map(([set, count]) => `${groupedText(count)} of ${groupedText(samples[set] ?? 0)} in ${set}`)
     .join(', ');
-  if (listed.length === 0) return { ...frame, body: note(`None among the ${noun}s compared: ${looked}.`) };
+  if (listed.length === 0) return { ...frame, body: note(`None among the ${noun}s compared: ${comparedText}.`) };
   const shown =
     nearDuplicatePairs.length < found.test + found.validation
       ? ` The ${nearDuplicatePairs.length} most similar pairs are shown.`
       : '';
   const about = `${countText(found.test, noun)} in the test set and ${found.validation} in the validation set have a near-duplicate in another split, so these metrics overestimate the performance on new ${noun}s.`;
   const body = [
-    note(`${about} Compared: ${looked}.${shown}`),
+    note(`${about} Compared: ${comparedText}.${shown}`),
     markup`<ul class="mistakes">${nearDuplicatePairs.map((pair, i) => card(listed[i] as NearDuplicate, pair, noun))}</ul>`,
   ];
   return { ...frame, body };

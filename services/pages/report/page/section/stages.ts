@@ -25,17 +25,17 @@ export function stagesSection(data: PageData): Section {
 
 function stageCard(data: PageData, stage: Stage, index: number): Markup {
   const resolved = data.job.stages[index];
-  const own = epochsOf(data, index);
-  const bytes = own.reduce((sum, { reducedBytes }) => sum + (reducedBytes ?? 0), 0);
+  const stageEpochs = epochsOf(data, index);
+  const bytes = stageEpochs.reduce((sum, { reducedBytes }) => sum + (reducedBytes ?? 0), 0);
   // Number the epoch within the stage, not within the possibly incomplete history.
   const bestInStage = stage.best.epoch - epochsBefore(data, index) + 1;
-  const trains = shownSelection(data.job, data.report, index).flatMap((pattern, i) => [
+  const trainablePatterns = shownSelection(data.job, data.report, index).flatMap((pattern, i) => [
     i === 0 ? '' : ', ',
     markup`<code>${pattern}</code>`,
   ]);
   return markup`<article><h3><span class="ordinal">${index + 1}</span> ${stage.name}</h3>${gainMarkup(data, stage, index)}
 ${factList([
-  ['trainable', trains],
+  ['trainable', trainablePatterns],
   [
     'optimizer',
     resolved
@@ -85,10 +85,10 @@ function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
 /** Validation metrics of the weights that the stage began with; undefined for the first stage. */
 function metricsBefore(data: PageData, index: number): Metrics | undefined {
   const before = data.report.stages.slice(0, index);
-  const standing = before.findLast(({ rolledBack }) => rolledBack === undefined);
+  const lastRetained = before.findLast(({ rolledBack }) => rolledBack === undefined);
   const previous = before.at(-1);
-  if (!standing || !previous) return undefined;
-  if (data.job.stages[index]?.onEnter === 'restoreBest') return standing.validation ?? undefined;
+  if (!lastRetained || !previous) return undefined;
+  if (data.job.stages[index]?.onEnter === 'restoreBest') return lastRetained.validation ?? undefined;
   const lastEpoch = previous.rolledBack ? previous.rolledBack.toEpoch : epochsOf(data, index - 1).at(-1)?.epoch;
   return data.history.epochs.find(({ epoch }) => epoch === lastEpoch)?.validation ?? undefined;
 }
@@ -114,27 +114,27 @@ interface TimeBreakdown {
 }
 
 function timeBreakdown(data: PageData): Insert {
-  const splits = data.report.stages.flatMap((stage, index): TimeBreakdown[] => {
+  const breakdowns = data.report.stages.flatMap((stage, index): TimeBreakdown[] => {
     if (stage.reused) return [];
-    const own = epochsOf(data, index);
-    const parts = partNames.map((part) => own.reduce((sum, epoch) => sum + (epoch.parts?.[part] ?? 0), 0));
+    const stageEpochs = epochsOf(data, index);
+    const parts = partNames.map((part) => stageEpochs.reduce((sum, epoch) => sum + (epoch.parts?.[part] ?? 0), 0));
     const rest = Math.max(0, stage.seconds - parts.reduce((sum, part) => sum + part, 0));
     return [{ name: stage.name, values: [...parts, rest], seconds: stage.seconds }];
   });
-  if (splits.length === 0) return note('All stages were reused: this run only tested and exported the weights.');
+  if (breakdowns.length === 0) return note('All stages were reused: this run only tested and exported the weights.');
   const parts = [...partNames, restName];
   const chart = stackedBars({
     id: 'chart-time',
     title: 'Time breakdown per stage',
-    description: splits.map((split) => describedSplit(split, parts)).join(' '),
-    rows: splits.map(({ name, values, seconds }) => ({ name, values, total: secondsText(seconds) })),
+    description: breakdowns.map((breakdown) => breakdownText(breakdown, parts)).join(' '),
+    rows: breakdowns.map(({ name, values, seconds }) => ({ name, values, total: secondsText(seconds) })),
     parts,
     text: secondsText,
   });
   const entries = parts.map((name, i) => ({ name, swatch: { kind: 'fill', style: i + 1 } as const }));
   return markup`<div class="halves later"><figure><figcaption>Time breakdown</figcaption>${chart}${legend(entries)}</figure><div>
 ${note(`Each phase shows the time of the slowest trainer.${unknownNote(data)}`)}
-${factList(partsExplained)}${collapsible('Time breakdown as a table', splitTable(splits, parts))}</div></div>`;
+${factList(partsExplained)}${collapsible('Time breakdown as a table', breakdownTable(breakdowns, parts))}</div></div>`;
 }
 
 const partsExplained: readonly Fact[] = [
@@ -152,14 +152,14 @@ function unknownNote(data: PageData): string {
     : ` ${countText(unknown, 'epoch')} reported no breakdown; that time counts as "${restName}".`;
 }
 
-function describedSplit({ name, values, seconds }: TimeBreakdown, parts: readonly string[]): string {
+function breakdownText({ name, values, seconds }: TimeBreakdown, parts: readonly string[]): string {
   return `${name}, ${secondsText(seconds)}: ${values.map((value, i) => `${parts[i]} ${secondsText(value)}`).join(', ')}.`;
 }
 
-function splitTable(splits: readonly TimeBreakdown[], parts: readonly string[]): Markup {
+function breakdownTable(breakdowns: readonly TimeBreakdown[], parts: readonly string[]): Markup {
   return tableMarkup<TimeBreakdown>({
     caption: 'Time breakdown per stage',
-    rows: splits,
+    rows: breakdowns,
     columns: [
       { title: 'stage', cell: ({ name }) => name },
       ...parts.map((title, i) => ({

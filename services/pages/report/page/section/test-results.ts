@@ -19,7 +19,7 @@ const pairsMax = 30;
 type Test = Omit<ClassifierTest, 'epoch' | 'badSamples'>;
 
 export function testResultsSection({ report }: PageData): Section {
-  return { id: 'test', title: 'Test', body: [tested(report), ...testTables(report.test)] };
+  return { id: 'test', title: 'Test', body: [testSummaryNote(report), ...testTables(report.test)] };
 }
 
 /** Renders the test's detail tables, including the confusion matrix and per-class metrics of a classifier. */
@@ -35,11 +35,11 @@ function classTables(test: Test): Markup {
   return markup`<div class="${isWide ? 'stack' : 'halves'}"><div><h3>Confusion matrix</h3>${confusion}</div><div><h3>Per-class metrics</h3>${classTable(test)}</div></div>`;
 }
 
-function tested({ test: { epoch, count, badSamples }, testViews }: PageData['report']): Markup {
-  const sets = `The weights of epoch ${epoch + 1}, evaluated on ${countText(count, 'held-out test sample')}.`;
+function testSummaryNote({ test: { epoch, count, badSamples }, testViews }: PageData['report']): Markup {
+  const summary = `The weights of epoch ${epoch + 1}, evaluated on ${countText(count, 'held-out test sample')}.`;
   const unreadable = badSamples > 0 ? ` ${countText(badSamples, 'unreadable sample')} skipped.` : '';
-  const seen = testViews ? ` Predictions are averaged over ${testViewsText(testViews)}.` : '';
-  return note(`${sets}${seen}${unreadable}`);
+  const viewsText = testViews ? ` Predictions are averaged over ${testViewsText(testViews)}.` : '';
+  return note(`${summary}${viewsText}${unreadable}`);
 }
 
 function metricTables({ tables = [] }: Pick<TestReport, 'tables'>): Markup[] {
@@ -100,9 +100,13 @@ type ClassRow = Test['perClass'][number] & { readonly confusedWith: string };
 
 function classTable({ perClass, confusedPairs }: Test): Markup {
   // The list is reversed, so that the most frequent pair of a class is the one that stays.
-  const mostly = new Map([...confusedPairs].reverse().map((pair) => [pair.truth, pair]));
+  const topConfusionByClass = new Map([...confusedPairs].reverse().map((pair) => [pair.truth, pair]));
   const rows = perClass.map(
-    (one): ClassRow => ({ ...one, ...withUndefinedAsNaN(one), confusedWith: confusedWith(mostly.get(one.class)) }),
+    (one): ClassRow => ({
+      ...one,
+      ...withUndefinedAsNaN(one),
+      confusedWith: confusedWith(topConfusionByClass.get(one.class)),
+    }),
   );
   const ratio = (title: string, of: (row: ClassRow) => number) => ({
     title,
@@ -125,13 +129,13 @@ function classTable({ perClass, confusedPairs }: Test): Markup {
         cell: ({ support }) => groupedText(support),
         value: ({ support }) => support,
       },
-      ...(perClass.some(({ samples }) => samples) ? [trainedOn] : []),
+      ...(perClass.some(({ samples }) => samples) ? [trainingSamplesColumn] : []),
       { title: 'most confused with', cell: (row) => row.confusedWith },
     ],
   });
 }
 
-const trainedOn = {
+const trainingSamplesColumn = {
   title: 'training samples',
   isNumber: true,
   cell: ({ samples }: ClassRow) => (samples ? groupedText(samples.train) : none),

@@ -3,7 +3,7 @@
 import { type Markup, markup } from '../../../markup.ts';
 import type { Thumbnail } from '../thumbnails.ts';
 
-export function thumbnailMarkup(thumbnail: Thumbnail | undefined, alternative: string): Markup {
+export function thumbnailMarkup(thumbnail: Thumbnail | undefined, altText: string): Markup {
   if (thumbnail?.kind === 'quoted') return markup`<blockquote>${thumbnail.text}</blockquote>`;
   if (thumbnail?.kind === 'asked') {
     const { question, before, found, after } = thumbnail;
@@ -14,5 +14,5 @@ export function thumbnailMarkup(thumbnail: Thumbnail | undefined, alternative: s
   }
   const { jpeg, width, height } = thumbnail;
   const data = Buffer.from(jpeg).toString('base64');
-  return markup`<div class="picture"><img src="data:image/jpeg;base64,${data}" width="${width}" height="${height}" alt="${alternative}"></div>`;
+  return markup`<div class="picture"><img src="data:image/jpeg;base64,${data}" width="${width}" height="${height}" alt="${altText}"></div>`;
 }
