@@ -83,3 +83,9 @@ test('only a single video track with one H.264 description is supported', () => 
     assert.equal(videoTrack(Buffer.concat(tracks)) !== null, isKnown, what);
   }
 });
+
+test('a 64-bit box size smaller than the box header is rejected', () => {
+  for (const size of [0, 15]) {
+    assert.throws(() => videoTrack(Buffer.concat([words(1), Buffer.from('free'), words(0, size)])), RangeError);
+  }
+});

@@ -44,10 +44,9 @@ interface Box {
 function boxAt(bytes: Buffer, at: number, remainingBytes: number): Box {
   const short = bytes.readUInt32BE(at);
   const type = bytes.toString('latin1', at + 4, at + 8);
-  if (short === 1) return { type, bytes: Number(bytes.readBigUInt64BE(at + 8)), start: 16 };
-  const length = short === 0 ? remainingBytes : short;
-  if (length < 8) throw new RangeError(`found a box of ${length} bytes`);
-  return { type, bytes: length, start: 8 };
+  const [length, start] = short === 1 ? [Number(bytes.readBigUInt64BE(at + 8)), 16] : [short || remainingBytes, 8];
+  if (length < start) throw new RangeError(`found a box of ${length} bytes`);
+  return { type, bytes: length, start };
 }
 
 /** Returns the payloads of the child boxes of a type. */
