@@ -58,8 +58,11 @@ test("shows credentials in the order of MLflow's client: user and password, toke
   assert.equal(await shown({ token: 'T', username: 'ann', password: 'word' }), basic('ann:word'));
   assert.equal(await shown({ token: 'T', username: 'ann' }), 'Bearer T');
   assert.equal(await shown({ token: 'T', password: 'word' }, `http://ann:pass@${address}`), 'Bearer T');
-  await writeFile(credentialsFile, '[mlflow]\nMLFLOW_TRACKING_USERNAME = bob\nmlflow_tracking_password = deep=er\n');
-  assert.equal(await shown({ token: 'T' }), basic('bob:deep=er'));
+  await writeFile(
+    credentialsFile,
+    '[mlflow]\nMLFLOW_TRACKING_USERNAME = bob\nmlflow_tracking_password = de[ep=er\n[other]\nmlflow_tracking_password = x\n',
+  );
+  assert.equal(await shown({ token: 'T' }), basic('bob:de[ep=er'));
   assert.equal(await shown({ username: 'ann', password: 'word' }), basic('ann:word'));
 });
 

@@ -105,7 +105,7 @@ async function authorizationOf(
 /** The fields under `[mlflow]` in a file with `name = value`; none where there is no file. */
 async function credentialsIn(file: string): Promise<Readonly<Record<string, string>>> {
   const text = await readFile(file, 'utf8').catch(() => '');
-  const [, section = ''] = /^\[mlflow\]$([^[]*)/m.exec(text) ?? [];
+  const section = text.split(/^(?=\[)/m).find((part) => part.startsWith('[mlflow]')) ?? '';
   return Object.fromEntries(
     [...section.matchAll(/^\s*(\w+)\s*[=:]\s*(.*?)\s*$/gm)].map(([, name = '', value = '']) => [
       name.toLowerCase(),
