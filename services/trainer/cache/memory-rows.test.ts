@@ -66,3 +66,11 @@ it('has room for whole rows, of which a bad sample takes none, and keeps copies 
   rows.retain([first]);
   assert.deepEqual([rows.bytes, heldBy(rows, second)], [0, []]);
 });
+
+it('copies a Buffer view, so that its backing memory can be freed', () => {
+  const rows = memoryRows(1e6);
+  const ref = { set: 'train', index: 0, view: 0 } as const;
+  rows.reserveLevels([wants(first, 1)]);
+  rows.put(first, [[ref, Buffer.alloc(1000).subarray(0, rowBytes)]]);
+  assert.equal((rows.get(first, ref) as Uint8Array).buffer.byteLength, rowBytes);
+});

@@ -44,7 +44,7 @@ export function memoryRows(budgetBytes: number): MemoryRows {
         const size = row === 'bad' ? 0 : level.rowBytes;
         const key = refKey(ref);
         if (held.rows.has(key) || held.bytes + size > held.shareBytes) continue;
-        held.rows.set(key, row === 'bad' ? row : row.slice());
+        held.rows.set(key, row === 'bad' ? row : new Uint8Array(row));
         held.bytes += size;
       }
     },
