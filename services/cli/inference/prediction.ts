@@ -44,7 +44,7 @@ export function predictionTable(
     name: plainText(name),
     ranked: shown.length > 0 ? shown.slice(0, showsAll ? undefined : top) : nothing,
   }));
-  const pairs = Math.max(0, ...shown.map(({ ranked }) => ranked.length));
+  const pairs = shown.reduce((most, { ranked }) => Math.max(most, ranked.length), 0);
   const names = ['file', ...shown.map(({ name }) => name)];
   const labels = [headings[0]?.[0] ?? '', ...shown.flatMap(({ ranked }) => ranked.map(([label]) => plainText(label)))];
   const fixedWidth = pairs * (2 * gap.length + percentWidth);
