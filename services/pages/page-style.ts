@@ -45,9 +45,9 @@ figcaption{font-weight:600;font-size:.95rem;margin-bottom:.4rem}
 .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,330px),1fr));gap:1rem}
 article{background:var(--card);border:1px solid var(--rule);border-radius:8px;padding:1rem;min-width:0}
 .ordinal{display:inline-block;min-width:1.6em;text-align:center;border-radius:1em;background:var(--band-1);color:var(--muted);font-size:.85em;padding:0 .4em;margin-right:.2em}
-.brought{margin-bottom:.75rem}
-.brought b{font-size:1.45rem;font-variant-numeric:tabular-nums}
-.brought span{color:var(--muted);font-size:.85rem;display:block}
+.stat{margin-bottom:.75rem}
+.stat b{font-size:1.45rem;font-variant-numeric:tabular-nums}
+.stat span{color:var(--muted);font-size:.85rem;display:block}
 em{font-style:normal;font-weight:600}
 .better{color:var(--good)}.worse{color:var(--bad)}.same{color:var(--muted)}
 .facts>div{display:grid;grid-template-columns:minmax(6.5rem,9rem) minmax(0,1fr);gap:.15rem .75rem;padding:.3rem 0;border-top:1px solid var(--rule);font-size:.92rem}

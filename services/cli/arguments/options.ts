@@ -35,7 +35,7 @@ export interface FieldOptions {
 export function addFieldOptions(command: Command): Command {
   return command
     .addOption(setOption())
-    .option('--epochs <n>', 'maximum epochs per stage (single-stage jobs and presets)', positiveInteger)
+    .option('--epochs <n>', 'maximum epochs per stage (with one stage or a schedule.preset)', positiveInteger)
     .addOption(gpusOption());
 }
 

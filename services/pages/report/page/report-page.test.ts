@@ -219,9 +219,7 @@ describe('the page', () => {
     it(`shows a stage's gain over its initial weights (${onEnter}, ${script})`, () => {
       const { job, ...data } = someData({ script });
       const page = reportPage({ ...data, job: { ...job, stages: job.stages.map((stage) => ({ ...stage, onEnter })) } });
-      const cards = [...page.matchAll(/<p class="brought">(.*?)<\/p>/g)].map(([, text]) =>
-        text?.replace(/<[^>]*>/g, ''),
-      );
+      const cards = [...page.matchAll(/<p class="stat">(.*?)<\/p>/g)].map(([, text]) => text?.replace(/<[^>]*>/g, ''));
       assert.deepEqual(cards.slice(0, 2), ['80.0 % validation accuracy, starting from an untrained head', said]);
     });
   }

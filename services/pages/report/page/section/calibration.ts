@@ -35,7 +35,7 @@ function sectionOf(test: ClassifierTest): Section {
     { name: 'perfect calibration', swatch: { kind: 'mark' } },
     { name: 'samples', swatch: { kind: 'fill', style: 6 } },
   ])}</figure><div>
-<p class="brought"><b>${scoreText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(meanConfidence, accuracy, error)}</p>
+<p class="stat"><b>${scoreText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(meanConfidence, accuracy, error)}</p>
 ${temperatureMarkup(test)}
 ${note('The expected calibration error is the gap between confidence and accuracy in ten bins, weighted by bin size (Guo et al. 2017). 0 is perfect.')}
 ${collapsible('Calibration as a table', calibrationTable(cells))}</div></div>`;

@@ -15,7 +15,7 @@ export function featureCacheSection({ report }: PageData): Section {
   }
   const { read, savedSeconds, choices } = cacheReport;
   const body = [
-    markup`<p class="brought"><b>${secondsText(savedSeconds)}</b> <span>of compute saved across all trainers</span></p>`,
+    markup`<p class="stat"><b>${secondsText(savedSeconds)}</b> <span>of compute saved across all trainers</span></p>`,
     factList(facts(cacheReport)),
     note(
       `The cache avoided running about ${countText(read, 'sample')} through the frozen layers again. The saving is that number times the difference between compute and read time per sample, as measured by each trainer. Features that were only cached as a by-product of another stage add nothing to it.`,

@@ -23,7 +23,7 @@ function broughtByLast(onEnter: 'continue' | 'restoreBest', undone: Readonly<Rec
     job: { ...job, stages: stages.flatMap(() => (resolved ? { ...resolved, onEnter } : [])) },
     history: runHistory(stages, loggedEpochs(log)),
   });
-  const [text = ''] = [...page.matchAll(/<p class="brought">(.*?)<\/p>/g)].map(([, inner]) => inner).slice(-1);
+  const [text = ''] = [...page.matchAll(/<p class="stat">(.*?)<\/p>/g)].map(([, inner]) => inner).slice(-1);
   return text.replace(/<[^>]*>/g, '');
 }
 

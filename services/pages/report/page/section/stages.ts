@@ -73,13 +73,13 @@ function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
   const before = metricsBefore(data, index)?.[metric];
   const name = `validation ${metricTitle(metric)}`;
   if (before === undefined) {
-    return markup`<p class="brought"><b>${text(after)}</b> <span>${name}, starting from an untrained head</span></p>`;
+    return markup`<p class="stat"><b>${text(after)}</b> <span>${name}, starting from an untrained head</span></p>`;
   }
   const isShare = metricRules.get(metric)?.shown === 'percent';
   const isBetter = isLowerBetter(metric) ? after < before : after > before;
   const change = isShare ? `${signed((after - before) * 100, 1)} points` : signed(after - before, 4);
   const delta = markup`<em class="${after === before ? 'same' : isBetter ? 'better' : 'worse'}">${change}</em>`;
-  return markup`<p class="brought">${text(before)} → <b>${text(after)}</b> ${delta} <span>${name}</span></p>`;
+  return markup`<p class="stat">${text(before)} → <b>${text(after)}</b> ${delta} <span>${name}</span></p>`;
 }
 
 /** Validation metrics of the weights that the stage began with; undefined for the first stage. */
