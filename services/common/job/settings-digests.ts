@@ -12,13 +12,13 @@ import type { ResolvedJob, ResolvedStage } from './resolved-job.ts';
  */
 export const numericsVersion = 2;
 
-/** Digest of the job without its stages. `rules`: version of the rules by which its samples are read. */
+/** Digest of the job without its stages. `rules`: the preprocessing version or the reader's cache key. */
 export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   // The name is only for display, `output` only selects and exports trained weights, and the checkpoint interval does
   // not affect training.
-  const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, ...once } = job;
+  const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, ...jobSettings } = job;
   // Which run is served is decided after training.
-  const { repeat: _repeat, retention, ...rest } = once;
+  const { repeat: _repeat, retention, ...rest } = jobSettings;
   const { model, data, train, trainers } = rest;
   // These fields only locate the model and weights, whose contents have their own digest.
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;
@@ -27,7 +27,7 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   const { source: _data, format: _format, columns: _columns, encoding: _encoding, ...dataSettings } = data;
   // Test views apply only after the last stage. Validation uses a single view.
   const { maxBadSamples: _limit, testViews: _testViews, split, ...dataRules } = dataSettings;
-  // This is only the default of the stages, which have their own.
+  // `microBatch` is only a default here; each stage's digest includes its resolved value.
   const { microBatch: _microBatch, ...trainRules } = train;
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover
   // their numerics.

@@ -64,7 +64,7 @@ export function updateFromJob(plan: SweepPlan, trial: Trial, job: FineTuneJob | 
   if (failed?.status === 'True') return afterRun(trial, { failure: `[${failed.reason}] ${failed.message}` });
   if (conditionOf(job, 'Complete')?.status === 'True') {
     if (plan.rules.testAll) return afterRun(trial, testedJobMetrics(plan, job));
-    return afterRun(trial, { failure: 'the trial was tested before it could be compared' });
+    return afterRun(trial, { failure: 'the trial finished instead of pausing for comparison' });
   }
   const { paused } = job.status ?? {};
   const isSuspended = conditionOf(job, 'Suspended')?.status === 'True';

@@ -1,4 +1,4 @@
-// Sliding-window geometry of convolutions and pooling, and the data rearrangements that the composed gradients need:
+// Sliding-window geometry of convolutions and pooling, and the data rearrangements that the custom gradient kernels need:
 // gathering the inputs under each filter cell, and scattering output values back to the input size. The layout is
 // channels-last. Dilation is unsupported, since tfjs has no gradients for it.
 
