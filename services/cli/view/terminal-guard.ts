@@ -2,9 +2,9 @@
 // prints the trace). For signals that end a run, the command calls the view's `end` instead.
 
 export interface Guarded {
-  /** Removes the live block and shows the cursor. */
+  /** Clears the progress display and shows the cursor. */
   release(): void;
-  /** Shows the block again, after a Ctrl-Z. */
+  /** Redraws the progress display, after a Ctrl-Z. */
   resume(): void;
 }
 

@@ -1,4 +1,4 @@
-// The Jobs gRPC service. Users and the launcher call it to read status and events, and to scale, suspend or cancel the
+// The Jobs gRPC service. The CLI and operator call it to read status and events, and to scale, suspend or cancel the
 // job.
 
 import { type ServerWritableStream, type sendUnaryData, status } from '@grpc/grpc-js';

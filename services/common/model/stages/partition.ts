@@ -33,7 +33,7 @@ export function partitionFor(graph: Graph, trainable: readonly string[]): Partit
 }
 
 /**
- * Returns the boundary just before a clip's feature pooling, where a job that keeps every patch caches its features.
+ * Returns the boundary just before a clip's feature pooling, the cache boundary for unpooled patch features.
  * Null if the model has no such pooling.
  */
 export function beforeStoredFeatures(graph: Graph): Partition | null {

@@ -1,4 +1,4 @@
-// Owns the training state across stages, and the open stage program. It enters stages, restores states, applies updates
+// Owns the training state across stages, and the `StageProgram`. It enters stages, restores states, applies updates
 // to both the state and the engine, and checks that frozen tensors are unchanged.
 
 import { createHash } from 'node:crypto';
@@ -232,7 +232,7 @@ export function createStages(options: StagesOptions): Stages {
       const frozen = [...names].filter((name) => !trained.has(name));
       for (const name of frozen) {
         const found = model.readWeights([name]).get(name) as Tensor;
-        // Nothing can write into a mapped file.
+        // Memory-mapped weights are read-only and are returned as the same object.
         if (found === context.source.get(name)) continue;
         const expected = state.get(name)?.value ?? context.source.get(name)?.data;
         invariant(expected !== undefined, `${name} has no value at the source`);
