@@ -214,7 +214,11 @@ it('scales to both limits of a job, which are its shards where it names none', a
   const job = aFineTuneJob({ spec: { trainers: { ...training.spec.trainers, min: 2, max: undefined } as never } });
   const run = runOf(job, { scale: '' });
   for (const to of [2, 8]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
-  for (const to of [1, 9]) await assert.rejects(run.scale(to), { code: 'JobInvalid', message: / 2 to 8$/ });
+  for (const to of [1, 9])
+    await assert.rejects(run.scale(to), {
+      code: 'JobInvalid',
+      message: new RegExp(`^found ${to} trainers?; expected 2 to 8$`),
+    });
 });
 
 it('neither resumes a job that trains, nor steers one that has ended', async () => {

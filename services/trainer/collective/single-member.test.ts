@@ -108,9 +108,9 @@ test('the memory of unused vectors is released', { timeout: 30_000 }, async () =
     const full = megabytes();
     await letGo();
     mock.timers.tick(60_000);
-    // V8 would not collect these 256 MB on its own. A background thread frees them, which is slow on a busy machine.
+    // V8 would not collect these 256 MB on its own within a second.
     let polls = 0;
-    for await (const _ of every(10)) if (megabytes() <= full - 200 || ++polls === 1000) break;
+    for await (const _ of every(10)) if (megabytes() <= full - 200 || ++polls === 100) break;
     assert.ok(megabytes() <= full - 200, `${Math.round(megabytes())} MB of ${Math.round(full)} are still there`);
   }
 });
