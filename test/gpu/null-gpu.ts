@@ -11,6 +11,8 @@ export interface NullGpu {
   /** Variables to add to the environment. */
   readonly env: NodeJS.ProcessEnv;
   observed(): Promise<Observed>;
+  /** The calls of each process that used a GPU, in order. */
+  calls(): Promise<Call[][]>;
 }
 
 export interface Observed {
@@ -23,8 +25,19 @@ export interface Observed {
 }
 
 /** One line written by record-runs.cjs. */
-interface GraphRun {
+export interface Call {
+  /** `upload`, `download`, `session_N`, or the name of a function, such as `graph_N`. */
+  readonly name: string;
   readonly device: string;
+  /** Whether TensorFlow compiled the graph in this call. */
+  readonly isFirstRun: boolean;
+  /** CPU time of the calling thread since the previous call, without the recorder's own. */
+  readonly outsideMs: number;
+  /** CPU time of the calling thread in this call. */
+  readonly insideMs: number;
+  /** Wall time from the start of the process to the end of this call. */
+  readonly endMs: number;
+  /** Counts since the end of the previous call. */
   readonly counters: Readonly<Record<string, readonly [calls: number, amount: number]>>;
   readonly error: string;
   readonly cpuOps: readonly string[];
@@ -53,15 +66,16 @@ export async function nullGpu(parent: string, settings: NodeJS.ProcessEnv = {}):
     NULL_GPU_RECORDS: records,
     ...settings,
   };
-  return { env, observed: async () => summarize(await readRuns(records)) };
+  return { env, observed: async () => summarize((await readCalls(records)).flat()), calls: () => readCalls(records) };
 }
 
-async function readRuns(folder: string): Promise<GraphRun[]> {
+async function readCalls(folder: string): Promise<Call[][]> {
   const texts = await Promise.all((await readdir(folder)).map((name) => readFile(path.join(folder, name), 'utf8')));
-  return texts.flatMap((text) => text.split('\n').slice(0, -1)).map((line) => JSON.parse(line));
+  const processes = texts.map((text) => text.split('\n').slice(0, -1)).filter((lines) => lines.length > 0);
+  return processes.map((lines) => lines.map((line) => JSON.parse(line)));
 }
 
-function summarize(runs: readonly GraphRun[]): Observed {
+function summarize(runs: readonly Call[]): Observed {
   const counters: Record<string, { calls: number; amount: number }> = {};
   for (const [name, [calls, amount]] of runs.flatMap((run) => Object.entries(run.counters))) {
     counters[name] ??= { calls: 0, amount: 0 };

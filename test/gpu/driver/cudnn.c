@@ -97,7 +97,7 @@ size_t cudnnGetCudartVersion(void) { return 12090; }
 const char *cudnnGetErrorString(int status) { return "refused by the null driver"; }
 int cudnnCreate(void **handle) { return new_handle(handle); }
 
-// The older API, which TensorFlow uses for pooling.
+// The older API, which TensorFlow uses for pooling and batch normalization.
 int cudnnCreateTensorDescriptor(void **made) { return new_handle(made); }
 int cudnnCreateFilterDescriptor(void **made) { return new_handle(made); }
 int cudnnCreateConvolutionDescriptor(void **made) { return new_handle(made); }
@@ -105,3 +105,21 @@ int cudnnCreatePoolingDescriptor(void **made) { return new_handle(made); }
 int cudnnCreateActivationDescriptor(void **made) { return new_handle(made); }
 int cudnnPoolingForward(void) { return tally("launch", 0), OK; }
 int cudnnPoolingBackward(void) { return tally("launch", 0), OK; }
+int cudnnBatchNormalizationForwardInference(void) { return tally("launch", 0), OK; }
+int cudnnBatchNormalizationForwardTraining(void) { return tally("launch", 0), OK; }
+int cudnnBatchNormalizationForwardTrainingEx(void) { return tally("launch", 0), OK; }
+int cudnnBatchNormalizationBackward(void) { return tally("launch", 0), OK; }
+int cudnnBatchNormalizationBackwardEx(void) { return tally("launch", 0), OK; }
+
+#define MODE void *handle, int mode, int operations
+int cudnnGetBatchNormalizationForwardTrainingExWorkspaceSize(MODE, void *x, void *z, void *y, void *scale,
+                                                             void *activation, size_t *bytes) {
+  return *bytes = 0, OK;
+}
+int cudnnGetBatchNormalizationBackwardExWorkspaceSize(MODE, void *x, void *y, void *dy, void *dz, void *dx, void *scale,
+                                                      void *activation, size_t *bytes) {
+  return *bytes = 0, OK;
+}
+int cudnnGetBatchNormalizationTrainingExReserveSpaceSize(MODE, void *activation, void *x, size_t *bytes) {
+  return *bytes = 0, OK;
+}
