@@ -11,15 +11,13 @@ import { runInNewContext } from 'node:vm';
 const laterMilliseconds = 10_000;
 
 let collect: (() => void) | null = null;
-let isPlanned = false;
+let requests = 0;
 
-/** Collects this thread's garbage a little later, once for all calls until then. */
+/** Collects this thread's garbage after a delay, which every call restarts. */
 export function collectGarbageLater(): void {
-  if (isPlanned) return;
-  isPlanned = true;
+  const request = ++requests;
   setTimeout(() => {
-    isPlanned = false;
-    collectGarbage();
+    if (request === requests) collectGarbage();
   }, laterMilliseconds).unref();
 }
 
