@@ -7,6 +7,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
+import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -72,10 +73,11 @@ async function join(world: World, address: string, options: JoinOptions): Promis
   try {
     const { name: job, state } = await statusOf(jobs, address);
     if (isTerminalPhase(state)) throw new ThawError('NotRunning', `${job} at ${address} has already ended: ${state}`);
-    await ensureComponents([availableGpu(world.env) ? 'tensorflowGpu' : 'tensorflow'], world.env);
+    const hasGpu = availableGpu(world.env) !== null;
+    await ensureComponents([hasGpu ? 'tensorflowGpu' : 'tensorflow'], world.env);
     const name = `${os.hostname()}-${process.pid}`;
     writeText(world.stdout, `${name} is joining ${job} at ${address}; press Ctrl-C to leave\n`);
-    const start = (): Child => startTrainer(world, { address, name, token, folder, options });
+    const start = (): Child => startTrainer(world, { address, name, token, folder, options, hasGpu });
     return await superviseTrainer(world, { jobs, job, name, start, stopping });
   } finally {
     stopping.release();
@@ -131,11 +133,13 @@ interface TrainerConnection {
   /** Certificate folder, or null for unencrypted connections. */
   readonly folder: string | null;
   readonly options: JoinOptions;
+  readonly hasGpu: boolean;
 }
 
-function startTrainer(world: World, { address, name, token, folder, options }: TrainerConnection): Child {
+function startTrainer(world: World, { address, name, token, folder, options, hasGpu }: TrainerConnection): Child {
   const file = fileURLToPath(programFile('trainer'));
   const env = {
+    ...(hasGpu && loaderEnvironment),
     ...withoutSourceSecrets(withLargePages(world.env)),
     THAW_LAUNCHED: '1',
     THAW_GUEST: '1',

@@ -5,12 +5,12 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { computeFeatures } from '@thaw/trainer/inference/inference-process.ts';
 import type { Notice } from '@thaw/trainer/inference/messages.ts';
-import { usableCpuCores } from '../processes/cpu-cores.ts';
 import type { World } from '../world.ts';
 import type { FeatureSample } from './fold-metrics.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { describe, it } from 'node:test';
+import { cgroupCpuLimit } from '@thaw/common/system/cpu-cores.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { cgroupCpuLimit } from '../processes/cpu-cores.ts';
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { checkNodeVersion } from './installed-components.ts';
 import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from './machine-checks.ts';

@@ -5,8 +5,8 @@ import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { cgroupCpuLimit } from '@thaw/common/system/cpu-cores.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { cgroupCpuLimit } from '../processes/cpu-cores.ts';
 import type { Check } from './check.ts';
 
 /** Below this much memory, a trainer with a medium-sized model may not fit. */

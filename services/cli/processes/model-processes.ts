@@ -4,8 +4,8 @@
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
-import { usableCpuCores } from './cpu-cores.ts';
 
 const processesMax = 8;
 /** Memory per process in addition to the weights: libraries, compiled programs and decoded images. */

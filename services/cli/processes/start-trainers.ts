@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-listen.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
@@ -60,6 +61,7 @@ function startTrainer(name: string, { start, env, gpuIds, ...options }: TrainerS
     command: process.execPath,
     args: [...process.execArgv, fileURLToPath(programFile('trainer'))],
     env: withLargePages({
+      ...(gpuIds && loaderEnvironment),
       ...env,
       ...(gpuIds && gpuEnvironment(gpuIds, trainerIndex(name))),
       THAW_LAUNCHED: '1',

@@ -3,8 +3,8 @@
 import { foldField } from '@thaw/common/job/fold.ts';
 import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
-import { usableCpuCores } from '../processes/cpu-cores.ts';
 
 /**
  * Folds train sequentially, each using the whole machine, because later folds reuse the first fold's features.

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { usableCpuCores } from '../processes/cpu-cores.ts';
 import { trialConcurrency } from './trial-concurrency.ts';
 import { trialTimes } from './trial-times.ts';
 

@@ -13,10 +13,12 @@ const fileName = 'seconds-1';
 const line = /^([0-9a-f]{32}) (?:(\d+(?:\.\d+)?) s|unsaid)$/;
 
 export class DurationCache {
+  readonly cacheDirectory: string;
   readonly #lines: LineCache;
   #known: Promise<Map<string, FileSeconds | Promise<FileSeconds>>> | null = null;
 
   constructor(cacheDirectory: string) {
+    this.cacheDirectory = cacheDirectory;
     this.#lines = new LineCache(path.join(cacheDirectory, durationFolder, fileName));
   }
 

@@ -6,6 +6,7 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, ports, workspaceFolder } from '@thaw/common/cluster/names.ts';
 import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-location.ts';
+import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { coordinatorAddress } from './coordinator.ts';
@@ -92,6 +93,7 @@ function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentV
   const values = {
     HOME: '/tmp',
     ...trainerMemory,
+    ...(job.spec.trainers.gpus > 0 && loaderEnvironment),
     THAW_REPLACED: '1',
     THAW_COORDINATOR: coordinatorAddress(job),
     THAW_CERTS: certificatesFolder,

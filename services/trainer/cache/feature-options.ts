@@ -35,6 +35,8 @@ export interface FeatureSourceOptions extends BlockLayout {
   /** The level in which `loadBlock` caches decoded samples; null if no stage would read it. */
   readonly inputLevel: Level | null;
   readonly loadBlock: LoadBlock;
+  /** Number of blocks that load concurrently while a GPU computes; absent on a CPU. */
+  readonly blocksAhead?: number | undefined;
   /** Samples that this process has already read. They are preferred for verifying rows from other processes. */
   readonly readBefore?: readonly SampleRef[];
   readonly store: FeatureStore;

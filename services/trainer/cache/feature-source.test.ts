@@ -111,12 +111,12 @@ test('samples that do not fit are prefetched once before their step', async () =
   assert.equal(counts.misses, 6);
 });
 
-test('each block announces the following samples, and the last one announces the next step', async () => {
+test('each block announces the following samples, including those of the next step', async () => {
   const { source, refs, loaded, told } = aSource(4);
   await source.fill(refs(0));
   await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));
   assert.deepEqual(loaded, ['0', '1,2,4,5', '6,7,8,9', '10,11', '12,13,14,15']);
-  assert.deepEqual(told, ['', '6,7,8,9,10,11', '10,11', '', '16']);
+  assert.deepEqual(told, ['', '6,7,8,9,10,11,12,13,14,15,16', '10,11,12,13,14,15,16', '12,13,14,15,16', '16']);
   assert.deepEqual([...source.rows(refs(1, 6, 10), 3).features], [11, 16, 20]);
 });
 

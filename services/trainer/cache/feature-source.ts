@@ -1,18 +1,18 @@
 // Provides features, computing each at most once as long as they fit in the store. A missing row is computed from the
 // deepest cached boundary before it, or else from the sample. Intermediate outputs that later stages need are cached
-// too. The next block is prefetched while the current one is computed. Blocks always have the engine's fixed size;
+// too. The next blocks are prefetched while the current one is computed. Blocks always have the engine's fixed size;
 // short blocks are zero-padded, and the padding rows are discarded.
 
-import { setImmediate as turn } from 'node:timers/promises';
+import { prefetchCapacity } from '@thaw/common/data/loader-layout.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { ProgressBoard } from '../comms/progress-board.ts';
+import { blockFeed, type LoadedBlock, type PlannedBlock } from './block-feed.ts';
 import { packBlocks, runAtPositions } from './block-positions.ts';
-import { blockPrefetcher } from './block-prefetcher.ts';
 import { blocksToFill, type FillRequest } from './blocks-to-fill.ts';
 import { discoverRows } from './disk/discover-rows.ts';
 import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Route } from './feature-options.ts';
-import { followingMax, type InputBlock, inputLevelName } from './input-level.ts';
+import type { FeatureStore } from './feature-store.ts';
+import { inputLevelName } from './input-level.ts';
 import { type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
 import { addTiming, costsOf, rowSeconds, type Timing } from './level-costs.ts';
 import { floatBytesOf } from './storage-dtype.ts';
@@ -39,7 +39,7 @@ export interface FeatureSource {
   share(refs: readonly SampleRef[]): Promise<void>;
   /**
    * Makes all of `refs` readable by rows() until the next call, even if they do not fit in the store. `upcoming` is the
-   * `refs` of the next call; their first block of cache misses is prefetched.
+   * `refs` of the next call; their first cache misses are prefetched, and with `blocksAhead` also their rows on disk.
    */
   prepare(refs: readonly SampleRef[], upcoming?: readonly SampleRef[]): Promise<void>;
   /** Copies the features of prepared `refs` into a batch, zero-padded to `rows` rows. */
@@ -51,11 +51,13 @@ const replicateBytes = 16 * 2 ** 20;
 const replicateRowsMax = 1024;
 
 export function featureSource(options: FeatureSourceOptions): FeatureSource {
-  const { level, boundaryFloats: floats, store, counts, blockSize } = options;
-  const blocks = blockPrefetcher(options.loadBlock);
+  const { level, boundaryFloats: floats, store, counts, blockSize, blocksAhead } = options;
+  const feed = blockFeed(options);
   const costs = level && costsOf(counts.costs, level);
   /** Rows held for a single use, because they did not fit in the cache or are cached only on disk. */
   let transient = new Map<string, Row>();
+  /** Rows that are being read from disk for the next prepare(). */
+  let rowsAhead: Promise<Map<string, Row> | undefined> | undefined;
   let reportedFull = false;
 
   const isCached = (ref: SampleRef): boolean => level !== null && store.tierOf(level, ref) !== null;
@@ -63,16 +65,14 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   /** Returns the samples that are not cached. Counts the hits per tier and reads the rows that are on disk. */
   const absentOf = async (refs: readonly SampleRef[]): Promise<readonly SampleRef[]> => {
     if (!level || !costs) return refs;
-    const onDisk = refs.filter((ref) => store.tierOf(level, ref) === 'disk');
     const started = performance.now();
-    const rows = onDisk.length > 0 ? await store.read(level, onDisk) : [];
-    if (onDisk.length > 0) costs.readSeconds += (performance.now() - started) / 1000;
-    for (const [i, ref] of onDisk.entries()) {
-      const row = rows[i];
-      if (row !== undefined) transient.set(refKey(ref), row);
-    }
+    const prefetched = await rowsAhead;
+    rowsAhead = undefined;
+    const others = prefetched ? refs.filter((ref) => !prefetched.has(refKey(ref))) : refs;
+    transient = new Map([...(prefetched ?? []), ...(await readFromDisk(level, others, store))]);
+    const read = transient.size > 0 ? refs.filter((ref) => transient.has(refKey(ref))).length : 0;
+    if (read > 0) costs.readSeconds += (performance.now() - started) / 1000;
     const absent = refs.filter((ref) => !transient.has(refKey(ref)) && store.inMemory(level, ref) === undefined);
-    const read = rows.filter((row) => row !== undefined).length;
     counts.diskHits += read;
     counts.memoryHits += refs.length - absent.length - read;
     costs.served += refs.length - absent.length;
@@ -80,7 +80,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   };
 
   /** Computes one block along a route. Returns the boundary's rows and caches the rows for later stages. */
-  const runBlock = (route: Route, block: readonly SampleRef[], { input, present }: InputBlock): Entry[] => {
+  const runBlock = (route: Route, { refs: block, input, present }: LoadedBlock): Entry[] => {
     const [boundaryEntries, ...intermediateEntries] = runAtPositions(route.run, block, input, options).map((features) =>
       entriesOf(block, present, features, blockSize),
     );
@@ -94,27 +94,16 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   const compute: Compute = async (refs, keep, upcoming = []) => {
     const damaged: SampleRef[] = [];
     const blocksToRun = plannedBlocks(refs, options);
-    const toDecode = blocksToRun.flatMap(({ way: route, wanted }) => (route.from ? [] : wanted));
-    let decoded = 0;
-    for (const [index, { way: route, wanted }] of blocksToRun.entries()) {
+    const plan = [
+      ...blocksToRun,
+      ...plannedBlocks(upcoming, options).filter(({ route }) => blocksAhead || !route.from),
+    ];
+    if (blocksAhead && blocksToRun.length === 0) feed.prefetch(plan, 0);
+    for (const [index, { route, refs: wanted }] of blocksToRun.entries()) {
       const started = performance.now();
-      if (route.from) {
-        const { block, input, lost } = await readCachedBlock(route.from, wanted, options);
-        damaged.push(...lost);
-        if (block.length > 0) keep(runBlock(route, block, input));
-      } else {
-        decoded += wanted.length;
-        const following = decoded < toDecode.length ? toDecode.slice(decoded, decoded + followingMax) : upcoming;
-        const input = await timeWait(blocks.take(wanted, following), options.board);
-        const next = blocksToRun[index + 1]?.wanted ?? packBlocks(upcoming, options)[0] ?? [];
-        blocks.start(
-          next,
-          following.filter((ref) => !next.includes(ref)),
-        );
-        // Computing blocks this thread, so yield to the event loop first to let the prefetch start.
-        await turn();
-        keep(runBlock(route, wanted, input));
-      }
+      const loaded = await feed.take(plan, index);
+      damaged.push(...loaded.lost);
+      if (loaded.refs.length > 0) keep(runBlock(route, loaded));
       recordTime(route, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
       await store.shared?.throttle();
       await options.checkCanceled();
@@ -171,8 +160,16 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
           transient.set(refKey(ref), row === 'bad' ? row : row.slice());
         }
       };
-      const decodes = upcoming.filter((ref) => !isCached(ref) && routeOf(ref, options).from === null);
-      await compute(absent, keep, decodes);
+      if (level && blocksAhead) {
+        // If prefetching fails, the next call reads the rows again and throws.
+        const first = upcoming.slice(0, prefetchCapacity(level.rowBytes));
+        rowsAhead = readFromDisk(level, first, store).catch(() => undefined);
+      }
+      await compute(
+        absent,
+        keep,
+        upcoming.filter((ref) => !isCached(ref)),
+      );
     },
     rows(refs, rows) {
       const features = new Float32Array(rows * floats);
@@ -215,8 +212,8 @@ async function computeToStore(
     options.store.write(level, entries);
     costsOf(options.counts.costs, level).filled += entries.length;
   };
-  // Fixed positions fill blocks only if many samples are packed at once.
-  if (options.positionOf) return compute(refs, keep);
+  // Fixed positions fill blocks only if many samples are packed at once, and prefetching needs the blocks in advance.
+  if (options.positionOf || options.blocksAhead) return compute(refs, keep);
   for (const [{ from }, group] of groupByRoute(refs, options)) {
     const blocks = blocksToFill({ level, refs: group, spare: from ? [] : spare }, options);
     for await (const { block, following } of blocks) await compute(block, keep, following);
@@ -259,56 +256,29 @@ function groupByRoute(refs: readonly SampleRef[], options: RouteChoice): Map<Rou
   return groups;
 }
 
-interface PlannedBlock {
-  /** The route that computes the block. */
-  readonly way: Route;
-  /** The block's samples. */
-  readonly wanted: readonly SampleRef[];
-}
-
 /** Plans the blocks to compute, preserving the order of routes and samples. */
 function plannedBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions): PlannedBlock[] {
   return [...groupByRoute(refs, options)].flatMap(([route, group]) =>
-    packBlocks(group, options).map((wanted) => ({ way: route, wanted })),
+    packBlocks(group, options).map((block) => ({ route, refs: block })),
   );
 }
 
-async function timeWait<T>(samples: Promise<T>, board: ProgressBoard): Promise<T> {
-  const started = performance.now();
-  const loaded = await samples;
-  board.waited((performance.now() - started) / 1000);
-  return loaded;
-}
-
 /** Caches decoded samples, for a frozen prefix that computes nothing. */
-async function decode(
-  refs: readonly SampleRef[],
-  { loadBlock, blockSize, board, checkCanceled }: FeatureSourceOptions,
-): Promise<void> {
-  for (let start = 0; start < refs.length; start += blockSize) {
-    const block = refs.slice(start, start + blockSize);
-    await timeWait(loadBlock(block, refs.slice(start + blockSize, start + blockSize + followingMax)), board);
-    board.tick(block.length);
-    await checkCanceled();
+async function decode(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
+  // Nothing is computed here, so a CPU gains nothing from prefetching.
+  const feed = blockFeed({ ...options, blocksAhead: options.blocksAhead ?? 0 });
+  const plan = plannedBlocks(refs, options);
+  for (const index of plan.keys()) {
+    options.board.tick((await feed.take(plan, index)).refs.length);
+    await options.checkCanceled();
   }
 }
 
-/** Reads a block of cached rows. `lost` lists the samples whose rows were corrupt and have been dropped. */
-async function readCachedBlock(
-  from: Level,
-  refs: readonly SampleRef[],
-  { store, blockSize }: Pick<FeatureSourceOptions, 'store' | 'blockSize'>,
-): Promise<{ block: SampleRef[]; input: InputBlock; lost: SampleRef[] }> {
-  const read = await store.read(from, refs);
-  const rows = refs.map((ref, i) => [ref, read[i]] as const);
-  const cached = rows.filter((entry): entry is readonly [SampleRef, Row] => entry[1] !== undefined);
-  const input = new Uint8Array(blockSize * from.rowBytes);
-  for (const [position, [, row]] of cached.entries()) if (row !== 'bad') input.set(row, position * from.rowBytes);
-  return {
-    block: cached.map(([ref]) => ref),
-    input: { input, present: cached.map(([, row]) => row !== 'bad') },
-    lost: rows.filter(([, row]) => row === undefined).map(([ref]) => ref),
-  };
+/** Reads those of `refs` that are cached only on disk, by refKey(). Corrupt rows are left out. */
+async function readFromDisk(level: Level, refs: readonly SampleRef[], store: FeatureStore): Promise<Map<string, Row>> {
+  const onDisk = refs.filter((ref) => store.tierOf(level, ref) === 'disk');
+  const rows = onDisk.length > 0 ? await store.read(level, onDisk) : [];
+  return new Map(onDisk.flatMap((ref, i) => (rows[i] === undefined ? [] : [[refKey(ref), rows[i]] as const])));
 }
 
 function entriesOf(

@@ -4,7 +4,7 @@
 
 import type { FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
-import type { Level, SampleRef } from './level.ts';
+import type { Entry, Level, SampleRef } from './level.ts';
 
 /** The level's name in metrics and logs. */
 export const inputLevelName = 'pixels';
@@ -16,7 +16,10 @@ export interface InputBlock {
   readonly present: readonly boolean[];
 }
 
-/** Reads a block of samples. `following` lists the upcoming samples in order, so remote files can be prefetched. */
+/**
+ * Reads a block of samples. `following` lists the upcoming samples in order, so remote files can be prefetched. Calls may
+ * overlap.
+ */
 export type LoadBlock = (refs: readonly SampleRef[], following?: readonly SampleRef[]) => Promise<InputBlock>;
 
 /** Maximum useful length of `following`. */
@@ -33,27 +36,30 @@ export interface InputLevelOptions {
 
 /** Wraps a LoadBlock with a read-through cache. */
 export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): LoadBlock {
+  const { rowBytes } = level;
+  const isAbsent = (ref: SampleRef): boolean => store.tierOf(level, ref) === null;
+  const decode = async (refs: readonly SampleRef[], following: readonly SampleRef[]) => {
+    if (refs.length === 0) return { block: null, entries: [] };
+    const block = await loadBlock(refs, following.filter(isAbsent));
+    counts.decoded += refs.length;
+    const entries = refs.map(
+      (ref, i): Entry => [ref, block.present[i] ? block.input.subarray(i * rowBytes, (i + 1) * rowBytes) : 'bad'],
+    );
+    store.write(level, entries);
+    return { block, entries };
+  };
   return async (refs, following = []) => {
-    const cached = await store.read(level, refs);
-    const absent = refs.filter((_, row) => cached[row] === undefined);
-    counts.inputHits += refs.length - absent.length;
-    if (absent.length === 0) return blockOf(cached);
-    const read = await loadBlock(
-      absent,
-      following.filter((ref) => store.tierOf(level, ref) === null),
-    );
-    counts.decoded += absent.length;
-    const { rowBytes } = level;
-    const rows = absent.map((_, i) =>
-      read.present[i] ? read.input.subarray(i * rowBytes, (i + 1) * rowBytes) : ('bad' as const),
-    );
-    store.write(
-      level,
-      absent.map((ref, i) => [ref, rows[i] as (typeof rows)[number]]),
-    );
-    if (absent.length === refs.length) return read;
-    const fresh = rows.values();
-    return blockOf(cached.map((row) => row ?? fresh.next().value));
+    // Decoding must not wait for the disk, because the caller may block this thread before the rows arrive.
+    const [cached, { block, entries }] = await Promise.all([
+      store.read(level, refs),
+      decode(refs.filter(isAbsent), following),
+    ]);
+    if (block && entries.length === refs.length) return block;
+    const decoded = new Map(entries);
+    const corrupt = refs.filter((ref, row) => cached[row] === undefined && !decoded.has(ref));
+    for (const [ref, row] of (await decode(corrupt, following)).entries) decoded.set(ref, row);
+    counts.inputHits += refs.length - entries.length - corrupt.length;
+    return blockOf(refs.map((ref, row) => decoded.get(ref) ?? cached[row]));
   };
 
   function blockOf(cached: readonly (Uint8Array | 'bad' | undefined)[]): InputBlock {

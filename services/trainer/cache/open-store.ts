@@ -4,9 +4,11 @@
 import { existsSync, mkdirSync, statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
 import { diskRows } from './disk/disk-rows.ts';
+import { packReaders } from './disk/pack-readers.ts';
 import { rowClaims } from './disk/row-claims.ts';
 import type { FeatureCounts } from './feature-counts.ts';
 import { type FeatureStore, featureStore, type SharedRows } from './feature-store.ts';
@@ -47,9 +49,12 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   const budgetBytes = Math.max(0, diskBudget(options) - otherBytes);
   const sharedDevice = shared && deviceOf(context.sharedFolder);
   const isOneDisk = sharedDevice !== null && sharedDevice === deviceOf(cacheDirectory);
+  const readRows = job.trainers.gpus > 0 ? packReaders(usableCpuCores()) : undefined;
   // If the shared cache is on the same disk, a second copy is useless, so the local cache is read-only.
   const disk =
-    budgetBytes > 0 ? diskRows({ ...tierOptions, root, writer, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
+    budgetBytes > 0
+      ? diskRows({ ...tierOptions, root, writer, readRows, budgetBytes: isOneDisk ? 0 : budgetBytes })
+      : null;
   return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...tierOptions, root }));
 }
 

@@ -16,6 +16,7 @@ export interface ProgramSourceOptions extends BlockLayout {
   readonly program: Pick<StageProgram, 'partition' | 'features'>;
   readonly memoryBytes: number;
   readonly loadBlock: LoadBlock;
+  readonly blocksAhead?: number | undefined;
   readonly board: ProgressBoard;
   readonly checkCanceled: () => Promise<void>;
   readonly counts?: FeatureCounts;

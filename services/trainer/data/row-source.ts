@@ -11,9 +11,10 @@ import { requireOpenable, sampleBytesMax, sampleFile } from '@thaw/common/data/s
 import { withRetries } from '@thaw/common/errors/with-retries.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
-import type { LoadBlock } from '../cache/input-level.ts';
+import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
+import { semaphore } from './semaphore.ts';
 
 export interface UnreadableSample {
   readonly set: SetName;
@@ -41,19 +42,22 @@ export interface RowSource {
   loadBlock: LoadBlock;
 }
 
-export function createRowSource(given: RowSourceOptions): RowSource {
+/** Creates a RowSource whose loadBlock() also accepts the number of rows, for loading a part of a block. */
+export function createRowSource(given: RowSourceOptions) {
   const options = { ...given, samples: given.samples ?? localSamples(given) };
   const { reader, blockSize, manifest } = options;
   const { rowBytes } = reader;
-  const reported = new Set<string>();
-  const reportOnce = (samples: readonly UnreadableSample[]): void => {
-    const fresh = samples.filter(({ set, id }) => !reported.has(`${set}/${id}`));
-    for (const { set, id } of fresh) reported.add(`${set}/${id}`);
-    if (fresh.length > 0) options.onBad(fresh);
-  };
+  const reportOnce = reportingOnce(options.onBad);
+  /** Limits the reads of all pending blocks together. A block with large samples takes more slots for each. */
+  const slots = readConcurrency(reader, []);
+  const withSlots = semaphore(slots);
   return {
-    async loadBlock(refs, following = []) {
-      const input = new Uint8Array(blockSize * rowBytes);
+    async loadBlock(
+      refs: readonly SampleRef[],
+      following: readonly SampleRef[] = [],
+      rows = blockSize,
+    ): Promise<InputBlock> {
+      const input = new Uint8Array(rows * rowBytes);
       const reasons = new Map<number, string>();
       const isOpenable = (ref: SampleRef): boolean => bytesListed(manifest, ref) <= sampleBytesMax;
       options.samples.expect([...refs, ...following].filter(isOpenable));
@@ -61,14 +65,17 @@ export function createRowSource(given: RowSourceOptions): RowSource {
         reader,
         refs.map((ref) => bytesListed(manifest, ref)),
       );
-      await forEachConcurrently([...refs.entries()], concurrency, async ([row, ref]) => {
+      let hasFailed = false;
+      const loadRow = async (ref: SampleRef, row: number): Promise<void> => {
         try {
-          input.set(await loadSample(options, ref), row * rowBytes);
+          if (!hasFailed) input.set(await loadSample(options, ref), row * rowBytes);
         } catch (thrown) {
-          if (!(thrown instanceof BadSample)) throw thrown;
-          reasons.set(row, thrown.message);
+          if (thrown instanceof BadSample) return void reasons.set(row, thrown.message);
+          hasFailed = true;
+          throw thrown;
         }
-      });
+      };
+      await Promise.all(refs.map((ref, row) => withSlots(Math.ceil(slots / concurrency), () => loadRow(ref, row))));
       const bad = new Map<string, UnreadableSample>();
       for (const [row, { set, index }] of refs.entries()) {
         const reason = reasons.get(row);
@@ -109,19 +116,16 @@ async function loadSample(
 }
 
 /** A file's size according to the manifest; 0 if the manifest has no sizes. */
-function bytesListed(manifest: DataManifest, { set, index }: SampleRef): number {
+export function bytesListed(manifest: DataManifest, { set, index }: SampleRef): number {
   return columnsOf(manifest, set).byteLengths[index] ?? 0;
 }
 
-/** Runs `work` for every item, at most `limit` at once. */
-async function forEachConcurrently<T>(
-  items: readonly T[],
-  limit: number,
-  work: (item: T) => Promise<void>,
-): Promise<void> {
-  const queue = items.values();
-  const worker = async (): Promise<void> => {
-    for (const item of queue) await work(item);
+/** Wraps `onBad` so that it receives each sample once, and no empty list. */
+export function reportingOnce(onBad: RowSourceOptions['onBad']): RowSourceOptions['onBad'] {
+  const reported = new Set<string>();
+  return (samples) => {
+    const fresh = samples.filter(({ set, id }) => !reported.has(`${set}/${id}`));
+    for (const { set, id } of fresh) reported.add(`${set}/${id}`);
+    if (fresh.length > 0) onBad(fresh);
   };
-  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker));
 }

@@ -11,12 +11,16 @@ import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { InputBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
+import { type Numbered, requestThread } from './request-thread.ts';
 import type { RowSource, RowSourceOptions, UnreadableSample } from './row-source.ts';
 
 /** The resolved job settings that the loader thread needs for decoding. */
 interface Settled extends Omit<ResolvedSamples, 'warnings'> {
   readonly task: ResolvedJob['task'];
-  readonly cacheDirectory: string;
+  /** The cache folder for video durations; absent if they are not cached. */
+  readonly cacheDirectory?: string | undefined;
+  /** Concurrent ffmpeg runs, which decoding-shells.ts reads from the thread's data. Default: one per core. */
+  readonly decoders?: number;
 }
 
 export interface LoaderOptions extends Settled, Pick<RowSourceOptions, 'root' | 'seed' | 'blockSize'> {
@@ -25,68 +29,40 @@ export interface LoaderOptions extends Settled, Pick<RowSourceOptions, 'root' | 
 }
 
 export interface LoadRequest {
-  readonly id: number;
   readonly refs: readonly SampleRef[];
-  /** The samples that will be requested next, for prefetching. */
-  readonly following: readonly SampleRef[];
+  /** Number of rows to return; those beyond `refs` are zero. */
+  readonly rows: number;
+  /** The downloaded file, in a request for one sample. It is transferred to the thread. */
+  readonly content?: Uint8Array<ArrayBuffer> | undefined;
 }
+
+type LoadReply = InputBlock | { readonly code: string; readonly message: string };
 
 /** The bad samples of a block come before the block. */
-export type FromLoader =
-  | { readonly bad: readonly UnreadableSample[] }
-  | ({ readonly id: number } & (InputBlock | { readonly code: string; readonly message: string }));
+export type FromLoader = { readonly bad: readonly UnreadableSample[] } | Numbered<LoadReply>;
 
-interface Waiting {
-  resolve(block: InputBlock): void;
-  reject(reason: Error): void;
-}
+export type Loader = (request: LoadRequest) => Promise<InputBlock>;
 
-type ThreadedRowSourceOptions = Omit<LoaderOptions, 'manifest'> & {
+export interface ThreadedRowSourceOptions extends Omit<LoaderOptions, 'manifest'> {
   readonly manifest: DataManifest;
   readonly onBad: RowSourceOptions['onBad'];
-};
-
-/** The thread starts with the first block, so a job whose features are all cached never starts it. */
-export function threadedRowSource(options: ThreadedRowSourceOptions): RowSource {
-  let started: RowSource | undefined;
-  return {
-    loadBlock(refs, following) {
-      started ??= startLoader(options);
-      return started.loadBlock(refs, following);
-    },
-  };
 }
 
-function startLoader({ manifest, onBad, ...options }: ThreadedRowSourceOptions): RowSource {
-  const data: LoaderOptions = { ...options, manifest: writeManifest(manifest) };
-  const thread = startThread(programFile('loading'), { workerData: data });
-  const waiting = new Map<number, Waiting>();
-  let lastRequestId = 0;
-  let failure: Error | null = null;
-  const fail = (reason: Error): void => {
-    failure ??= reason;
-    for (const { reject } of waiting.values()) reject(failure);
-    waiting.clear();
-  };
-  thread.on('message', (message: FromLoader) => {
-    if ('bad' in message) return onBad(message.bad);
-    const waiter = waiting.get(message.id);
-    waiting.delete(message.id);
-    if (waiting.size === 0) thread.unref();
-    if ('code' in message) waiter?.reject(new ThawError(errorCodeOf(message.code), message.message));
-    else waiter?.resolve(message);
-  });
-  thread.on('error', fail).on('exit', () => fail(new Error('the data loader thread has exited')));
-  return {
-    loadBlock(refs, following = []) {
-      return new Promise((resolve, reject) => {
-        if (failure) return reject(failure);
-        lastRequestId += 1;
-        waiting.set(lastRequestId, { resolve, reject });
-        // The thread keeps the process from ending, but only while it reads.
-        thread.ref();
-        thread.postMessage({ id: lastRequestId, refs, following } satisfies LoadRequest);
-      });
-    },
+export function threadedRowSource({ manifest, onBad, ...options }: ThreadedRowSourceOptions): RowSource {
+  const load = loaderThread(() => ({ ...options, manifest: writeManifest(manifest) }), onBad);
+  return { loadBlock: (refs) => load({ refs, rows: options.blockSize }) };
+}
+
+/** The thread starts with the first request, so a job whose features are all cached never starts it. */
+export function loaderThread(options: () => LoaderOptions, onBad: RowSourceOptions['onBad']): Loader {
+  const ask = requestThread<LoadRequest, LoadReply>(() =>
+    startThread(programFile('loading'), { workerData: options() }).on('message', (message: FromLoader) => {
+      if ('bad' in message) onBad(message.bad);
+    }),
+  );
+  return async (request) => {
+    const reply = await ask(request, request.content && [request.content.buffer]);
+    if ('code' in reply) throw new ThawError(errorCodeOf(reply.code), reply.message);
+    return reply;
   };
 }

@@ -1,12 +1,14 @@
-// The process-wide pool of decoding shells, which limits the number of concurrent ffmpeg runs.
+// The pool of decoding shells, which limits the number of concurrent ffmpeg runs.
 
 import { availableParallelism } from 'node:os';
+import { workerData } from 'node:worker_threads';
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
 import { type DecodingLimits, DecodingShell } from './decoding-shell.ts';
 
 /** Maximum number of concurrent decodes. More would cost memory and cause disk seeks. */
 const decodingMax = 16;
-export const decodeConcurrency = Math.min(availableParallelism(), decodingMax);
+/** Each thread has its own pool, so the loader threads of a GPU trainer are given their share of the cores. */
+export const decodeConcurrency: number = workerData?.decoders ?? Math.min(availableParallelism(), decodingMax);
 
 export const decodingLimits: DecodingLimits = {
   // Enough to decode a one-hour file from the start if its index is unusable.

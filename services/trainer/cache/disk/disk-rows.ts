@@ -27,6 +27,7 @@ import {
   writePackBlock,
 } from './pack-file.ts';
 import { levelDirectory, markUsed, packsOf, removeLevel, storedLevels } from './pack-folder.ts';
+import type { ReadPackRows } from './pack-readers.ts';
 import { noteOf, noteWriter, rowSecondsOf } from './writer-note.ts';
 
 export interface DiskRowsOptions {
@@ -40,6 +41,8 @@ export interface DiskRowsOptions {
    * always verified.
    */
   readonly writer?: string | undefined;
+  /** Reads rows off the compute thread; absent on a CPU, where reading would compete with computing. */
+  readonly readRows?: ReadPackRows | undefined;
   readonly counts: FeatureCounts;
   readonly log: Pick<Logger, 'warn' | 'info'>;
   readonly now: () => Date;
@@ -78,7 +81,7 @@ interface OpenLevel {
 }
 
 export function diskRows(options: DiskRowsOptions): DiskRows {
-  const { root, budgetBytes, keyOf, counts, log } = options;
+  const { root, budgetBytes, keyOf, counts, log, readRows } = options;
   const open = new Map<string, OpenLevel>();
   let canWrite = budgetBytes > 0;
   let bytesWritten = 0;
@@ -123,14 +126,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     readPacks(opened);
     return opened;
   };
-  const findRow = (level: Level, ref: SampleRef) => {
-    const sample = keyOf(ref);
-    const opened = open.get(level.key);
-    const location = sample === null ? undefined : opened?.locations.get(sample);
-    if (sample === null || !opened || !location) return null;
-    const isOwn = location.file === opened.own?.file || opened.noted.has(location.file);
-    return { sample, place: location, isTrusted: opened.isVerified || isOwn };
-  };
+  const findRow = (level: Level, ref: SampleRef) => locateRow(open.get(level.key), keyOf(ref));
   const countMissing = (opened: OpenLevel, refs: readonly SampleRef[]): number => {
     const samples = new Set(refs.map(keyOf).filter((sample) => sample !== null));
     return [...samples].filter((sample) => !opened.locations.has(sample)).length;
@@ -154,7 +150,14 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       if (!opened.isDisabled) readPacks(opened);
     },
     async read(level, refs) {
-      return refs.map((ref) => readRow(level, ref));
+      const rows = readRows
+        ? await readTrusted(
+            readRows,
+            level,
+            refs.map((ref) => findRow(level, ref)),
+          )
+        : [];
+      return refs.map((ref, i) => rows[i] ?? readRow(level, ref));
     },
     append(level, entries) {
       if (!canWrite) return;
@@ -215,6 +218,26 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       return bytesWritten;
     },
   };
+}
+
+function locateRow(opened: OpenLevel | undefined, sample: string | null) {
+  const location = sample === null ? undefined : opened?.locations.get(sample);
+  if (sample === null || !opened || !location) return null;
+  const isOwn = location.file === opened.own?.file || opened.noted.has(location.file);
+  return { sample, place: location, isTrusted: opened.isVerified || isOwn };
+}
+
+/** Skips unverified rows: verification times their read, which must not include starting a thread. */
+async function readTrusted(
+  readRows: ReadPackRows,
+  { rowBytes }: Level,
+  found: readonly ReturnType<typeof locateRow>[],
+) {
+  const wanted = found.flatMap((row) =>
+    row?.isTrusted ? [{ ...row.place, sample: row.sample, checksum: row.place.checksum.toString('hex') }] : [],
+  );
+  const rows = (await readRows({ wanted, rowBytes })).values();
+  return found.map((row) => (row?.isTrusted ? rows.next().value : null));
 }
 
 /** Upper bound on the size of `rows` rows in bytes, assuming one block per row. */

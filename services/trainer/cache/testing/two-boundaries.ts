@@ -31,7 +31,9 @@ export const indicesIn = (some: readonly SampleRef[]): string => some.map(({ ind
 export const positionOf = ({ index }: SampleRef): number => index % blockSize;
 
 interface TrainerSetup
-  extends Partial<Pick<FeatureSourceOptions, 'positionOf' | 'onFull' | 'onChoice' | 'readBefore' | 'checkCanceled'>> {
+  extends Partial<
+    Pick<FeatureSourceOptions, 'positionOf' | 'blocksAhead' | 'onFull' | 'onChoice' | 'readBefore' | 'checkCanceled'>
+  > {
   readonly memoryBytes?: number;
   readonly diskBytes?: number;
   readonly writer?: string;

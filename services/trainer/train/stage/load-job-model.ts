@@ -4,6 +4,7 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
+import { gpuLoader } from '../../data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '../../data/row-source.ts';
 import { threadedRowSource } from '../../data/threaded-row-source.ts';
 import { createEngine } from '../../engine/create-engine.ts';
@@ -16,6 +17,8 @@ export interface LoadedModel {
   readonly reader: RowReader;
   /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
+  /** Number of blocks to load concurrently while the GPU computes; absent on a CPU. */
+  readonly blocksAhead?: number;
 }
 
 export interface SampleOptions extends Pick<RowSourceOptions, 'samples' | 'lengths' | 'onBad'> {
@@ -36,6 +39,20 @@ export async function loadJobModel(
   const reader = await modality.open({ settings, augment: job.data.augment });
   const { augment } = job.data;
   const reading = { manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
+  if (gpus > 0) {
+    const isLocal = loaderCacheDirectory !== undefined;
+    const loader = gpuLoader({
+      ...reading,
+      task: job.task,
+      settings,
+      augment,
+      rowBytes: reader.rowBytes,
+      cacheDirectory: samples.lengths?.cacheDirectory,
+      remote: isLocal ? undefined : samples.samples,
+      onBad: samples.onBad,
+    });
+    return { engine, model, reader, ...loader };
+  }
   const rows =
     loaderCacheDirectory !== undefined && reader.opensFiles
       ? threadedRowSource({

@@ -1,7 +1,7 @@
 // Counts the CPU cores that this process and its children may use.
 
 import os from 'node:os';
-import { type ReadText, readCgroupFile } from '@thaw/common/system/cgroup.ts';
+import { type ReadText, readCgroupFile } from './cgroup.ts';
 
 /** Returns at least 1. */
 export function usableCpuCores(): number {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { usableCpuCores } from './cpu-cores.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { modelProcesses, threadsOf } from './model-processes.ts';
 import { mockMachine } from './testing/mock-machine.ts';
 

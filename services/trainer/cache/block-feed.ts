@@ -1,0 +1,88 @@
+// Supplies the inputs of planned blocks, and loads the next ones meanwhile. On a CPU, loading competes with computing, so
+// only one block of samples is prefetched. On a GPU, `blocksAhead` blocks of samples or cached rows load concurrently.
+
+import { setImmediate as turn } from 'node:timers/promises';
+import { prefetchCapacity } from '@thaw/common/data/loader-layout.ts';
+import type { FeatureSourceOptions, Route } from './feature-options.ts';
+import { followingMax, type InputBlock } from './input-level.ts';
+import { type Level, type Row, refKey, type SampleRef } from './level.ts';
+
+export interface PlannedBlock {
+  /** The route that computes the block. */
+  readonly route: Route;
+  readonly refs: readonly SampleRef[];
+}
+
+export interface LoadedBlock extends InputBlock {
+  /** The samples in `input`. */
+  readonly refs: readonly SampleRef[];
+  /** Samples whose cached rows were corrupt and have been dropped. */
+  readonly lost: readonly SampleRef[];
+}
+
+export interface BlockFeed {
+  /** Returns the input of `plan[index]`, and prefetches the blocks after it. */
+  take(plan: readonly PlannedBlock[], index: number): Promise<LoadedBlock>;
+  /** Prefetches the blocks from `plan[index]` on, and discards all other prefetched blocks. */
+  prefetch(plan: readonly PlannedBlock[], index: number): void;
+}
+
+type FeedOptions = Pick<FeatureSourceOptions, 'loadBlock' | 'store' | 'blockSize' | 'blocksAhead' | 'board'>;
+
+export function blockFeed(options: FeedOptions): BlockFeed {
+  const { blocksAhead, blockSize, board } = options;
+  let prefetched = new Map<string, Promise<LoadedBlock>>();
+  const keyOf = ({ route, refs }: PlannedBlock): string => `${route.from?.key}:${refs.map(refKey).join()}`;
+  const load = async (plan: readonly PlannedBlock[], index: number): Promise<LoadedBlock> => {
+    const { route, refs } = plan[index] as PlannedBlock;
+    if (route.from) return readCachedBlock(route.from, refs, options);
+    return { ...(await options.loadBlock(refs, samplesAfter(plan, index, blockSize))), refs, lost: [] };
+  };
+  const prefetch: BlockFeed['prefetch'] = (plan, index) => {
+    const next = plan.slice(index, index + (blocksAhead ?? 1));
+    // `blocksAhead` allows for the size of samples, but cached rows can be larger.
+    const rowBytes = Math.max(1, ...next.map(({ route }) => route.from?.rowBytes ?? 0));
+    const keys = next.slice(0, prefetchCapacity(blockSize * rowBytes)).map(keyOf);
+    prefetched = new Map(keys.map((key, i) => [key, prefetched.get(key) ?? load(plan, index + i)]));
+    // take() surfaces the error; a discarded block must not reject unhandled.
+    for (const block of prefetched.values()) block.catch(() => {});
+  };
+  return {
+    prefetch,
+    async take(plan, index) {
+      const started = performance.now();
+      const loading = prefetched.get(keyOf(plan[index] as PlannedBlock)) ?? load(plan, index);
+      if (blocksAhead) prefetch(plan, index + 1);
+      else if (plan[index]?.route.from) return loading;
+      const loaded = await loading;
+      board.waited((performance.now() - started) / 1000);
+      if (!blocksAhead) prefetch(plan, index + 1);
+      // Computing blocks this thread, so yield to the event loop first to let the prefetch start.
+      await turn();
+      return loaded;
+    },
+  };
+}
+
+/** The samples that are decoded after `plan[index]`. */
+function samplesAfter(plan: readonly PlannedBlock[], index: number, blockSize: number): SampleRef[] {
+  const blocks = plan.slice(index + 1, index + 1 + Math.ceil(followingMax / blockSize));
+  return blocks.flatMap(({ route, refs }) => (route.from ? [] : refs));
+}
+
+async function readCachedBlock(
+  from: Level,
+  refs: readonly SampleRef[],
+  { store, blockSize }: FeedOptions,
+): Promise<LoadedBlock> {
+  const read = await store.read(from, refs);
+  const rows = read.filter((row): row is Row => row !== undefined);
+  const input = new Uint8Array(blockSize * from.rowBytes);
+  for (const [position, row] of rows.entries()) if (row !== 'bad') input.set(row, position * from.rowBytes);
+  return {
+    input,
+    present: rows.map((row) => row !== 'bad'),
+    refs: refs.filter((_, i) => read[i] !== undefined),
+    lost: refs.filter((_, i) => read[i] === undefined),
+  };
+}
