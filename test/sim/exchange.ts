@@ -5,8 +5,8 @@
 import { identity64, stateTransferStage } from '@thaw/common/wire/frames/frame.ts';
 import { announcementOf, broadcastAnnouncement } from '@thaw/trainer/collective/announce.ts';
 import type { Generation, ShardContribution } from '@thaw/trainer/collective/collective.ts';
-import type { Outcome } from '@thaw/trainer/collective/core/exchange.ts';
 import type { GeometryOptions } from '@thaw/trainer/collective/core/geometry.ts';
+import type { Outcome } from '@thaw/trainer/collective/core/outcome.ts';
 import type { MachineMemory } from '@thaw/trainer/collective/machine-memory.ts';
 import type { FromHost, Opening, ToHost } from '@thaw/trainer/collective/messages.ts';
 import { type OpenExchange, openExchange } from '@thaw/trainer/collective/open-exchange.ts';

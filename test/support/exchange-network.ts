@@ -4,15 +4,10 @@
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import { decodeFrame, encodeHeader, type FrameHeader } from '@thaw/common/wire/frames/frame.ts';
-import {
-  createExchange,
-  type Effect,
-  type Exchange,
-  type Outcome,
-  type Sending,
-} from '@thaw/trainer/collective/core/exchange.ts';
+import { createExchange, type Effect, type Exchange, type Sending } from '@thaw/trainer/collective/core/exchange.ts';
 import { type GeometryOptions, geometryOf, sendOrder } from '@thaw/trainer/collective/core/geometry.ts';
 import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
+import type { Outcome } from '@thaw/trainer/collective/core/outcome.ts';
 import type { StepBuffers } from '@thaw/trainer/collective/core/step-record.ts';
 
 export interface NetworkOptions {

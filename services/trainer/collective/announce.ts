@@ -24,10 +24,14 @@ export function broadcastAnnouncement({ tensorSet, machine }: Announcer, isSende
 export function announcementOf(
   { layout, tensorSet, machine }: Announcer & Pick<OpenOptions, 'layout'>,
   gradients: readonly Float32Array[],
-  { shards, acknowledgedPlan }: Pick<StepContribution, 'shards' | 'acknowledgedPlan'>,
+  { shards, summed, acknowledgedPlan }: Omit<StepContribution, 'step'>,
 ): Announcement {
   const sum = (field: 'weight' | 'loss'): bigint =>
     shards.reduce((total, shard) => addFixedPoint(total, toFixedPoint(shard[field])), 0n);
+  const ofShards = sumVectors(shards.map((shard) => shard.statistics ?? new BigInt64Array(0)));
+  const statistics = new BigInt64Array(ofShards.length + (summed?.statistics.length ?? 0));
+  statistics.set(ofShards);
+  if (summed) statistics.set(summed.statistics, ofShards.length);
   return {
     acknowledgedPlan,
     count: shards.reduce((total, { count }) => total + BigInt(count), 0n),
@@ -35,7 +39,7 @@ export function announcementOf(
     loss: sum('loss'),
     tensorSet,
     machine,
-    maxima: maximaOf(layout, gradients),
-    statistics: sumVectors(shards.map(({ statistics = new BigInt64Array(0) }) => statistics)),
+    maxima: summed?.maxima ?? maximaOf(layout, gradients),
+    statistics,
   };
 }

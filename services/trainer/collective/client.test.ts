@@ -4,7 +4,7 @@ import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
-import type { Outcome } from './core/exchange.ts';
+import type { Outcome } from './core/outcome.ts';
 import type { FromHost, ToHost } from './messages.ts';
 import { serveSingleMember, singleMemberGeneration } from './single-member.ts';
 

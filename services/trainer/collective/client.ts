@@ -1,13 +1,17 @@
 // The compute thread's side of the collective. It measures the gradient magnitudes, passes them to the comms thread,
 // and waits on a message port for the sums.
 
+import { setImmediate as turn } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
-import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { collectGarbage, collectGarbageLater } from '@thaw/common/system/collect-garbage.ts';
 import { prefault } from '@thaw/common/tensors/prefault.ts';
+import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
 import { announcementOf, broadcastAnnouncement } from './announce.ts';
-import type { Collective, OpenOptions, StepContribution, StepResult } from './collective.ts';
+import type { Collective, OpenOptions, StepContribution, StepResult, SummedGradients } from './collective.ts';
+import { outcomeOf } from './core/outcome.ts';
+import { scaleOf } from './core/scale.ts';
 import { attachKernelMemory, loadVectorKernels } from './core/vector-kernels.ts';
 import { loadMemoryFiles } from './memory-file.ts';
 import type { FromHost, ToHost } from './messages.ts';
@@ -40,6 +44,7 @@ interface Waiter<T> {
 
 interface Pending extends Waiter<StepResult> {
   readonly step: number;
+  readonly summed: SummedGradients | undefined;
 }
 
 interface State {
@@ -128,13 +133,32 @@ function exchange(state: State, local: StepContribution): Promise<StepResult> {
     gradients.every((gradient) => gradient.length === layout.length),
     `step ${local.step} has gradients of length ${gradients.map(({ length }) => length)}; expected ${layout.length}`,
   );
-  words.fill(buffers.given, local.step);
+  const { step, summed } = local;
+  const announcement = announcementOf(opened, gradients, local);
+  if (summed && opened.generation.members.length === 1) return localResult(state, opened, step, announcement);
+  words.fill(buffers.given, step);
+  if (summed) return begin(state, opened, { step, announcement, gradients: [0], shards: [], isSummed: true }, summed);
   return begin(state, opened, {
-    step: local.step,
-    announcement: announcementOf(opened, gradients, local),
+    step,
+    announcement,
     gradients: vectorsWith(memory, gradients),
     shards: local.shards.flatMap(({ gradient, shard }) => (gradient ? [shard] : [])),
   });
+}
+
+/** The result of a single member that keeps its sum. */
+async function localResult(state: State, opened: Opened, step: number, own: Announcement): Promise<StepResult> {
+  // Like any exchange, this lets the compute thread receive its messages once per step.
+  await turn();
+  if (state.failure) throw state.failure;
+  const scale = scaleOf([own.maxima], { ...opened, tensors: own.maxima.length });
+  return {
+    ...outcomeOf(step, scale, [own]),
+    sums: new Int32Array(0),
+    isLocal: true,
+    seconds: { announce: 0, reduce: 0 },
+    bytes: { sent: 0, received: 0 },
+  };
 }
 
 async function broadcast(state: State, step: number, words: Int32Array): Promise<void> {
@@ -151,13 +175,13 @@ async function broadcast(state: State, step: number, words: Int32Array): Promise
 
 type Begun = Omit<Extract<ToHost, { kind: 'begin' }>, 'kind' | 'opening'>;
 
-function begin(state: State, { opening, words }: Opened, begun: Begun): Promise<StepResult> {
+function begin(state: State, { opening, words }: Opened, begun: Begun, summed?: SummedGradients): Promise<StepResult> {
   const { step } = begun;
   invariant(state.exchange === null, `exchange of step ${step} started while another is in progress`);
   words.share(buffers.given, step);
   return new Promise((resolve, reject) => {
     if (state.failure) return reject(state.failure);
-    state.exchange = { resolve, reject, step };
+    state.exchange = { resolve, reject, step, summed };
     post(state, { kind: 'begin', opening, ...begun });
   });
 }
@@ -191,6 +215,9 @@ function received(state: State, message: FromHost): void {
     case 'closed':
       state.closing.shift()?.resolve();
       break;
+    case 'scaled':
+      writeSum(state, message);
+      break;
     case 'done':
       finish(state, message);
       break;
@@ -199,6 +226,16 @@ function received(state: State, message: FromHost): void {
       break;
   }
   if (!isWaiting(state)) state.port.unref();
+}
+
+function writeSum(state: State, { opening, step, exponents }: Extract<FromHost, { kind: 'scaled' }>): void {
+  const { opened, exchange: pending } = state;
+  if (!opened || pending?.step !== step) return;
+  try {
+    if (pending.summed?.write(exponents, wordVector(opened.memory))) post(state, { kind: 'summed', opening, step });
+  } catch (thrown) {
+    fail(state, toThawError(thrown));
+  }
 }
 
 function finish(state: State, { outcome, seconds, bytes }: Extract<FromHost, { kind: 'done' }>): void {

@@ -66,6 +66,21 @@ export interface StepContribution {
   readonly acknowledgedPlan: number;
   /** One entry for each shard that this member computes in the step. */
   readonly shards: readonly ShardContribution[];
+  /** Replaces the shards' gradients, if the caller sums them itself. */
+  readonly summed?: SummedGradients;
+}
+
+/** The gradients of all of a member's shards, which the caller quantizes and sums where they are, such as on a GPU. */
+export interface SummedGradients {
+  /** Each tensor's largest |g| over the individual shards, as a float32 bit pattern. */
+  readonly maxima: Uint32Array;
+  /** Statistics that are already summed over the shards. They follow those of the shards in the result. */
+  readonly statistics: BigInt64Array;
+  /**
+   * Writes the sum of the quantized gradients, once the members have agreed on the exponents. It is never called on a
+   * single member. Returns false if the caller has abandoned the step.
+   */
+  write(exponents: Int32Array, target: Int32Array): boolean;
 }
 
 export interface ShardContribution {
@@ -84,6 +99,8 @@ export interface StepResult {
   readonly step: number;
   /** int32 sums over all shards, in layout order; valid until the next exchange. */
   readonly sums: Int32Array;
+  /** Set for a single member with `summed`: its own sum is the result, and `sums` is empty. */
+  readonly isLocal?: true;
   /** An exponent for each tensor of the layout: gradient sum = sums x 2^-exponent. */
   readonly exponents: Int32Array;
   /** The divisor of the gradient sum. If it is 0, the update is skipped. */

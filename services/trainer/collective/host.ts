@@ -147,6 +147,8 @@ export async function startCollectiveHost(
       }
       case 'begin':
         return exchanges.get(port)?.begin(message);
+      case 'summed':
+        return exchanges.get(port)?.summed(message);
       case 'close':
         exchanges.get(port)?.leave();
         exchanges.delete(port);

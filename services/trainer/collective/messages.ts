@@ -4,7 +4,7 @@
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
 import type { Generation } from './collective.ts';
-import type { Outcome } from './core/exchange.ts';
+import type { Outcome } from './core/outcome.ts';
 import type { SumBits } from './core/scale.ts';
 import type { SharedMemory } from './shared-buffers.ts';
 
@@ -36,12 +36,16 @@ export type ToHost =
       readonly gradients: readonly number[];
       /** The shard of each gradient. */
       readonly shards: readonly number[];
+      /** Whether the compute thread writes the integer sum to the vector itself, when it receives `scaled`. */
+      readonly isSummed?: boolean;
     }
+  | { readonly kind: 'summed'; readonly opening: number; readonly step: number }
   | { readonly kind: 'close' };
 
 export type FromHost =
   /** The collective is open. `machine` is the machine ID in this member's announcements. */
   | { readonly kind: 'opened'; readonly opening: number; readonly machine: bigint }
+  | { readonly kind: 'scaled'; readonly opening: number; readonly step: number; readonly exponents: Int32Array }
   | {
       readonly kind: 'done';
       readonly opening: number;

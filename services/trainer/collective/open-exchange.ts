@@ -42,6 +42,8 @@ export interface ExchangeTimer {
 
 export interface OpenExchange {
   begin(message: Extract<ToHost, { kind: 'begin' }>): void;
+  /** Sends the sum that the compute thread has written. */
+  summed(message: Extract<ToHost, { kind: 'summed' }>): void;
   /** Resumes sending after the socket has drained. */
   drained(): void;
   /** Stops the timer, unsubscribes, and unmaps the peers' memory. */
@@ -93,6 +95,8 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   let gradientShards: readonly number[] = [];
   /** The sum being quantized, once the step has a scale. `chunks` counts the finished chunks in send order. */
   let quantizing: (GradientSum & { readonly step: number; chunks: number }) | null = null;
+  /** The contents of `gradients`: floats to quantize, words to copy, or nothing until the compute thread has summed. */
+  let given: 'floats' | 'words' | 'pending' = 'floats';
   let waiting = '';
 
   const applyEffects = (effects: readonly Effect[]): void => {
@@ -104,14 +108,15 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
         const { step, exponents } = effect;
         const keys = bits === 16 ? gradientShards.map((shard) => roundingKey(step, shard)) : null;
         quantizing = { step, chunks: 0, layout, exponents, gradients, keys, target: stepBuffers(memory, step).parts };
+        if (given === 'pending') post({ kind: 'scaled', opening: opening.opening, step, exponents });
       } else finished(effect);
     }
   };
   /** Quantizes the chunks that are due, and sends each while it is still in the CPU cache. */
   const quantizeDueChunks = (): void => {
-    while (quantizing && exchange.isNextDue()) {
+    while (quantizing && given !== 'pending' && exchange.isNextDue()) {
       const { start, end } = order[quantizing.chunks++] as ChunkLocation;
-      if (sender === null) quantizeRange(quantizing, start, end);
+      if (given === 'floats') quantizeRange(quantizing, start, end);
       else copyWords(quantizing, start, end);
       applyEffects(exchange.quantized(quantizing.step, quantizing.chunks));
     }
@@ -164,15 +169,22 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   const stopTicking = timer.every(tickMilliseconds, tick);
   return {
     machine: neighbors.machine,
-    begin({ opening: number, step, announcement, gradients: vectorIndices, shards: shardIndices }) {
+    begin({ opening: number, step, announcement, gradients: vectorIndices, shards: shardIndices, isSummed }) {
       if (number !== opening.opening) return;
       quantizing = null;
       gradients = vectorIndices.map((vector) => gradientVector(memory, vector));
       gradientShards = shardIndices;
+      if (isSummed) given = 'pending';
+      else given = sender === null ? 'floats' : 'words';
       Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
       bufferStates.free(buffers.sums, step);
       bufferStates.fill(buffers.sums, step);
       applyAndFlush(exchange.begin(step, announcement, stepBuffers(memory, step)));
+    },
+    summed({ opening: number, step }) {
+      if (number !== opening.opening || step !== quantizing?.step) return;
+      given = 'words';
+      applyAndFlush([]);
     },
     drained: () => frames.drained(),
     leave() {

@@ -52,6 +52,9 @@ export function serveSingleMember(port: MessagePort): void {
       case 'begin':
         open?.begin(message);
         break;
+      case 'summed':
+        open?.summed(message);
+        break;
       case 'close':
         open?.leave();
         open = null;

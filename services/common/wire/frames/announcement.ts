@@ -50,7 +50,7 @@ export function addFixedPoint(a: bigint, b: bigint): bigint {
 
 /** Adds vectors of one length, element by element. Without a vector the sum is empty. */
 export function sumVectors([first, ...others]: readonly BigInt64Array[]): BigInt64Array {
-  const sum = BigInt64Array.from(first ?? []);
+  const sum = first?.slice() ?? new BigInt64Array(0);
   for (const vector of others) {
     for (let i = 0; i < sum.length; i++) sum[i] = addFixedPoint(sum[i] as bigint, vector[i] as bigint);
   }

@@ -4,19 +4,13 @@
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import {
-  type Announcement,
-  addFixedPoint,
-  decodeAnnouncement,
-  encodeAnnouncement,
-  fromFixedPoint,
-  sumVectors,
-} from '@thaw/common/wire/frames/announcement.ts';
+import { type Announcement, decodeAnnouncement, encodeAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 import { type Frame, type Phase, phases, type Refusal, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
 import { decodeNack, encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
 import { type ChunkBounds, type ChunkLocation, chunkBounds, type Geometry, sendOrder } from './geometry.ts';
 import { missingOf, waitingFor } from './missing.ts';
 import { type NackPacer, nackPacer } from './nack-pacer.ts';
+import { type Outcome, outcomeOf } from './outcome.ts';
 import { type SumBits, scaleOf } from './scale.ts';
 import {
   addPart,
@@ -52,18 +46,6 @@ export interface Sending {
   readonly frame: OutgoingFrame;
   /** Whether the frame is a retransmission to a member that missed it. */
   readonly isRetransmission: boolean;
-}
-
-export interface Outcome {
-  readonly step: number;
-  readonly exponents: Int32Array;
-  readonly nonFinite: readonly number[];
-  readonly weight: number;
-  readonly count: number;
-  readonly loss: number;
-  readonly statistics: BigInt64Array;
-  /** The highest plan that every member has acknowledged. */
-  readonly acknowledgedPlan: number;
 }
 
 export type Effect =
@@ -384,21 +366,7 @@ function finish(record: StepRecord): Effect {
   invariant(record.scale !== null, 'a step ended before its scale was known');
   record.done = true;
   const announcements = record.heard.map((heard) => heard?.announcement).filter((heard) => heard !== undefined);
-  const sum = (field: 'weight' | 'loss'): number =>
-    fromFixedPoint(announcements.reduce((total, announcement) => addFixedPoint(total, announcement[field]), 0n));
-  return {
-    kind: 'done',
-    outcome: {
-      step: record.step,
-      exponents: record.scale.exponents,
-      nonFinite: record.scale.nonFinite,
-      weight: sum('weight'),
-      count: Number(announcements.reduce((total, { count }) => total + count, 0n)),
-      loss: sum('loss'),
-      statistics: sumVectors(announcements.map(({ statistics }) => statistics).filter(({ length }) => length > 0)),
-      acknowledgedPlan: Math.min(...announcements.map(({ acknowledgedPlan }) => acknowledgedPlan)),
-    },
-  };
+  return { kind: 'done', outcome: outcomeOf(record.step, record.scale, announcements) };
 }
 
 function tick(state: State, now: number): Effect[] {
