@@ -16,6 +16,15 @@ it('trains a CNN on Blackwell, with TF32 by default', async (context) => {
   assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
 });
 
+it('runs every part of the update on the GPU', async (context) => {
+  const stages = [{ name: 'all', trainable: ['**'], epochs: 2, batchNorm: 'train', l2sp: 0.01 }];
+  const settings = ['gradientPrecision=int16', 'ema.decay=0.9', 'gradientClip.norm=1', 'l2=0.01'];
+  await trainOnGpu(
+    await aGpuJob(context, { ...images, stages }),
+    ...settings.flatMap((one) => ['--set', `train.${one}`]),
+  );
+});
+
 it('trains a video transformer without TF32 if the job asks for float32', async (context) => {
   const job = await aGpuJob(context, transformerWorkloads.vjepa2);
   const { gpu, counters } = await trainOnGpu(job, '--set', 'trainers.products=float32');

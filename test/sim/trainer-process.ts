@@ -9,6 +9,7 @@ import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import type { ShardContribution } from '@thaw/trainer/collective/collective.ts';
 import type { Phase } from '@thaw/trainer/comms/progress-board.ts';
 import { createSession, type Session } from '@thaw/trainer/comms/session.ts';
 import { createStepGradients, type StepGradients } from '@thaw/trainer/train/step/step-gradients.ts';
@@ -54,7 +55,7 @@ export class TrainerProcess implements Identity {
   readonly exchange: Exchange;
   /** The exchange used for state transfer. */
   readonly stateWay: Exchange;
-  readonly gradients: StepGradients;
+  readonly gradients: StepGradients<ShardContribution>;
   readonly state: ModelState;
   readonly snapshots: SimulatedCheckpoints;
   readonly #clock: ProcessClock;

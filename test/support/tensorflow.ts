@@ -2,6 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import type { Engine } from '@thaw/trainer/engine/engine.ts';
 
 /** False when the engine is there (and open, with one thread), else the reason to skip. */
 export async function skipWithoutTensorflow(): Promise<false | string> {
@@ -13,4 +14,10 @@ export async function skipWithoutTensorflow(): Promise<false | string> {
     console.error(`\nNOT TESTED on TensorFlow: ${thrown.message}\n`);
     return thrown.message;
   }
+}
+
+/** Opens the engine on the CPU, with the host path of CPU jobs or the device path of GPU jobs. */
+export function tensorflowOn(path: 'host' | 'device'): Promise<Engine> {
+  process.env.THAW_TEST_DEVICE_PATH = path === 'device' ? '1' : '';
+  return createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
 }

@@ -9,6 +9,7 @@ import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts'
 import { noStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { type Residency, residencyOf } from './device/residency.ts';
 import type { Engine, EngineClass, EngineModel, EngineOptions } from './engine.ts';
 import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
@@ -38,10 +39,11 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
   const compile = isTensorflow ? compileGraphs(tensorflowBackend(), options) : runEagerly;
   const upload = isTensorflow ? uploadToTensorflow : uploadCopy;
   const load = isTensorflow ? loadIntoTensorflow : uploadCopy;
+  const residency = isTensorflow ? residencyOf(tensorflowBackend()) : null;
   return {
     engineClass,
     loadModel(graph, weights, toInput) {
-      return loadModel(graph, weights, { toInput, compile, upload, load });
+      return loadModel(graph, weights, { toInput, compile, upload, load, residency });
     },
     memory() {
       const { numTensors, numBytes } = tf.memory();
@@ -68,6 +70,7 @@ interface ModelOptions {
   readonly upload: Upload;
   /** Uploads the weights that a model is loaded with. */
   readonly load: Upload;
+  readonly residency: Residency | null;
 }
 
 /** Uploads a copy: a backend may keep the array that it is given, and read it later. */
@@ -100,7 +103,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     if (!graphs.includes(graph)) graphs.push(graph);
     return JSON.stringify([graphs.indexOf(graph), options]);
   };
-  const write = (values: Weights, upload: Upload): void => {
+  const write = <T>(values: ReadonlyMap<string, T>, upload: (value: T) => tf.Tensor): void => {
     for (const [name, tensor] of values) {
       tensors.get(name)?.dispose();
       tensors.set(name, tf.keep(upload(tensor)));
@@ -121,6 +124,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
   };
   const modelOf = (graph: Graph, modelOptions: ModelOptions): EngineModel => ({
     graph,
+    device: options.residency?.device ?? null,
     onGraph(other, toInput = modelOptions.toInput) {
       return modelOf(other, { ...modelOptions, toInput });
     },
@@ -145,6 +149,10 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     writeWeights(values) {
       for (const name of values.keys()) invariant(!mapped.has(name), `${name} is memory-mapped and read-only`);
       write(values, modelOptions.upload);
+    },
+    adoptWeights(values) {
+      invariant(options.residency !== null, 'this engine has no device');
+      write(values, options.residency.adopt);
     },
     dispose() {
       programs.dispose();

@@ -30,7 +30,7 @@ export function withTrainingRemedies<T>(microBatch: number, train: () => T): T {
     throw new ThawError(
       'GpuOutOfMemory',
       `the GPU ran out of memory while training on a micro-batch of ${plural(microBatch, 'sample')}. Lower train.microBatch ` +
-        '(raise data.shards by the same factor to keep the batch size), unfreeze fewer layers, or train LoRA ' +
+        'or data.shards (a trainer holds one gradient per shard), add trainers, unfreeze fewer layers, or train LoRA ' +
         `adapters (model.adapters). ${otherRemedies}`,
       { cause: thrown.cause },
     );

@@ -16,30 +16,40 @@ interface Weighted {
 export interface MeasuredMoments {
   /** Returns the moments that a layer normalizes with; null if the layout is empty. */
   readonly of: MomentsOf | null;
-  /** Call this after the forward pass. Returns each layer's mean and variance in layout order, for joinMoments. */
+  /** Records the moments of a layer that computes them itself. */
+  record(path: string, moments: Moments): void;
+  /** Call this after the forward pass. Returns one vector in layout order, or none if the layout is empty. */
   take(): tf.Tensor[];
 }
 
 export function measureMoments(layout: StatisticsLayout, feed: Feed<Weighted>): MeasuredMoments {
-  if (layout.entries.length === 0) return { of: null, take: () => [] };
+  if (layout.entries.length === 0) return { of: null, record: () => undefined, take: () => [] };
   const presence = feed(({ weights }) => tf.tensor2d(presenceOf(weights), [1, weights.length])) as tf.Tensor2D;
   const present = feed(({ weights }) => tf.scalar(presentIn(weights)));
   const measuredPaths = new Set(layout.entries.map(({ path }) => path));
   const measured = new Map<string, Moments>();
+  const copy = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
+  const record = (path: string, { mean, variance }: Moments): void => {
+    measured.set(path, { mean: copy(mean), variance: copy(variance) });
+  };
   return {
+    record,
     of({ path }, x) {
       if (!measuredPaths.has(path)) return null;
       const moments = batchMoments(x, presence, present);
-      const copy = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
-      measured.set(path, { mean: copy(moments.mean), variance: copy(moments.variance) });
+      record(path, moments);
       return moments;
     },
-    take: () =>
-      layout.entries.flatMap(({ path }) => {
+    take() {
+      const parts = layout.entries.flatMap(({ path }) => {
         const moments = measured.get(path);
         invariant(moments !== undefined, `${path} was not run`);
         return [moments.mean, moments.variance];
-      }),
+      });
+      const joined = tf.concat(parts);
+      tf.dispose(parts);
+      return [joined];
+    },
   };
 }
 
@@ -51,14 +61,4 @@ function presentIn(weights: Float32Array): number {
   const present = presenceOf(weights).reduce((sum, one) => sum + one, 0);
   invariant(present > 0, 'batch statistics need at least one sample');
   return present;
-}
-
-/** Joins the layers' moments into one vector, in the layout's order. */
-export function joinMoments({ length, entries }: StatisticsLayout, moments: readonly Float32Array[]): Float32Array {
-  const joined = new Float32Array(length);
-  for (const [i, { offset, channels }] of entries.entries()) {
-    joined.set(moments[2 * i] as Float32Array, offset);
-    joined.set(moments[2 * i + 1] as Float32Array, offset + channels);
-  }
-  return joined;
 }

@@ -2,13 +2,13 @@
 // current block's statistics, so each sees the input it will get once its predecessors' statistics are replaced. All
 // other layers are in inference mode.
 
-import * as tf from '@tensorflow/tfjs-core';
 import type { ToInput } from '@thaw/common/modalities/modality.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Values } from '../model/affine.ts';
 import { compile, execute } from '../model/execute.ts';
 import type { MomentsProgram, MomentsProgramOptions } from './engine.ts';
-import { joinMoments, measureMoments } from './measured-moments.ts';
+import { measureMoments } from './measured-moments.ts';
+import { feedSamples } from './model-input.ts';
 import type { Compile } from './tensor-function.ts';
 
 export interface MomentsOptions extends MomentsProgramOptions {
@@ -22,9 +22,9 @@ export function createMomentsProgram(options: MomentsOptions): MomentsProgram {
   const { graph, statistics, blockSize, toInput, value } = options;
   const unfolded = new Set(statistics.entries.map(({ path }) => path));
   const operations = compile(graph, withAncestors(graph, unfolded), [], unfolded);
-  const measuring = options.compile<Block>((feed) => {
+  const measuring = options.compile<Block>((feed, _rowByRow, trace) => {
     const measured = measureMoments(statistics, feed);
-    const input = feed(({ rows }) => toInput(tf, rows));
+    const input = feedSamples(toInput, ({ rows }) => rows, feed, trace);
     const run = { value, mask: null, moments: measured.of, inference: true };
     execute(operations, new Map([[graph.input, input]]), run);
     return measured.take();
@@ -32,7 +32,7 @@ export function createMomentsProgram(options: MomentsOptions): MomentsProgram {
   return {
     moments(rows, present) {
       const weights = Float32Array.from({ length: blockSize }, (_, row) => (present[row] ? 1 : 0));
-      return joinMoments(statistics, measuring.run({ rows, weights }));
+      return measuring.run({ rows, weights })[0] ?? new Float32Array(0);
     },
     dispose: () => measuring.dispose(),
   };

@@ -4,6 +4,9 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { GraphOps } from './device/graph-ops.ts';
+import type { Node } from './tensorflow/graph.ts';
+import type { Constant } from './tensorflow/tensor-memory.ts';
 
 /** Declares an input of fixed shape, which is created from each call's argument. */
 export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor) => tf.Tensor;
@@ -24,15 +27,30 @@ export type RowByRow = (
 
 export const allRowsAtOnce: RowByRow = (inputs, _columns, compute) => compute(inputs);
 
+/** Direct access to the graph of a computation that is traced for a device. */
+export interface DeviceTrace<Argument> {
+  readonly ops: GraphOps;
+  /** Like Feed, for any dtype. */
+  feed(make: (argument: Argument) => Constant): Node;
+  nodeOf(tensor: tf.Tensor): Node;
+  tensorOf(node: Node): tf.Tensor;
+}
+
 /**
  * Defines a computation and returns its float32 outputs. It must read the argument only through `feed`; any other value
  * becomes a constant.
  */
-export type Build<Argument> = (feed: Feed<Argument>, rowByRow: RowByRow) => readonly tf.Tensor[];
+export type Build<Argument> = (
+  feed: Feed<Argument>,
+  rowByRow: RowByRow,
+  trace: DeviceTrace<Argument> | null,
+) => readonly tf.Tensor[];
 
 export interface TensorFunction<Argument> {
   /** Runs the computation and returns the output values. `into` supplies buffers for the first outputs. */
   run(argument: Argument, into?: readonly Float32Array[]): Float32Array[];
+  /** Runs the computation and leaves its outputs in the engine. The caller disposes them. */
+  call(argument: Argument): tf.Tensor[];
   dispose(): void;
 }
 
@@ -44,8 +62,9 @@ export type Compile = <Argument>(build: Build<Argument>) => TensorFunction<Argum
 
 /** Runs a computation eagerly, operation by operation. */
 export const runEagerly: Compile = (build) => ({
+  call: (argument) => callEagerly(build, argument),
   run(argument, into = []) {
-    const outputs = tf.tidy(() => [...build((make) => make(argument), allRowsAtOnce)]);
+    const outputs = callEagerly(build, argument);
     const values = outputs.map((output, index) => {
       const read = output.dataSync() as Float32Array;
       into[index]?.set(read);
@@ -56,3 +75,7 @@ export const runEagerly: Compile = (build) => ({
   },
   dispose: () => undefined,
 });
+
+function callEagerly<Argument>(build: Build<Argument>, argument: Argument): tf.Tensor[] {
+  return tf.tidy(() => [...build((make) => make(argument), allRowsAtOnce, null)]);
+}

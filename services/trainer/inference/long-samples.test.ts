@@ -27,7 +27,7 @@ function networkOf(seconds: number | 'unreadable', isBad: (window: number) => bo
   const program: Pick<StageProgram, 'features' | 'answers'> = {
     features: (rows) =>
       Float32Array.from({ length: blockSize }, (_, row) => Number(rows[2 * row]) + Number(rows[2 * row + 1])),
-    answers: (features) =>
+    answers: (features: Float32Array) =>
       features.map((own, i) => {
         const place = i % windowing.count;
         return own + (place > 0 ? (features[i - 1] as number) : 0) + (place < 7 ? (features[i + 1] as number) : 0);

@@ -9,7 +9,7 @@ import { noFeatureCounts } from '../cache/feature-counts.ts';
 import { openFeatureStore } from '../cache/open-store.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../collective/single-member.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from '../comms/progress-board.ts';
-import type { JobContext } from '../train/stage/job-context.ts';
+import { type JobContext, sumBitsOf } from '../train/stage/job-context.ts';
 import { loadJobModel } from '../train/stage/load-job-model.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '../train/stage/stage-runtime.ts';
@@ -38,7 +38,8 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
   const generation = singleMemberGeneration(context.job.data.shards, 'lr-find');
   let runtime = stages.enter(0, { resetOptimizer: false, revision });
   const { layout, tensorSet } = runtime;
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet, shards: generation.shardOwners.length });
+  const shards = generation.shardOwners.length;
+  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet, shards, bits: sumBitsOf(context) });
   const work = {
     term: 1,
     revision,

@@ -1,6 +1,8 @@
 // Deterministic dropout masks. A mask is derived from (seed, layer path, epoch, sample ID), so it does not depend on
 // the trainer or the rest of the batch. This is inverted dropout: surviving values are scaled by 1 / (1 - rate).
 
+import { numberOf } from '@thaw/common/layers/layer-config.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
 import { streamKey } from '@thaw/common/random/stream.ts';
 import { instantiateKernels, type KernelMemory } from '@thaw/common/system/instantiate.ts';
 import { dropoutKernelsBase64 } from './gen/dropout-kernels.ts';
@@ -37,15 +39,14 @@ function loadKernels(): NonNullable<typeof loaded> {
 }
 
 export function dropoutMask(options: MaskOptions): Float32Array {
-  const { seed, layer, rate, epoch, sampleIds, shape } = options;
+  const { rate, sampleIds, shape } = options;
   const { kernels, values } = loadKernels();
   const [batch = 0, ...rest] = shape;
   const floats = rest.reduce((product, size) => product * size, 1);
   const mask = new Float32Array(batch * floats).fill(1);
-  // An element is dropped if its random 24-bit fraction is below the rate.
-  const dropped = Math.ceil(rate * 2 ** 24);
+  const dropped = dropoutThreshold(rate);
   for (const [row, id] of sampleIds.entries()) {
-    const [low, high] = streamKey(seed, 'dropout', layer, epoch, id);
+    const [low, high] = dropoutKey(options, id);
     for (let start = 0; start < floats; start += values.length) {
       const count = Math.min(values.length, floats - start);
       kernels.draw(4 * count, start / 4, low, high, dropped, 1 / (1 - rate));
@@ -53,4 +54,21 @@ export function dropoutMask(options: MaskOptions): Float32Array {
     }
   }
   return mask;
+}
+
+export function dropoutRate(layer: Layer): number {
+  return layer.dropout?.rate ?? numberOf(layer, 'rate');
+}
+
+/** An element is dropped if its random 24-bit integer is below this threshold. */
+export function dropoutThreshold(rate: number): number {
+  return Math.ceil(rate * 2 ** 24);
+}
+
+/** The Philox key of one sample's mask. */
+export function dropoutKey(
+  { seed, layer, epoch }: Pick<MaskOptions, 'seed' | 'layer' | 'epoch'>,
+  sampleId: string,
+): [low: number, high: number] {
+  return streamKey(seed, 'dropout', layer, epoch, sampleId);
 }

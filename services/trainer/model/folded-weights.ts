@@ -4,7 +4,6 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { Compile } from '../engine/tensor-function.ts';
 import { type Affine, affineOf, isAffine, type Values } from './affine.ts';
@@ -28,26 +27,22 @@ export function foldWeights(operations: readonly Operation[], options: FoldOptio
   });
   const normalized = frozen.filter(({ normalization }) => normalization !== null);
   const computed = new Map(inGroups(normalized).flatMap((group) => [...computeAll(group, { value, compile })]));
-  const keepClone = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
   return new Map(
     frozen.map((operation) => {
       const found = computed.get(operation);
       if (found) return [operation, found];
       const { kernel, bias } = affineOf(operation.layer, null, value);
-      const isSmallest = kindOf(operation.layer).affine?.smaller === undefined;
-      const read = (): Tensor => ({ shape: kernel.shape, data: kernel.dataSync() as Float32Array });
-      return [
-        operation,
-        { kernel: isSmallest ? keepClone(kernel) : smallest(operation, read()), bias: bias && keepClone(bias) },
-      ];
+      return [operation, { kernel: smallest(operation, kernel), bias: bias && keepClone(bias) }];
     }),
   );
 }
 
+const keepClone = (tensor: tf.Tensor): tf.Tensor => tf.keep(tf.clone(tensor));
+
 /** Returns the smallest equivalent kernel. It depends only on the layer and its values, so all trainers agree. */
-function smallest({ layer }: Operation, kernel: Tensor): tf.Tensor {
-  const { data, shape } = kindOf(layer).affine?.smaller?.(kernel) ?? kernel;
-  return tf.keep(tf.tensor(data, [...shape]));
+function smallest({ layer }: Operation, kernel: tf.Tensor): tf.Tensor {
+  const smaller = kindOf(layer).affine?.smaller?.({ shape: kernel.shape, data: kernel.dataSync() as Float32Array });
+  return smaller ? tf.keep(tf.tensor(smaller.data, [...smaller.shape])) : keepClone(kernel);
 }
 
 /** Maximum total floats of the kernels in a group. An engine may hold several copies of them while folding. */
@@ -67,26 +62,23 @@ function inGroups(operations: readonly Operation[]): Operation[][] {
 
 function computeAll(operations: readonly Operation[], { value, compile }: FoldOptions): Map<Operation, Affine> {
   if (operations.length === 0) return new Map();
-  let shapes: number[][] = [];
   const all = compile<null>((feed) => {
     // A one-off graph compiles faster without large constants. Vectors stay constants: if they were fed, TensorFlow
     // would divide by the standard deviation differently and change the result's last bits.
     const fed: Values = (name) => (value(name).rank > 1 ? feed(() => value(name)) : value(name));
-    const tensors = operations.flatMap(({ layer, normalization }) => {
+    return operations.flatMap(({ layer, normalization }) => {
       const { kernel, bias } = affineOf(layer, normalization, fed);
       return [kernel, bias as tf.Tensor]; // a folded normalization always has a bias
     });
-    shapes = tensors.map(({ shape }) => shape);
-    return tensors;
   });
-  const tensors = all.run(null).map((data, i): Tensor => ({ data, shape: shapes[i] as number[] }));
+  const tensors = all.call(null);
   all.dispose();
-  return new Map(
-    operations.map((operation, i) => {
-      const [kernel, bias] = tensors.slice(2 * i, 2 * i + 2) as [Tensor, Tensor];
-      return [operation, { kernel: smallest(operation, kernel), bias: tf.keep(tf.tensor(bias.data, [...bias.shape])) }];
-    }),
-  );
+  const folded = operations.map((operation, i): [Operation, Affine] => {
+    const [kernel, bias] = tensors.slice(2 * i, 2 * i + 2) as [tf.Tensor, tf.Tensor];
+    return [operation, { kernel: smallest(operation, kernel), bias: keepClone(bias) }];
+  });
+  tf.dispose(tensors);
+  return new Map(folded);
 }
 
 export function disposeFolded(weights: FoldedWeights): void {

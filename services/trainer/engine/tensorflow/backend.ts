@@ -6,14 +6,16 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
+import type { Device, DeviceTensor } from '../device/device.ts';
 import { chunkedMatmul } from './chunked-matmul.ts';
-import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
+import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type Node } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
 import {
   type Constant,
   copyToMemory,
-  dataTypeOf,
   type MemoryTensor,
+  specOf,
+  type TensorSpec,
   type TensorValues,
   tensorOver,
 } from './tensor-memory.ts';
@@ -30,10 +32,10 @@ interface Operation {
   readonly outputs?: number | undefined;
 }
 
-/** A session for one eager operation, reusable for any inputs of the same shapes. */
-interface OpenOperation {
-  readonly outputs: readonly Node[];
-  readonly session: GraphSession;
+/** A graph that is ready to run, for any inputs of the same shapes. */
+export interface Executable {
+  /** Only a device takes constants as inputs. */
+  run(inputs: readonly (tf.TensorInfo | Constant)[]): tf.TensorInfo[];
   dispose(): void;
 }
 
@@ -52,25 +54,30 @@ interface Building extends Trace {
   readonly constants: Map<object, Node>;
 }
 
-type Data = { readonly dtype: tf.DataType; readonly shape: readonly number[] } & (
+type Data = { readonly dtype: tf.DataType; readonly shape: readonly number[] } & Storage;
+
+type Storage =
   | { readonly kind: 'values'; readonly values: TensorValues }
   | { readonly kind: 'memory'; readonly memory: MemoryTensor }
   | { readonly kind: 'borrowed'; readonly fed: Fed; readonly tensor: Tensor }
   | { readonly kind: 'node'; readonly node: Node; readonly graph: GraphBuilder }
-);
+  | { readonly kind: 'device'; readonly device: Device; readonly resident: DeviceTensor };
 
 /** A tensor in the form in which a graph is fed with it. */
-export interface Fed extends FedForm {
+interface Fed extends FedForm {
   readonly pointer: Pointer;
 }
 
 export class TensorflowBackend extends tf.KernelBackend {
   readonly library: Library;
+  /** The device on which results stay; null if they are returned in host memory. */
+  device: Device | null = null;
+  readonly #resident = new WeakMap<object, DeviceTensor>();
   readonly #data: tf.DataStorage<Data>;
   readonly #references = new WeakMap<object, number>();
   #building: Building | null = null;
   /** Cached eager operations, keyed by type, attributes and input signature. */
-  readonly #open = new Map<string, OpenOperation>();
+  readonly #open = new Map<string, Executable>();
 
   constructor(library: Library) {
     super();
@@ -83,23 +90,17 @@ export class TensorflowBackend extends tf.KernelBackend {
   }
 
   #compute(operation: Operation): tf.TensorInfo[] {
-    const { session, outputs } = this.#opened(operation);
-    const tensors = operation.inputs.flat().filter((input) => 'dataId' in input);
-    const pointers = tensors.map(({ dataId }) => this.fedOf(dataId).pointer);
-    return session.run(pointers).map((memory, index) => {
-      const { shape, dtype } = outputs[index] as Node;
-      return { dataId: this.#hold({ kind: 'memory', memory, shape, dtype }), shape: [...shape], dtype };
-    });
+    return this.#opened(operation).run(operation.inputs.flat().filter((input) => 'dataId' in input));
   }
 
-  /** Returns the cached session for this operation and these shapes, opening it if necessary. */
-  #opened(operation: Operation): OpenOperation {
-    const key = keyOf(operation, (dataId) => this.fedOf(dataId));
+  /** Returns the cached graph for this operation and these shapes, opening it if necessary. */
+  #opened(operation: Operation): Executable {
+    const key = keyOf(operation, (dataId) => this.formOf(dataId));
     const open = this.#open.get(key) ?? this.#openAlone(operation);
     this.#open.delete(key); // so that the operation used last is the last one in the map
     this.#open.set(key, open);
     if (this.#open.size > openOperationsMax) {
-      const [oldest, { dispose }] = this.#open.entries().next().value as [string, OpenOperation];
+      const [oldest, { dispose }] = this.#open.entries().next().value as [string, Executable];
       this.#open.delete(oldest);
       dispose();
     }
@@ -107,18 +108,36 @@ export class TensorflowBackend extends tf.KernelBackend {
   }
 
   /** Opens a graph of one operation, which is fed its tensors: constants would be copied several times. */
-  #openAlone(operation: Operation): OpenOperation {
+  #openAlone(operation: Operation): Executable {
     const graph = buildGraph(this.library);
     const fed: Node[] = [];
     const outputs = addTo(graph, operation, ({ dtype, shape, dataId }) => {
-      const node = graph.placeholder(dtype, shape, this.fedOf(dataId));
+      const node = graph.placeholder(dtype, shape, this.formOf(dataId));
       fed.push(node);
       return node;
     }).map((node) => (node.half ? (graph.operation('Identity', [node])[0] as Node) : node));
-    const session = graph.open(fed, outputs);
+    return this.open(graph, fed, outputs, this.device);
+  }
+
+  /** Takes over a finished graph. It runs in a session, or as a function whose outputs stay on the `device`. */
+  open(graph: GraphBuilder, inputs: readonly Node[], outputs: readonly Node[], device: Device | null): Executable {
+    if (device) {
+      const compiled = device.define(graph, { label: 'graph', inputs, outputs, isOptimized: true });
+      graph.dispose();
+      return {
+        run: (tensors) =>
+          compiled
+            .run(tensors.map((input) => ('dataId' in input ? this.residentOf(input.dataId, device) : input)))
+            .map((output) => this.adopt(output, device)),
+        dispose: compiled.dispose,
+      };
+    }
+    const session = graph.open(inputs, outputs);
     return {
-      outputs,
-      session,
+      run: (tensors) =>
+        session
+          .run(tensors.map((input) => this.#pointerOf((input as tf.TensorInfo).dataId)))
+          .map((memory, index) => this.#tensor(outputs[index] as Node, { kind: 'memory', memory })),
       dispose() {
         session.dispose();
         graph.dispose();
@@ -143,9 +162,7 @@ export class TensorflowBackend extends tf.KernelBackend {
 
   /** Creates a symbolic tensor for a node of the graph being built. */
   tensorOf(node: Node): tf.TensorInfo {
-    const { graph } = this.#current();
-    const { shape, dtype } = node;
-    return { dataId: this.#hold({ kind: 'node', node, graph, shape, dtype }), shape: [...shape], dtype };
+    return this.#tensor(node, { kind: 'node', node, graph: this.#current().graph });
   }
 
   /**
@@ -163,7 +180,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     const constant =
       constants.get(dataId) ??
       inputFor?.({ dataId, shape: [...shape], dtype }) ??
-      graph.constant({ shape, values: valuesOf(data) });
+      this.view(dataId, (values) => graph.constant({ shape, values }));
     constants.set(dataId, constant);
     return constant;
   }
@@ -180,7 +197,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     invariant(data.kind !== 'borrowed', 'a borrowed tensor is never copied to TensorFlow memory');
     if (data.kind === 'memory') return data.memory;
     const { dtype, shape } = data;
-    const memory = copyToMemory(this.library, data);
+    const memory = this.view(dataId, (values) => copyToMemory(this.library, { shape, values }));
     this.#data.set(dataId, { kind: 'memory', memory, dtype, shape });
     return memory;
   }
@@ -191,14 +208,46 @@ export class TensorflowBackend extends tf.KernelBackend {
     const { type, isTransposed } = form;
     const pointer = tensorOver(this.library, isTransposed ? shape.toReversed() : shape, form);
     const fed = { pointer, half: type === 'F32' ? undefined : type, isTransposed };
-    const dataId = this.#hold({ kind: 'borrowed', fed, tensor, shape, dtype: 'float32' });
-    return { dataId, shape: [...shape], dtype: 'float32' };
+    return this.#tensor({ shape, dtype: 'float32' }, { kind: 'borrowed', fed, tensor });
   }
 
-  /** Returns the TF_Tensor to pass to a session for this tensor, with its storage dtype and layout. */
-  fedOf(dataId: object): Fed {
+  /** The storage dtype and layout in which a graph receives this tensor. */
+  formOf(dataId: object): FedForm {
     const data = this.#data.get(dataId);
-    return data.kind === 'borrowed' ? data.fed : this.memoryOf(dataId);
+    return data.kind === 'borrowed' ? data.fed : {};
+  }
+
+  #pointerOf(dataId: object): Pointer {
+    const data = this.#data.get(dataId);
+    return (data.kind === 'borrowed' ? data.fed : this.memoryOf(dataId)).pointer;
+  }
+
+  /** The tensor on the device. It is uploaded once, shared by all graphs, and freed with the tensor. */
+  residentOf(dataId: object, device: Device): DeviceTensor {
+    const resident = this.#resident.get(dataId) ?? device.copy(this.#pointerOf(dataId), this.#data.get(dataId));
+    this.#resident.set(dataId, resident);
+    return resident;
+  }
+
+  /** Creates a tensor that takes ownership of a device tensor. */
+  adopt(resident: DeviceTensor, device: Device): tf.TensorInfo {
+    const tensor = this.#tensor(resident, { kind: 'device', device, resident });
+    this.#resident.set(tensor.dataId, resident);
+    return tensor;
+  }
+
+  /** Passes a tensor's values to `consume` without a further copy. They are valid only during the call. */
+  view<T>(dataId: object, consume: (values: TensorValues) => T): T {
+    const data = this.#data.get(dataId);
+    invariant(data.kind !== 'node', 'a tensor has no values while its graph is built');
+    if (data.kind === 'device') return data.device.read(data.resident, (values) => consume(values as TensorValues));
+    if (data.kind === 'borrowed') return consume(data.tensor.data);
+    return consume(data.kind === 'memory' ? (data.memory.values as TensorValues) : data.values);
+  }
+
+  #tensor(spec: TensorSpec, storage: Storage): tf.TensorInfo {
+    const [shape, dtype] = [spec.shape, spec.dtype as tf.DataType];
+    return { dataId: this.#hold({ ...storage, shape, dtype }), shape: [...shape], dtype };
   }
 
   #hold(data: Data): object {
@@ -219,8 +268,8 @@ export class TensorflowBackend extends tf.KernelBackend {
   }
 
   override readSync(dataId: object): TensorValues {
-    const data = this.#data.get(dataId);
-    return data.kind === 'values' || data.kind === 'borrowed' ? valuesOf(data) : this.memoryOf(dataId).values.slice();
+    const { kind } = this.#data.get(dataId);
+    return this.view(dataId, (values) => (kind === 'values' || kind === 'borrowed' ? values : values.slice()));
   }
 
   override async read(dataId: object): Promise<TensorValues> {
@@ -242,6 +291,8 @@ export class TensorflowBackend extends tf.KernelBackend {
     const data = this.#data.get(dataId);
     if (data.kind === 'memory') this.library.TF_DeleteTensor(data.memory.pointer);
     if (data.kind === 'borrowed') this.library.TF_DeleteTensor(data.fed.pointer);
+    this.#resident.get(dataId)?.dispose();
+    this.#resident.delete(dataId);
     this.#data.delete(dataId);
     return true;
   }
@@ -265,11 +316,6 @@ export class TensorflowBackend extends tf.KernelBackend {
   override floatPrecision(): 32 {
     return 32;
   }
-}
-
-function valuesOf(data: Exclude<Data, { readonly kind: 'node' }>): TensorValues {
-  if (data.kind === 'borrowed') return data.tensor.data;
-  return data.kind === 'memory' ? data.memory.values : data.values;
 }
 
 /** Adds an operation to a graph and returns its outputs. `nodeOf` maps a tensor to its node. */
@@ -298,7 +344,7 @@ function keyOf({ type, inputs, attributes, outputs }: Operation, formOf: (dataId
     if (!('shape' in input)) return input.map(part);
     const { buffer, byteOffset, byteLength } = input.values;
     // Encoded as bytes, because JSON serializes NaN and both infinities as null.
-    return [dataTypeOf(input.values), input.shape, Buffer.from(buffer, byteOffset, byteLength).toString('hex')];
+    return [specOf(input), Buffer.from(buffer, byteOffset, byteLength).toString('hex')];
   };
   return JSON.stringify([type, attributes, outputs, inputs.map(part)]);
 }

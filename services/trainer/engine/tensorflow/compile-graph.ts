@@ -2,21 +2,24 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import type { Device } from '../device/device.ts';
+import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';
-import { allRowsAtOnce, type Build, type Compile, type TensorFunction } from '../tensor-function.ts';
+import { allRowsAtOnce, type Build, type Compile, type DeviceTrace, type TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
 import { chunkedRows } from './chunked-rows.ts';
-import { buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
+import { buildGraph, type GraphBuilder, type Node } from './graph.ts';
+import { type Constant, specOf } from './tensor-memory.ts';
 
 interface Program<Argument> {
-  /** Makes the value of each of the graph's inputs from the call's argument. */
-  readonly feeds: readonly ((argument: Argument) => tf.TensorInfo)[];
-  readonly session: GraphSession;
+  run(argument: Argument): tf.TensorInfo[];
   dispose(): void;
 }
 
-/** Maximum elements of a constant in a graph that runs only a few times; larger tensors are fed. */
-const briefConstantMax = 4096;
+/** Maximum elements of a constant in a graph that feeds larger tensors. */
+const smallConstantMax = 4096;
+
+const tensorOf = (info: tf.TensorInfo): tf.Tensor => tf.engine().makeTensorFromTensorInfo(info);
 
 export function compileGraphs(
   backend: TensorflowBackend,
@@ -24,31 +27,31 @@ export function compileGraphs(
 ): Compile {
   // The chunk sizes that give bitwise identical results are known only for float32 matmuls on x64 CPUs.
   const chunksRows = gpus === 0 && products !== 'bfloat16' && process.arch === 'x64';
+  const { device, library } = backend;
+  // With known shapes TensorFlow reorders additions. A session does not trust the shapes of its inputs, and a function
+  // on the CPU must not either, because it is compared bit by bit with a session.
+  const hidesShapes = device !== null && gpus === 0;
+  const building = { backend, device, chunksRows, feedsConstants: isBrief || device !== null };
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
+    const call = (argument: Argument): tf.Tensor[] => {
+      const isFirst = program === null;
+      program ??= compile({ ...building, graph: buildGraph(library, products, hidesShapes) }, build, argument);
+      const { run } = program;
+      const outputs = tf.tidy(() => run(argument).map(tensorOf));
+      // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
+      if (isFirst) library.trimHeap();
+      return outputs;
+    };
     return {
-      run(argument, into = []) {
-        const isFirst = program === null;
-        program ??= compile(
-          { backend, isBrief, chunksRows, graph: buildGraph(backend.library, products) },
-          build,
-          argument,
-        );
-        const { feeds, session } = program;
-        const outputs: Float32Array[] = [];
-        tf.tidy(() => {
-          const inputs = feeds.map((make) => backend.fedOf(make(argument).dataId).pointer);
-          for (const [index, { pointer, values }] of session.run(inputs).entries()) {
-            const output = into[index] ?? new Float32Array(values.length);
-            output.set(values);
-            backend.library.TF_DeleteTensor(pointer);
-            outputs.push(output);
-          }
-        });
-        // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
-        if (isFirst) backend.library.trimHeap();
-        return outputs;
-      },
+      call,
+      run: (argument, into = []) =>
+        call(argument).map((tensor, index) => {
+          const output = into[index] ?? new Float32Array(tensor.size);
+          backend.view(tensor.dataId, (values) => output.set(values));
+          tensor.dispose();
+          return output;
+        }),
       dispose() {
         program?.dispose();
         program = null;
@@ -60,54 +63,65 @@ export function compileGraphs(
 interface Building {
   readonly backend: TensorflowBackend;
   readonly graph: GraphBuilder;
-  /** Whether the graph runs only a few times, so that large constants are fed as inputs. */
-  readonly isBrief: boolean;
+  readonly device: Device | null;
+  /** Whether large constants are fed as inputs. The graph then compiles faster, and graphs on a device share them. */
+  readonly feedsConstants: boolean;
   /** Whether wide matmuls are computed in chunks of rows. */
   readonly chunksRows: boolean;
 }
 
 function compile<Argument>(
-  { backend, graph, isBrief, chunksRows }: Building,
+  { backend, graph, device, feedsConstants, chunksRows }: Building,
   build: Build<Argument>,
   argument: Argument,
 ): Program<Argument> {
-  const feeds: ((argument: Argument) => tf.TensorInfo)[] = [];
+  const feeds: ((argument: Argument) => tf.TensorInfo | Constant)[] = [];
   const inputs: Node[] = [];
   const addInput = ({ dtype, shape, dataId }: tf.TensorInfo, make: (argument: Argument) => tf.TensorInfo): Node => {
-    const node = graph.placeholder(dtype, shape, backend.fedOf(dataId));
+    const node = graph.placeholder(dtype, shape, backend.formOf(dataId));
     feeds.push(make);
     inputs.push(node);
     return node;
   };
   const feed = (make: (argument: Argument) => tf.Tensor): tf.Tensor => {
     const first = backend.whileBuilding(null, () => make(argument));
-    return tf.engine().makeTensorFromTensorInfo(backend.tensorOf(addInput(first, make)));
+    return tensorOf(backend.tensorOf(addInput(first, make)));
   };
   /** The data of tensors that are fed in place of constants, which the program keeps alive. */
   const retained: object[] = [];
   const inputFor = (tensor: tf.TensorInfo): Node | undefined => {
-    if (!isBrief || elementsOf(tensor.shape) <= briefConstantMax) return undefined;
+    if (!feedsConstants || elementsOf(tensor.shape) <= smallConstantMax) return undefined;
     backend.incRef(tensor.dataId);
     retained.push(tensor.dataId);
     return addInput(tensor, () => tensor);
   };
+  const trace: DeviceTrace<Argument> = {
+    ops: graphOps(graph),
+    feed(make) {
+      const { dtype, shape } = specOf(make(argument));
+      const node = graph.placeholder(dtype, shape);
+      feeds.push(make);
+      inputs.push(node);
+      return node;
+    },
+    nodeOf: ({ dataId }) => backend.nodeOf(dataId),
+    tensorOf: (node) => tensorOf(backend.tensorOf(node)),
+  };
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
     backend.whileBuilding({ graph, inputFor }, () => {
-      const built = [...build(feed, chunksRows ? chunkedRows(backend, graph) : allRowsAtOnce)];
+      const built = [...build(feed, chunksRows ? chunkedRows(backend, graph) : allRowsAtOnce, device && trace)];
       // Each output gets its own node, so that even a fed input can be fetched.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));
       return built;
     }),
   );
   tf.dispose(tensors);
-  const session = graph.open(inputs, outputs);
+  const executable = backend.open(graph, inputs, outputs, device);
   return {
-    feeds,
-    session,
+    run: (given) => executable.run(feeds.map((make) => make(given))),
     dispose() {
-      session.dispose();
-      graph.dispose();
+      executable.dispose();
       for (const dataId of retained) backend.disposeData(dataId);
     },
   };

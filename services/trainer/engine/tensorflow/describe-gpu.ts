@@ -58,6 +58,15 @@ export async function describeGpu(
   ].join(', ');
 }
 
+/** Total memory of the GPU that TensorFlow computes on. */
+export function gpuTotalBytes(load: LoadFunctions): number {
+  const cuda = load('libcuda.so.1');
+  const [device, bytes] = [new Int32Array(1), new BigUint64Array(1)];
+  cuda('int cuDeviceGet(_Out_ int *device, int ordinal)')(device, 0);
+  cuda('int cuDeviceTotalMem_v2(void *bytes, int device)')(bytes, device[0]);
+  return Number(bytes[0]);
+}
+
 function versionOf(property: (...args: unknown[]) => unknown): string {
   return versionParts
     .map((part) => {

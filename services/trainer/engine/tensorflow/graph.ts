@@ -1,6 +1,5 @@
 // Builds a TensorFlow graph node by node, with shape inference, and runs it in a reusable session.
 
-import type * as tf from '@tensorflow/tfjs-core';
 import type { MatmulPrecision } from '@thaw/common/job/resolved-job.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
 import { isLargeMatmul } from './mixed-precision.ts';
@@ -8,19 +7,20 @@ import {
   type Constant,
   copyToMemory,
   dataType,
-  dataTypeOf,
+  type ElementType,
   floatTypeNumbers,
   type HalfType,
   longs,
   type MemoryTensor,
   openTensor,
+  specOf,
   typeNumber,
 } from './tensor-memory.ts';
 
 /** A node of a graph: an operation's output, a placeholder or a constant. */
 export interface Node extends NodeOutput {
   readonly shape: readonly number[];
-  readonly dtype: tf.DataType;
+  readonly dtype: ElementType;
   /** Set if a logically float32 node is stored as float16 or bfloat16, such as a half-precision weight. */
   readonly half?: HalfType | undefined;
   /** Set for a matrix that is fed transposed: the placeholder, which matmuls read directly. */
@@ -38,20 +38,22 @@ export type Attributes = Readonly<
   Record<string, boolean | string | readonly number[] | { readonly int: number } | { readonly float: number } | DType>
 >;
 interface DType {
-  readonly dtype: tf.DataType;
+  readonly dtype: ElementType;
 }
 
 /** An input of an operation: a node, or a list where the operation takes one. */
 export type NodeInput = Node | readonly Node[];
 
 export interface GraphBuilder {
-  placeholder(dtype: tf.DataType, shape: readonly number[], form?: FedForm): Node;
+  placeholder(dtype: ElementType, shape: readonly number[], form?: FedForm): Node;
   constant(constant: Constant): Node;
   operation(type: string, inputs: readonly NodeInput[], attributes?: Attributes, outputs?: number): Node[];
   /** Slices a node without changing its dtype, with a control dependency on `after`. */
   slice(node: Node, part: { readonly begin: readonly number[]; readonly size: readonly number[] }, after: Node): Node;
   /** Opens a session for these inputs and outputs. No node can be added afterwards. */
   open(inputs: readonly Node[], outputs: readonly Node[]): GraphSession;
+  /** Returns the graph as a TF_Function, which the caller has to delete. */
+  toFunction(name: string, inputs: readonly Node[], outputs: readonly Node[]): Pointer;
   dispose(): void;
 }
 
@@ -63,9 +65,13 @@ export interface GraphSession {
 
 /**
  * Starts an empty graph. With any `matmulPrecision`, matmuls take and return float32, so a layer's results do not
- * depend on the position of the cache boundary.
+ * depend on the position of the cache boundary. `hidesShapes` hides the inputs' shapes from the graph optimizer.
  */
-export function buildGraph(library: Library, matmulPrecision: MatmulPrecision = 'float32'): GraphBuilder {
+export function buildGraph(
+  library: Library,
+  matmulPrecision: MatmulPrecision = 'float32',
+  hidesShapes = false,
+): GraphBuilder {
   const graph = library.TF_NewGraph();
   const { status } = library;
   let count = 0;
@@ -101,13 +107,15 @@ export function buildGraph(library: Library, matmulPrecision: MatmulPrecision = 
       if (isTransposed) return transposeOf(builder, builder.placeholder(dtype, shape.toReversed(), { half }));
       const description = begin('Placeholder');
       library.TF_SetAttrType(description, 'dtype', half ? floatTypeNumbers[half] : typeNumber(dtype));
-      library.TF_SetAttrShape(description, 'shape', longs(shape), shape.length);
-      return finish(description, 1, half)[0] as Node;
+      if (!hidesShapes) library.TF_SetAttrShape(description, 'shape', longs(shape), shape.length);
+      const node = finish(description, 1, half)[0] as Node;
+      library.TF_GraphSetTensorShape(graph, node, longs(shape), shape.length, status);
+      return { ...node, shape };
     },
     constant(constant) {
       const { pointer } = copyToMemory(library, constant);
       const description = begin('Const');
-      library.TF_SetAttrType(description, 'dtype', typeNumber(dataTypeOf(constant.values)));
+      library.TF_SetAttrType(description, 'dtype', typeNumber(specOf(constant).dtype));
       library.TF_SetAttrTensor(description, 'value', pointer, status);
       library.TF_DeleteTensor(pointer); // the graph has a copy
       return finish(description)[0] as Node;
@@ -136,8 +144,9 @@ export function buildGraph(library: Library, matmulPrecision: MatmulPrecision = 
       library.TF_AddControlInput(description, after.oper);
       return finish(description, 1, node.half)[0] as Node;
     },
-    open: (inputs, outputs) =>
-      openSession(library, graph, { inputs: inputs.map((node) => node.transpose ?? node), outputs }),
+    open: (inputs, outputs) => openSession(library, graph, { inputs: inputs.map(placeholderOf), outputs }),
+    toFunction: (name, inputs, outputs) =>
+      toFunction(library, graph, name, { inputs: inputs.map(placeholderOf), outputs }),
     dispose: () => library.TF_DeleteGraph(graph),
   };
   return builder;
@@ -163,11 +172,28 @@ function listOf(outputs: readonly NodeOutput[]): BigUint64Array {
   return BigUint64Array.from(outputs.flatMap(({ oper, index }) => [oper, BigInt(index)]));
 }
 
-function openSession(
-  library: Library,
-  graph: Pointer,
-  { inputs, outputs }: { readonly inputs: readonly Node[]; readonly outputs: readonly Node[] },
-): GraphSession {
+const placeholderOf = (input: Node): Node => input.transpose ?? input;
+
+interface Signature {
+  readonly inputs: readonly Node[];
+  readonly outputs: readonly Node[];
+}
+
+function toFunction(library: Library, graph: Pointer, name: string, { inputs, outputs }: Signature): Pointer {
+  const allOperations = [-1, null] as const;
+  const compiled = library.TF_GraphToFunction(
+    graph,
+    name,
+    0,
+    ...allOperations,
+    ...([inputs.length, listOf(inputs), outputs.length, listOf(outputs)] as const),
+    ...([null, null, null, library.status] as const),
+  );
+  requireSuccess(library);
+  return compiled;
+}
+
+function openSession(library: Library, graph: Pointer, { inputs, outputs }: Signature): GraphSession {
   const { status } = library;
   const session = library.TF_NewSession(graph, library.sessionOptions, status);
   requireSuccess(library);

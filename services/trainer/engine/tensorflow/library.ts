@@ -50,6 +50,7 @@ export interface Library {
   TF_OperationOutputType(output: NodeOutput): number;
   TF_GraphGetTensorNumDims(graph: Pointer, output: NodeOutput, status: Pointer): number;
   TF_GraphGetTensorShape(graph: Pointer, output: NodeOutput, shape: BigInt64Array, rank: number, status: Pointer): void;
+  TF_GraphSetTensorShape(graph: Pointer, output: NodeOutput, shape: BigInt64Array, rank: number, status: Pointer): void;
   TF_NewSessionOptions(): Pointer;
   /** `config`: a ConfigProto. */
   TF_SetConfig(options: Pointer, config: Uint8Array, bytes: number, status: Pointer): void;
@@ -75,6 +76,38 @@ export interface Library {
   ): void;
   TF_CloseSession(session: Pointer, status: Pointer): void;
   TF_DeleteSession(session: Pointer, status: Pointer): void;
+  TF_SetStatus(status: Pointer, code: number, message: string): void;
+  TF_GraphToFunction(
+    graph: Pointer,
+    name: string,
+    appendHash: number,
+    operationCount: number,
+    operations: null,
+    inputCount: number,
+    inputs: BigUint64Array,
+    outputCount: number,
+    outputs: BigUint64Array,
+    outputNames: null,
+    options: null,
+    description: null,
+    status: Pointer,
+  ): Pointer;
+  TF_DeleteFunction(compiled: Pointer): void;
+  TFE_NewContextOptions(): Pointer;
+  TFE_NewContext(options: Pointer, status: Pointer): Pointer;
+  TFE_ContextAddFunction(context: Pointer, compiled: Pointer, status: Pointer): void;
+  TFE_ContextRemoveFunction(context: Pointer, name: string, status: Pointer): void;
+  TFE_NewTensorHandle(tensor: Pointer, status: Pointer): Pointer;
+  TFE_TensorHandleCopyToDevice(handle: Pointer, context: Pointer, device: string, status: Pointer): Pointer;
+  TFE_TensorHandleCopySharingTensor(handle: Pointer, status: Pointer): Pointer;
+  TFE_TensorHandleResolve(handle: Pointer, status: Pointer): Pointer;
+  TFE_DeleteTensorHandle(handle: Pointer): void;
+  TFE_NewOp(context: Pointer, name: string, status: Pointer): Pointer;
+  TFE_OpSetDevice(operation: Pointer, device: string, status: Pointer): void;
+  TFE_OpSetAttrString(operation: Pointer, name: string, value: string, bytes: number): void;
+  TFE_OpAddInput(operation: Pointer, handle: Pointer, status: Pointer): void;
+  TFE_Execute(operation: Pointer, results: BigUint64Array, count: Int32Array, status: Pointer): void;
+  TFE_DeleteOp(operation: Pointer): void;
   /** Gives access to the library's own memory, without a copy. */
   memory(address: Pointer, bytes: number): ArrayBuffer;
   /** Returns freed heap memory to the operating system (malloc_trim), for example after a graph was prepared. */
@@ -121,6 +154,7 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
   TF_OperationOutputType: ['int', output],
   TF_GraphGetTensorNumDims: ['int', pointer, output, pointer],
   TF_GraphGetTensorShape: ['void', pointer, output, pointer, 'int', pointer],
+  TF_GraphSetTensorShape: ['void', pointer, output, pointer, 'int', pointer],
   TF_NewSessionOptions: [pointer],
   TF_SetConfig: ['void', pointer, pointer, 'size_t', pointer],
   TF_NewSession: [pointer, pointer, pointer, pointer],
@@ -138,6 +172,39 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
   ],
   TF_CloseSession: ['void', pointer, pointer],
   TF_DeleteSession: ['void', pointer, pointer],
+  TF_SetStatus: ['void', pointer, 'int', text],
+  TF_GraphToFunction: [
+    pointer,
+    pointer,
+    text,
+    'uint8_t',
+    'int',
+    pointer,
+    'int',
+    pointer,
+    'int',
+    pointer,
+    pointer,
+    pointer,
+    pointer,
+    pointer,
+  ],
+  TF_DeleteFunction: ['void', pointer],
+  TFE_NewContextOptions: [pointer],
+  TFE_NewContext: [pointer, pointer, pointer],
+  TFE_ContextAddFunction: ['void', pointer, pointer, pointer],
+  TFE_ContextRemoveFunction: ['void', pointer, text, pointer],
+  TFE_NewTensorHandle: [pointer, pointer, pointer],
+  TFE_TensorHandleCopyToDevice: [pointer, pointer, pointer, text, pointer],
+  TFE_TensorHandleCopySharingTensor: [pointer, pointer, pointer],
+  TFE_TensorHandleResolve: [pointer, pointer, pointer],
+  TFE_DeleteTensorHandle: ['void', pointer],
+  TFE_NewOp: [pointer, pointer, text, pointer],
+  TFE_OpSetDevice: ['void', pointer, text, pointer],
+  TFE_OpSetAttrString: ['void', pointer, text, text, 'size_t'],
+  TFE_OpAddInput: ['void', pointer, pointer, pointer],
+  TFE_Execute: ['void', pointer, pointer, pointer, pointer],
+  TFE_DeleteOp: ['void', pointer],
 };
 
 /**
@@ -202,6 +269,7 @@ export function loadLibrary(file: string): Library {
   return {
     ...functions,
     TF_SessionRun: (...given) => withoutSignals(() => functions.TF_SessionRun(...given)),
+    TFE_Execute: (...given) => withoutSignals(() => functions.TFE_Execute(...given)),
     memory: (address, bytes) => koffi.view(address, bytes),
     trimHeap: () => void trim(0),
     doNothing: koffi.load(null).func('dlsym', pointer, [pointer, text])(null, 'getpid'),

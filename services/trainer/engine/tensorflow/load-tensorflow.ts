@@ -7,12 +7,13 @@ import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
+import { Device } from '../device/device.ts';
 import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
 import { isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
-import { describeGpu } from './describe-gpu.ts';
+import { describeGpu, gpuTotalBytes } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
@@ -39,15 +40,28 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     registerKernels(backendName);
     tf.registerBackend(backendName, () => new TensorflowBackend(library));
   }
+  const isSimulated = !isOnGpu && process.env.THAW_TEST_DEVICE_PATH === '1';
   const engineClass: EngineClass = {
     engine: 'tensorflow',
-    version: `tensorflow ${library.TF_Version()}, tfjs ${tf.version_core}, ${runtimeVersions()}`,
+    version: `tensorflow ${library.TF_Version()}, tfjs ${tf.version_core}, ${runtimeVersions()}${isSimulated ? ', device path' : ''}`,
     device: isOnGpu ? 'GPU' : 'CPU',
     cpuFeatures: cpuFeatures().join(' '),
     threads,
     gpu: isOnGpu ? await describeGpu(loadWithKoffi, { allowsTf32: allowsTf32(products) }) : '',
   };
+  tensorflowBackend().device = isOnGpu || isSimulated ? openDevice(library, isOnGpu) : null;
   return products === 'bfloat16' ? withBfloat16Matmul(engineClass) : engineClass;
+}
+
+let device: Device | undefined;
+/** The memory that the CPU reports when tests run the device path on it (THAW_TEST_DEVICE_PATH=1). */
+const simulatedBytes = 2 ** 30;
+
+function openDevice(library: Library, isOnGpu: boolean): Device {
+  device ??= isOnGpu
+    ? new Device(library, 'GPU', gpuTotalBytes(loadWithKoffi))
+    : new Device(library, 'CPU', simulatedBytes);
+  return device;
 }
 
 /** The number of threads that the library was loaded for before the job was known. */

@@ -24,7 +24,7 @@ test('large matrices are multiplied in bfloat16 and give float32, and thin ones 
     library.TF_DeleteTensor(pointer);
     session.dispose();
     graph.dispose();
-    return first;
+    return Number(first);
   };
   assert.equal(firstOfProduct(16, 'bfloat16'), 16 + 16 / 128);
   assert.equal(firstOfProduct(15, 'bfloat16'), 16 + 48 / 512);

@@ -1,21 +1,33 @@
 // Tensors in TensorFlow's own memory, which both TensorFlow and JavaScript read without a copy.
 
 import type * as tf from '@tensorflow/tfjs-core';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import type { FloatType, StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
 import type { Library, Pointer } from './library.ts';
 
+/** The values of a tfjs tensor. */
 export type TensorValues = Float32Array | Int32Array | Uint8Array;
+export type ElementValues = TensorValues | Uint32Array | Float64Array | BigInt64Array | BigUint64Array;
+export type ElementType = tf.DataType | KnownType;
+
+export interface TensorSpec {
+  readonly shape: readonly number[];
+  readonly dtype: ElementType;
+}
 
 export interface Constant {
   readonly shape: readonly number[];
-  readonly values: TensorValues;
+  readonly values: ElementValues;
+  /** By default it follows from the values, and a Uint8Array holds booleans, as in tfjs. */
+  readonly dtype?: ElementType;
 }
 
 export interface MemoryTensor {
   readonly pointer: Pointer;
   /** A view of the tensor's values, which must not be used once the tensor is deleted. */
-  readonly values: TensorValues;
+  readonly values: ElementValues;
 }
 
 /** The supported element types: the number of the TF_DataType, and the array that holds them here. */
@@ -23,6 +35,11 @@ const types = {
   float32: { number: 1, array: Float32Array },
   int32: { number: 3, array: Int32Array },
   bool: { number: 10, array: Uint8Array },
+  uint8: { number: 4, array: Uint8Array },
+  uint32: { number: 22, array: Uint32Array },
+  float64: { number: 2, array: Float64Array },
+  int64: { number: 9, array: BigInt64Array },
+  uint64: { number: 23, array: BigUint64Array },
 } as const;
 
 type KnownType = keyof typeof types;
@@ -33,11 +50,11 @@ export type HalfType = Exclude<FloatType, 'F32'>;
 /** TF_DataType enum values. */
 export const floatTypeNumbers: Readonly<Record<FloatType, number>> = { F32: types.float32.number, F16: 19, BF16: 14 };
 
-export function typeNumber(dtype: tf.DataType): number {
+export function typeNumber(dtype: ElementType): number {
   return typeOf(dtype).number;
 }
 
-function typeOf(dtype: tf.DataType) {
+function typeOf(dtype: ElementType) {
   invariant(dtype in types, `unsupported dtype ${dtype}`);
   return types[dtype as KnownType];
 }
@@ -46,8 +63,20 @@ export function dataType(number: number): KnownType {
   return typeThat((type) => type.number === number);
 }
 
-export function dataTypeOf(values: TensorValues): KnownType {
-  return typeThat(({ array }) => values instanceof array);
+export function specOf({ shape, values, dtype }: Constant): TensorSpec {
+  return { shape, dtype: dtype ?? typeThat(({ array }) => values instanceof array) };
+}
+
+/** Converts numbers to a constant, by default a vector. */
+export function constantOf(
+  numbers: ArrayLike<number>,
+  dtype: ElementType,
+  shape: readonly number[] = [numbers.length],
+): Constant {
+  const values: ElementValues = new (typeOf(dtype).array)(numbers.length);
+  if (values instanceof BigInt64Array || values instanceof BigUint64Array) values.set(Array.from(numbers, BigInt));
+  else values.set(numbers);
+  return { shape, values, dtype };
 }
 
 function typeThat(is: (type: (typeof types)[KnownType]) => boolean): KnownType {
@@ -61,12 +90,17 @@ export function longs(numbers: readonly number[]): BigInt64Array {
   return BigInt64Array.from(numbers, BigInt);
 }
 
-export function copyToMemory(library: Library, { shape, values }: Constant): MemoryTensor {
-  const dtype = dataTypeOf(values);
-  const pointer = library.TF_AllocateTensor(typeNumber(dtype), longs(shape), shape.length, values.byteLength);
-  const tensor = openTensor(library, pointer, dtype);
-  tensor.values.set(values);
+export function copyToMemory(library: Library, constant: Constant): MemoryTensor {
+  const tensor = allocateTensor(library, specOf(constant));
+  viewBytes(tensor.values).set(viewBytes(constant.values));
   return tensor;
+}
+
+/** Allocates a tensor with undefined values. */
+export function allocateTensor(library: Library, { shape, dtype }: TensorSpec): MemoryTensor {
+  const { number, array } = typeOf(dtype);
+  const bytes = elementsOf(shape) * array.BYTES_PER_ELEMENT;
+  return openTensor(library, library.TF_AllocateTensor(number, longs(shape), shape.length, bytes), dtype);
 }
 
 /** Creates a zero-copy tensor over immutable bytes, which must outlive it. */
@@ -75,7 +109,7 @@ export function tensorOver(library: Library, shape: readonly number[], { type, b
   return library.TF_NewTensor(number, longs(shape), shape.length, bytes, bytes.length, library.doNothing, null);
 }
 
-export function openTensor(library: Library, pointer: Pointer, dtype: tf.DataType): MemoryTensor {
+export function openTensor(library: Library, pointer: Pointer, dtype: ElementType): MemoryTensor {
   const bytes = library.TF_TensorByteSize(pointer);
   const { array } = typeOf(dtype);
   const isEmpty = bytes === 0; // an empty tensor has no address

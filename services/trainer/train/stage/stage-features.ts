@@ -18,6 +18,7 @@ import {
 import { beforeStoredFeatures } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { precisionOf, rowBytesOf } from '@thaw/common/model/stored-features.ts';
+import { windowsOfSample } from '@thaw/common/model/windows.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
@@ -33,8 +34,12 @@ import { windowsIn } from '../../cache/sample-windows.ts';
 import { asStored } from '../../cache/storage-dtype.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
+import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, PrefixProgram, StageProgram } from '../../engine/engine.ts';
+import { residentFeatures } from '../device/resident-features.ts';
+import { sampleBatches } from '../device/sample-batches.ts';
 import { probeSamples } from '../probe/probe.ts';
+import type { BatchSource } from './batch-source.ts';
 import type { JobContext } from './job-context.ts';
 
 export interface FeatureOptions {
@@ -51,7 +56,9 @@ export interface FeatureOptions {
 }
 
 export interface StageFeatures {
-  readonly source: FeatureSource;
+  readonly source: BatchSource;
+  /** Whether batches are the samples' bytes instead of features. */
+  readonly takesSamples: boolean;
   /** Features for the program that measures the previous task; null without retention. */
   readonly oldTask: FeatureSource | null;
   /** Reads samples as the source does, for micro-batches that are mixed at the input. */
@@ -174,11 +181,18 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
           routes: [{ from: null, passes: [], run: (input) => [one.features(input)] }],
           inputLevel: null,
         });
+      const onHost = windows ? featuresOfWindows(source, windows) : source;
+      const { device } = model;
+      const resident =
+        device && level && residentFeatures(onHost, device, [windowsOfSample(graph), program.partition.boundaryFloats]);
+      const takesSamples = Boolean(device) && !level && !windows;
+      const sampleOptions = { ...options, program, loadBlock, blockSize, rowBytes: reader.rowBytes };
       return {
-        source: windows ? featuresOfWindows(source, windows) : source,
+        source: takesSamples ? sampleBatches(source, sampleOptions) : (resident ?? onHost),
+        takesSamples,
         oldTask: oldTask && previousTaskSource(oldTask),
         loadBlock,
-        dispose: opened.dispose,
+        dispose: () => disposeAll([opened, resident]),
       };
     },
   };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
@@ -15,6 +16,7 @@ import { memoryRows } from '../../cache/memory-rows.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createEngine } from '../../engine/create-engine.ts';
+import type { MicroBatch } from '../../engine/engine.ts';
 import {
   randomPixels,
   randomWeights,
@@ -92,15 +94,23 @@ async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featu
   return { model, warnings, store, counts, link, stages: createStages({ context, model, link, features, log }) };
 }
 
+/** The statistics that a shard with these moments announces. */
+function measure({ program, backward, collect }: StageRuntime, moments: Float32Array, count: number): BigInt64Array {
+  const gradient = new Float32Array(0);
+  program.gradients = () => ({ gradient, loss: 0, figures: { correct: 0 }, moments });
+  const { shards } = collect(1, [backward({ shard: 0, batch: {} as MicroBatch, count }, () => gradient)]);
+  return unpackMetrics(shards[0]?.statistics as BigInt64Array).statistics;
+}
+
 /** One update with the same gradient for every element. */
 function apply(runtime: StageRuntime, gradient: number, { step = 1, rate = 1 } = {}): void {
-  const { layout, statistics, measure } = runtime;
+  const { layout, statistics } = runtime;
   const sums = new Int32Array(layout.length).fill(gradient);
   const exponents = new Int32Array(layout.entries.length);
   const totals = { count: 1, weight: 1, loss: 0, nonFinite: [], acknowledgedPlan: 0 };
   const moments = new Float32Array(statistics.moved.length).fill(2);
   const measured = { seconds: { announce: 0, reduce: 0 }, bytes: { sent: 0, received: 0 } };
-  const said = measure(moments, 1) ?? new BigInt64Array(0);
+  const said = measure(runtime, moments, 1);
   runtime.apply({ step, sums, exponents, ...totals, ...measured, statistics: said }, rate);
 }
 
@@ -453,14 +463,15 @@ test('a stage knows its steps and grids, and measures statistics for a micro-bat
   const stage = aStage('a', ['head/**', 'last(1)'], 'train');
   const { model, stages } = await theStages([{ ...stage, length: { kind: 'epochs', epochs: 2 } }]);
   const opened = mock.method(model, 'stageProgram').mock;
-  const { stepsPerEpoch, stageSteps, grids, statistics, measure } = stages.enter(0, entering);
+  const runtime = stages.enter(0, entering);
+  const { stepsPerEpoch, stageSteps, grids, statistics } = runtime;
   assert.deepEqual([stepsPerEpoch, stageSteps], [3, 6]);
   const grid = { offset: 0, height: 10, width: 10 };
   assert.deepEqual(grids, { input: [{ ...grid, channels: 3 }], boundary: [{ ...grid, channels: 6 }] });
   assert.deepEqual(opened.calls[0]?.arguments[0]?.statistics, statistics.moved);
   const rule = { layout: statistics.moved, reference: source, samplesMax: 2 * 4, contributionsMax: 2 };
   const moments = new Float32Array(statistics.moved.length).fill(2);
-  assert.deepEqual(measure(moments, 3), shardStatistics(rule, moments, 3));
+  assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
 test('features are computed for the newest directive, also in a stage that stays open', async ({ mock }) => {

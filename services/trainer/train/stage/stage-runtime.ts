@@ -14,19 +14,13 @@ import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { prefault } from '@thaw/common/tensors/prefault.ts';
-import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
-import type { StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
+import { deviceStep } from '../device/device-step.ts';
 import { sameBytes } from '../probe/determinism.ts';
-import {
-  pooledMoments,
-  type StatisticsRule,
-  shardStatistics,
-  updateRunningStatistics,
-} from '../state/batch-statistics.ts';
+import { updateRunningStatistics } from '../state/batch-statistics.ts';
 import { flipBit } from '../state/flipped-bit.ts';
 import { copyPart, outlinedState, outlineOf } from '../state/state-parts.ts';
 import {
@@ -38,22 +32,28 @@ import {
   isEntered,
   stateDigest,
   type TrainState,
+  valuesOf,
 } from '../state/train-state.ts';
-import { type Applied, applyUpdate, type HeldPart, type UpdateRule } from '../state/update-rule.ts';
+import type { UpdateRule } from '../state/update-rule.ts';
 import { averagesOf, settleAverages } from '../state/weight-averages.ts';
+import { hostStep } from '../step/host-step.ts';
 import type { TransferredState } from '../step/state-transfer.ts';
-import { type JobContext, programOptions } from './job-context.ts';
+import type { TrainingStep } from '../step/training-step.ts';
+import type { BatchSource } from './batch-source.ts';
+import { type JobContext, programOptions, sumBitsOf } from './job-context.ts';
 import { openPreviousTask, type PreviousTaskProgram } from './previous-task.ts';
 import type { StageFeatures, StageFeaturesFactory } from './stage-features.ts';
 
-export interface StageRuntime {
+export interface StageRuntime extends Pick<TrainingStep, 'backward' | 'collect' | 'apply'> {
   readonly stage: ResolvedStage;
   readonly program: StageProgram;
   readonly layout: TensorLayout;
-  readonly features: FeatureSource;
+  readonly features: BatchSource;
   /** Evaluates the previous task; null without retention. */
   readonly oldTask: PreviousTaskProgram | null;
   readonly loadBlock: LoadBlock;
+  /** Whether batches are the samples' bytes: on a device, in a stage without frozen layers. */
+  readonly takesSamples: boolean;
   /** The spatial layout of an input row and of a boundary feature row; empty for a boundary without spatial axes. */
   readonly grids: { readonly input: readonly Grid[]; readonly boundary: readonly Grid[] };
   readonly stepsPerEpoch: number;
@@ -62,12 +62,6 @@ export interface StageRuntime {
   readonly statistics: StageStatistics;
   /** Identity of the trainable tensors, announced in every step. */
   readonly tensorSet: string;
-  /** Encodes a shard's batch statistics for the all-reduce; null if no running statistics are updated. */
-  measure(moments: Float32Array, samples: number): BigInt64Array | null;
-  /**
-   * Applies one step to the state and the engine's weights. `part`: how much of the state this member holds; null: all.
-   */
-  apply(result: StepResult, learningRate: number, part?: HeldPart | null): Applied;
   /** Pre-faults the memory that an update uses, so the first update is not slow. No values change. */
   warmUp(): void;
 }
@@ -108,6 +102,7 @@ export interface StagesOptions {
 interface Current {
   readonly index: number;
   readonly runtime: StageRuntime;
+  readonly step: TrainingStep;
   readonly features: StageFeatures;
 }
 
@@ -122,7 +117,19 @@ export function createStages(options: StagesOptions): Stages {
     await new Promise((resolve) => setImmediate(resolve));
     link.check(revision);
   };
+  /** The state with its current values, which a device has to download first. */
+  const synced = (): TrainState => {
+    current?.step.syncState();
+    return state;
+  };
+  /** Call this after changing the state's values: it discards a device's copy of them. */
+  const publish = (): void => {
+    changes += 1;
+    current?.step.release();
+    model.writeWeights(valuesOf(state));
+  };
   const close = (): void => {
+    current?.step.release();
     current?.runtime.program.dispose();
     current?.runtime.oldTask?.program.dispose();
     current?.features.dispose();
@@ -130,6 +137,7 @@ export function createStages(options: StagesOptions): Stages {
   };
 
   const open = (index: number, reset: boolean): StageRuntime => {
+    synced();
     close();
     changes += 1;
     const stage = stageAt(stages, index);
@@ -151,8 +159,9 @@ export function createStages(options: StagesOptions): Stages {
       changes += 1;
     };
     const parts = { context, model, index, stage, statistics, program, oldTask, features, state, changed };
-    const runtime = stageRuntime(parts);
-    current = { index, runtime, features };
+    const step = openStep(parts);
+    const runtime = stageRuntime(parts, step);
+    current = { index, runtime, step, features };
     return runtime;
   };
 
@@ -164,10 +173,9 @@ export function createStages(options: StagesOptions): Stages {
   const replaceState = (restored: TrainState): void => {
     const dropped = [...state.keys()].filter((name) => !restored.has(name));
     close();
-    changes += 1;
     state = restored;
     model.writeWeights(sourceValues(context.source, dropped));
-    model.writeWeights(valuesOf(state));
+    publish();
   };
 
   return {
@@ -194,29 +202,27 @@ export function createStages(options: StagesOptions): Stages {
     },
     outline: () => outlineOf(state),
     takeOver(outline) {
+      current?.step.release();
       const incoming = outlinedState(outline, state);
       const isOpenFor = (trainState: TrainState): boolean => current !== null && isEnteredAt(trainState, current.index);
       if (!isOpenFor(incoming) || !isOpenFor(state)) return replaceState(incoming);
       // The open stage matches the incoming state, so it stays open and only the values change.
       for (const [name, tensor] of incoming) state.set(name, tensor);
     },
-    copyPart: (from, words, to) => copyPart(state, from, words, to),
-    isElementwiseIn: (index) => isEnteredAt(state, index),
-    arrived() {
-      changes += 1;
-      model.writeWeights(valuesOf(state));
-    },
-    encode: () => encodeState(state),
+    copyPart: (from, words, to) => copyPart(synced(), from, words, to),
+    // A receiver would apply steps to its parts on the host, whose rounding need not match a device's.
+    isElementwiseIn: (index) => !model.device && isEnteredAt(state, index),
+    arrived: publish,
+    encode: () => encodeState(synced()),
     encodedLength: () => encodedLength(state),
     changes: () => changes,
-    digest: () => stateDigest(state),
+    digest: () => stateDigest(synced()),
     flipBit() {
-      changes += 1;
-      flipBit(state);
-      model.writeWeights(valuesOf(state));
+      flipBit(synced());
+      publish();
     },
     async withAverages(work) {
-      const averages = averagesOf(state);
+      const averages = averagesOf(synced());
       model.writeWeights(averages);
       try {
         return await work();
@@ -234,7 +240,7 @@ export function createStages(options: StagesOptions): Stages {
         const found = model.readWeights([name]).get(name) as Tensor;
         // Memory-mapped weights are read-only and are returned as the same object.
         if (found === context.source.get(name)) continue;
-        const expected = state.get(name)?.value ?? context.source.get(name)?.data;
+        const expected = synced().get(name)?.value ?? context.source.get(name)?.data;
         invariant(expected !== undefined, `${name} has no value at the source`);
         if (!sameBytes(found.data, expected))
           throw new ThawError('FrozenChanged', `${name} is frozen, but its values changed`);
@@ -258,22 +264,15 @@ interface RuntimeParts {
   readonly changed: () => void;
 }
 
-function stageRuntime(parts: RuntimeParts): StageRuntime {
-  const { context, model, index, stage, statistics, program, oldTask, features, state, changed } = parts;
+function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
+  const { context, model, stage, statistics, program, oldTask, features, state, changed } = parts;
   const { layout } = program;
   const { moved } = statistics;
   const steps = stepsPerEpoch(
     context.shards.map(({ length }) => length),
     stage.microBatch,
   );
-  const rule = updateRuleOf(context, { index, stage }, layout);
   const names = [...layout.entries.map(({ name }) => name), ...statisticsNames(moved)];
-  const statisticsRule = (): StatisticsRule => ({
-    layout: moved,
-    reference: valuesOf(state, statisticsNames(moved)),
-    samplesMax: context.shards.length * stage.microBatch,
-    contributionsMax: context.shards.length,
-  });
   return {
     stage,
     statistics,
@@ -282,27 +281,37 @@ function stageRuntime(parts: RuntimeParts): StageRuntime {
     features: features.source,
     oldTask: oldTask && features.oldTask ? { program: oldTask, features: features.oldTask } : null,
     loadBlock: features.loadBlock,
+    takesSamples: features.takesSamples,
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
     stepsPerEpoch: steps,
     stageSteps: stageStepsMax(stage, steps),
     tensorSet: tensorSetOf(layout),
-    measure: (moments, samples) => (moved.length === 0 ? null : shardStatistics(statisticsRule(), moments, samples)),
+    backward: step.backward,
+    collect: step.collect,
     warmUp() {
+      step.syncState();
       for (const { slots } of state.values()) for (const slot of slots.values()) prefault(slot);
       model.writeWeights(valuesOf(state, names));
     },
     apply(reduced, learningRate, part = null) {
       changed();
-      const applied = applyUpdate(state, layout, { rule, reduced, learningRate, part });
-      if (moved.length > 0) {
-        const pooled = pooledMoments(statisticsRule(), reduced.statistics, reduced.count);
-        updateRunningStatistics(state, moved, { pooled, set: false });
-      }
-      // A member that holds only a part of the state computes nothing with it: `arrived` writes the weights.
-      if (!part) model.writeWeights(valuesOf(state, names));
-      return applied;
+      return step.apply(reduced, learningRate, part);
     },
   };
+}
+
+function openStep({ context, model, index, stage, statistics, program, state }: RuntimeParts): TrainingStep {
+  const { microBatch } = stage;
+  const shards = context.shards.length;
+  const options = {
+    model,
+    program,
+    state,
+    rule: updateRuleOf(context, { index, stage }, program.layout),
+    statistics: { layout: statistics.moved, samplesMax: shards * microBatch, contributionsMax: shards },
+  };
+  const { device } = model;
+  return device ? deviceStep({ ...options, device, microBatch, bits: sumBitsOf(context) }) : hostStep(options);
 }
 
 /** Identifies a set of tensors: hex sha256 of their names, shapes and offsets. */
@@ -338,15 +347,6 @@ function stageAt(stages: readonly ResolvedStage[], index: number): ResolvedStage
   const stage = stages[index];
   invariant(stage !== undefined, `the job has ${stages.length} stages, but stage ${index} was requested`);
   return stage;
-}
-
-function valuesOf(state: TrainState, names: Iterable<string> = state.keys()): Weights {
-  const values = new Map<string, Tensor>();
-  for (const name of names) {
-    const tensor = state.get(name);
-    if (tensor) values.set(name, { shape: tensor.shape, data: tensor.value });
-  }
-  return values;
 }
 
 function sourceValues(source: Weights, names: readonly string[]): Weights {

@@ -34,7 +34,7 @@ interface Channel {
 
 /** Statistics of `samples` samples, from their mean and biased variance in layout order. */
 export function shardStatistics(rule: StatisticsRule, moments: Float32Array, samples: number): BigInt64Array {
-  const { layout, contributionsMax } = rule;
+  const { layout } = rule;
   const sums = new BigInt64Array(layout.length);
   for (const entry of layout.entries) {
     const { offset, channels, valuesPerSample } = entry;
@@ -42,15 +42,25 @@ export function shardStatistics(rule: StatisticsRule, moments: Float32Array, sam
     for (const [c, { mean, meanScale, squareScale }] of channelsOf(rule, entry).entries()) {
       const meanOffset = (moments[offset + c] as number) - mean;
       const meanSquaredOffset = (moments[offset + channels + c] as number) + meanOffset * meanOffset;
-      sums[offset + c] = toInteger(values * meanOffset * 2 ** meanScale, contributionsMax);
-      sums[offset + channels + c] = toInteger(values * meanSquaredOffset * 2 ** squareScale, contributionsMax);
+      sums[offset + c] = toInteger(values * meanOffset * 2 ** meanScale, rule);
+      sums[offset + channels + c] = toInteger(values * meanSquaredOffset * 2 ** squareScale, rule);
     }
   }
   return sums;
 }
 
-function toInteger(value: number, contributionsMax: number): bigint {
-  return Math.abs(value) <= sumMax / contributionsMax ? BigInt(Math.round(value)) : notANumber;
+/** The largest magnitude that one shard may add to a sum. */
+export function contributionMax({ contributionsMax }: Pick<StatisticsRule, 'contributionsMax'>): number {
+  return sumMax / contributionsMax;
+}
+
+/** Fractional bits of a layer's sums, in units of a channel's reference standard deviation. */
+export function fractionBits({ samplesMax }: Pick<StatisticsRule, 'samplesMax'>, entry: StatisticsEntry): number {
+  return meanBits - bitsFor(samplesMax * entry.valuesPerSample);
+}
+
+function toInteger(value: number, rule: StatisticsRule): bigint {
+  return Math.abs(value) <= contributionMax(rule) ? BigInt(Math.round(value)) : notANumber;
 }
 
 /** Paths of layers with an invalid sum: NaN, or 65,000 reference standard deviations out of range. */
@@ -104,7 +114,7 @@ export function updateRunningStatistics(
 function channelsOf({ reference, samplesMax }: StatisticsRule, entry: StatisticsEntry): Channel[] {
   const means = valuesOf(reference, entry.mean);
   const variances = valuesOf(reference, entry.variance);
-  const bits = meanBits - bitsFor(samplesMax * entry.valuesPerSample);
+  const bits = fractionBits({ samplesMax }, entry);
   return Array.from(means, (mean, c) => {
     const deviation = deviationExponent((variances[c] as number) + entry.epsilon);
     return { mean, meanScale: bits - deviation, squareScale: bits - 2 * deviation };

@@ -88,7 +88,7 @@ function stepOf(optimizer: Optimizer, { learningRate, decay: decayRate, update }
     case 'adamw': {
       // Kingma & Ba, ICLR 2015, with Keras' placement of epsilon.
       const { beta1, beta2, epsilon } = optimizer;
-      const rate = (learningRate * Math.sqrt(1 - powerOf(beta2, update))) / (1 - powerOf(beta1, update));
+      const rate = stepSize(optimizer, learningRate, update);
       return (kernels, bytes) => kernels.adam(bytes, beta1, beta2, epsilon, rate, decay);
     }
     case 'rmsprop': {
@@ -99,6 +99,12 @@ function stepOf(optimizer: Optimizer, { learningRate, decay: decayRate, update }
     default:
       return assertNever(optimizer, 'optimizer');
   }
+}
+
+/** The learning rate of an update, with Adam's bias correction. */
+export function stepSize(optimizer: Optimizer, learningRate: number, update: number): number {
+  if (!('beta1' in optimizer)) return learningRate;
+  return (learningRate * Math.sqrt(1 - powerOf(optimizer.beta2, update))) / (1 - powerOf(optimizer.beta1, update));
 }
 
 /** Exponentiation by squaring. It uses only multiplication, so it is bitwise identical in every JavaScript engine. */

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
-import type { WeightSpec, Weights } from '@thaw/common/model/graph.ts';
+import type { Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import {
   floatsOf,
@@ -188,4 +188,14 @@ export function decodeState(bytes: Uint8Array, what: string): TrainState {
     if (existing) existing.average = { stage: averaged[trained] ?? 0, values: data };
   }
   return state;
+}
+
+/** The values of the named tensors that the state holds, without a copy. */
+export function valuesOf(state: TrainState, names: Iterable<string> = state.keys()): Weights {
+  const values = new Map<string, Tensor>();
+  for (const name of names) {
+    const tensor = state.get(name);
+    if (tensor) values.set(name, { shape: tensor.shape, data: tensor.value });
+  }
+  return values;
 }

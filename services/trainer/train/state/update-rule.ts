@@ -74,7 +74,7 @@ export function applyUpdate(
   invariant(reduced.weight > 0, 'an update without samples');
   const tensors = layout.entries.map((entry, index) => tensorOf(state, entry, { index, rule, reduced }));
   const { gradientNorm, penalty } = part ?? measure(tensors);
-  const factor = rule.clipNorm !== null && gradientNorm > rule.clipNorm ? rule.clipNorm / gradientNorm : null;
+  const factor = clipFactor(rule, gradientNorm);
   for (const [index, tensor] of tensors.entries()) {
     const { held, name } = tensor;
     held.updates += 1;
@@ -96,6 +96,11 @@ export function applyUpdate(
     if (rule.emaDecay !== null) updateAverage(held, count, { stage: rule.stage.index, decay: rule.emaDecay });
   }
   return { learningRate, gradientNorm, penalty };
+}
+
+/** The factor that clips the gradient; null if it is not clipped. */
+export function clipFactor({ clipNorm }: UpdateRule, gradientNorm: number): number | null {
+  return clipNorm !== null && gradientNorm > clipNorm ? clipNorm / gradientNorm : null;
 }
 
 /** A trainable tensor and the inputs to its gradient. */
@@ -168,12 +173,12 @@ function readGradient(tensor: Trained, range: Range, penalty = 0): number {
   return block.kernels.addPenalties(bytes, tensor.l2, tensor.l2sp, penalty);
 }
 
-function isPenalized({ l2, l2sp }: Trained): boolean {
+export function isPenalized({ l2, l2sp }: Pick<UpdateRule, 'l2' | 'l2sp'>): boolean {
   return l2 !== 0 || l2sp !== 0;
 }
 
 /** The error for a tensor that became NaN or infinite. `part`: `value`, or the name of an optimizer slot. */
-function becameNonFinite(
+export function becameNonFinite(
   tensor: string,
   part: string,
   { rule: { stage }, reduced: { step } }: { readonly rule: UpdateRule; readonly reduced: ReducedGradient },

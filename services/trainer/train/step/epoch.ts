@@ -6,12 +6,12 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { noSums, packMetrics, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
+import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { SampleRef } from '../../cache/level.ts';
-import type { ShardContribution, StepResult } from '../../collective/collective.ts';
+import type { StepResult } from '../../collective/collective.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
@@ -22,6 +22,7 @@ import type { EpochWork, SummedStep } from './epoch-work.ts';
 import { inViews } from './evaluation.ts';
 import { observeStep } from './observe-step.ts';
 import { type StepClock, stepClock } from './step-clock.ts';
+import type { ComputedShard } from './training-step.ts';
 
 export interface EpochResult {
   /** Sums over the epoch's steps, those before a stop included, equal on every member. */
@@ -57,11 +58,11 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     const step = appliedStep + 1;
     await fill();
     const upcoming = step < directive.lastStep ? shareAt(step + 1).batches.cached(step + 1) : [];
-    const contributions = await contribute(work, shareAt(step), { step, upcoming, clock });
+    const local = work.runtime.collect(step, await contribute(work, shareAt(step), { step, upcoming, clock }));
     clock.enter('exchange');
     link.board.enter('exchange');
     const acknowledgedPlan = checkpoints.known();
-    const exchange = collective.exchange({ step, acknowledgedPlan, shards: contributions });
+    const exchange = collective.exchange({ step, acknowledgedPlan, ...local });
     const result = withMetrics(await link.interruptible(exchange));
     reducedBytes += result.bytes.sent + result.bytes.received;
     const applied = await handOver.afterStep(step, (part) => {
@@ -74,7 +75,7 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
       clock.enter('exchange');
       return taken.applied;
     });
-    observeStep(work, { result, applied, contributions, seconds: clock.lap() });
+    observeStep(work, { result, applied, contributions: local.shards, seconds: clock.lap() });
     const done = stepDone(work, result, sums);
     await checkpoints.afterStep(done);
     isHalted = checkpoints.isHaltAgreed(done);
@@ -180,7 +181,7 @@ async function contribute(
   work: EpochWork,
   { shards, batches }: Share,
   { step, upcoming, clock }: Contributing,
-): Promise<ShardContribution[]> {
+): Promise<ComputedShard[]> {
   const { runtime, gradients, directive, link } = work;
   link.board.enter('compute');
   gradients.begin(directive.stage, step, shards);
@@ -188,7 +189,7 @@ async function contribute(
   const needed = missing.length < shards.length ? epochBatches(work, missing) : batches;
   await runtime.features.prepare(needed.cached(step), upcoming);
   clock.enter('compute');
-  const contributions: ShardContribution[] = [];
+  const contributions: ComputedShard[] = [];
   for (const shard of shards) {
     link.check(work.revision);
     contributions.push(gradients.found(shard) ?? gradients.add(await computeGradient(work, batches, { step, shard })));
@@ -200,19 +201,12 @@ async function computeGradient(
   { runtime, link, gradients }: EpochWork,
   batches: EpochBatches,
   { step, shard }: { readonly step: number; readonly shard: number },
-): Promise<ShardContribution> {
+): Promise<ComputedShard> {
   link.board.enter('compute');
   const { batch, count } = await batches.make(step, shard);
-  if (count === 0) {
-    // A shard without readable samples contributes zeros, with the same length as the other shards.
-    const zeros = new BigInt64Array(runtime.statistics.moved.length);
-    return { shard, gradient: null, count, weight: 0, loss: 0, statistics: packMetrics(null, zeros) };
-  }
-  const { gradient, loss, figures: metrics, moments } = runtime.program.gradients(batch, gradients.next());
-  const statistics = packMetrics(metrics, runtime.measure(moments, count) ?? new BigInt64Array(0));
-  link.board.tick(count);
-  // Keras' rule: the sum of weighted gradients over the number of samples, whatever their weights.
-  return { shard, gradient, count, weight: count, loss, statistics };
+  const computed = runtime.backward({ shard, batch, count }, gradients.next);
+  if (count > 0) link.board.tick(count);
+  return computed;
 }
 
 interface Applying {

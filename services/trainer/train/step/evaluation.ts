@@ -10,10 +10,10 @@ import type { Label, LabelColumn } from '@thaw/common/objectives/label.ts';
 import type { Accumulator } from '@thaw/common/objectives/objective.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
-import type { FeatureSource } from '../../cache/feature-source.ts';
 import { framedRef, type SampleRef } from '../../cache/level.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
 import type { Evaluated, StageProgram } from '../../engine/engine.ts';
+import { type BatchSource, batchOf } from '../stage/batch-source.ts';
 
 /**
  * Maximum loss of one sample. A larger loss indicates divergence, and could not be summed exactly over a large split.
@@ -34,7 +34,7 @@ export interface EvaluationOptions {
   readonly views?: TestViews | undefined;
   readonly blockSize: number;
   readonly program: StageProgram;
-  readonly features: FeatureSource;
+  readonly features: BatchSource;
   readonly board: ProgressBoard;
   readonly checkCanceled: () => Promise<void>;
 }
@@ -112,7 +112,7 @@ async function evaluateBlock(
   let present = refs.map(() => true);
   for (const [view, block] of blocks.entries()) {
     await source.prepare(block, blocks[view + 1] ?? following);
-    const rows = source.rows(block, blockSize);
+    const rows = batchOf(source, block, blockSize);
     if (!views) return { ...program.evaluate(rows.features, truths), present: rows.present };
     viewOutputs.push(program.answers(rows.features));
     present = present.map((isPresent, row) => isPresent && rows.present[row] === true);

@@ -34,11 +34,11 @@ test('samples are mixed before the frozen part runs, also beyond one block, and 
     return Int32Array.of(1, 0, 2);
   };
   const found = await input.rows(refs(4, 8, 3), { mix, partnersOf, rows: 4, upcoming: refs(5) });
-  assert.deepEqual([...found.features], [51, 52, 71, 72, 0, 0, 0, 0]);
+  assert.deepEqual(found.features, Float32Array.of(51, 52, 71, 72, 0, 0, 0, 0));
   assert.deepEqual([found.share, ...found.partners], [0.75, 1, 0, 2]);
   assert.deepEqual(loaded, ['4,8;3', '3;', '5;']);
   const alone = { mix, partnersOf: () => Int32Array.of(0), rows: 1, upcoming: [] };
-  assert.deepEqual([...(await input.rows(refs(5), alone)).features], [51, 52]);
+  assert.deepEqual((await input.rows(refs(5), alone)).features, Float32Array.of(51, 52));
   assert.equal(loaded.length, 3);
 });
 

@@ -3,10 +3,10 @@
 
 import type { Grid } from '@thaw/common/model/grid.ts';
 import { blockPrefetcher } from '../../cache/block-prefetcher.ts';
-import type { FeatureRows } from '../../cache/feature-source.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { StageProgram } from '../../engine/engine.ts';
+import type { FeatureBatch } from '../stage/batch-source.ts';
 import { type Mix, mixRows } from './mix.ts';
 
 export interface MixedInputOptions {
@@ -15,9 +15,11 @@ export interface MixedInputOptions {
   readonly blockSize: number;
   /** The spatial layout of a sample's row. */
   readonly grids: readonly Grid[];
+  /** Whether the program takes the mixed bytes instead of features. */
+  readonly takesSamples?: boolean;
 }
 
-export interface MixedRows extends FeatureRows {
+export interface MixedRows extends FeatureBatch {
   /** For each row, the row that it was mixed with. */
   readonly partners: Int32Array;
   /** The mixing ratio λ: the weight of the sample itself. */
@@ -47,7 +49,10 @@ export function mixedInput(options: MixedInputOptions): MixedInput {
       samples.start(upcoming);
       const partners = partnersOf(present);
       const share = mixRows(input, rowBytes, { mix, partners, grids });
-      return { features: featuresOf(options, { input, present }, rows), present, partners, share };
+      const features = options.takesSamples
+        ? { samples: Buffer.concat([input], rows * rowBytes) }
+        : featuresOfSamples(options, { input, present }, rows);
+      return { features, present, partners, share };
     },
   };
 }
@@ -69,9 +74,9 @@ async function load(
   return { input, present };
 }
 
-/** Features of the mixed samples, [rows, boundaryFloats]; absent rows are zero. */
-function featuresOf(
-  { program, blockSize }: MixedInputOptions,
+/** Features of any number of samples, [rows, boundaryFloats]; absent rows are zero. */
+export function featuresOfSamples(
+  { program, blockSize }: Pick<MixedInputOptions, 'program' | 'blockSize'>,
   { input, present }: InputBlock,
   rows: number,
 ): Float32Array {

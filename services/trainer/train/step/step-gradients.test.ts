@@ -8,7 +8,7 @@ const stage = 1;
 /** Vectors by number, as the collective has them. */
 function someGradients() {
   const vectors: Float32Array[] = Array.from({ length: 4 }, () => new Float32Array(2));
-  const gradients = createStepGradients({ gradientAt: (number) => vectors[number] as Float32Array });
+  const gradients = createStepGradients<ShardContribution>({ gradientAt: (number) => vectors[number] as Float32Array });
   const compute = (shard: number): number => {
     const gradient = gradients.next();
     gradients.add({ shard, gradient, count: 1, weight: 1, loss: 1 });

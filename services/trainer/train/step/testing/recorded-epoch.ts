@@ -1,6 +1,7 @@
 // Test fixture: an epoch over two small shards with a one-feature stub model, which records a member's actions.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
+import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { Mixing } from '@thaw/common/job/resolved-job.ts';
 import { noStatistics, type StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
@@ -21,8 +22,10 @@ import type { HeldPart } from '../../state/update-rule.ts';
 import type { StepDone } from '../checkpoints.ts';
 import { trainEpoch } from '../epoch.ts';
 import type { EpochWork } from '../epoch-work.ts';
+import { emptyShard } from '../host-step.ts';
 import { noStateTransfer } from '../state-transfer.ts';
 import { createStepGradients, type StepGradients } from '../step-gradients.ts';
+import type { ShardWork } from '../training-step.ts';
 
 export const microBatch = 4;
 export const shards = [
@@ -37,6 +40,8 @@ export const perEpoch = stepsPerEpoch(
 );
 export const seed = 3;
 const layout = tensorLayout([{ name: 'head/kernel', shape: [2] }]);
+
+type HostBatch = MicroBatch & { readonly features: Float32Array };
 
 interface Options {
   readonly onNonFinite?: 'fail' | 'skipStep';
@@ -64,7 +69,7 @@ interface Options {
   readonly member?: Partial<Pick<EpochWork, 'generation' | 'self' | 'handOver'>>;
 }
 
-export function noGradients(): StepGradients {
+export function noGradients(): StepGradients<ShardContribution> {
   return createStepGradients({ gradientAt: () => new Float32Array(layout.length) });
 }
 
@@ -76,7 +81,7 @@ const evaluated = (validation: readonly string[]) => ({ validation: { ids: valid
 export function anEpoch(options: Options = {}) {
   const { bad = [], steps = [1, perEpoch], moved = noStatistics } = options;
   const { agreed = () => ({}), stageEpochs = 1, gradients = noGradients() } = options;
-  const seen = { loaded: [] as number[], order: [] as string[], batches: [] as MicroBatch[], applied: [] as number[] };
+  const seen = { loaded: [] as number[], order: [] as string[], batches: [] as HostBatch[], applied: [] as number[] };
   const asked: string[] = [];
   const updates: { readonly learningRate: number; readonly part: HeldPart | null }[] = [];
   const contributed: (readonly ShardContribution[])[] = [];
@@ -84,11 +89,6 @@ export function anEpoch(options: Options = {}) {
   const program = {
     partition: { boundary: ['input'], boundaryFloats: 1 },
     features: (input: Uint8Array) => Float32Array.from(input),
-    gradients(batch: MicroBatch) {
-      seen.batches.push(batch);
-      const count = batch.weights.reduce((sum, weight) => sum + weight, 0);
-      return { gradient: new Float32Array(layout.length).fill(1), loss: count / 2, figures: { correct: 1 } };
-    },
   } as unknown as StageProgram;
   const loadBlock = async (refs: readonly SampleRef[]) => {
     seen.loaded.push(...refs.map(({ index }) => index));
@@ -136,7 +136,14 @@ export function anEpoch(options: Options = {}) {
     stepsPerEpoch: perEpoch,
     stageSteps: stageEpochs * perEpoch,
     statistics: { moved, adapted: noStatistics },
-    measure: (_: Float32Array, samples: number) => (moved.length > 0 ? BigInt64Array.of(BigInt(samples), 1n) : null),
+    backward({ shard, batch, count }: ShardWork): ShardContribution {
+      if (count === 0) return emptyShard(shard, moved.length);
+      seen.batches.push(batch as HostBatch);
+      const loss = batch.weights.reduce((sum, weight) => sum + weight, 0) / 2;
+      const statistics = packMetrics({ correct: 1 }, BigInt64Array.from(moved.length > 0 ? [BigInt(count), 1n] : []));
+      return { shard, gradient: new Float32Array(layout.length).fill(1), count, weight: count, loss, statistics };
+    },
+    collect: (_step: number, computed: readonly ShardContribution[]) => ({ shards: computed }),
     apply({ step }: StepResult, learningRate: number, part: HeldPart | null) {
       seen.applied.push(step);
       updates.push({ learningRate, part });

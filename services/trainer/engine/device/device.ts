@@ -1,0 +1,214 @@
+// Tensors that stay on a device, and graphs that run on them. Every graph is a function of one TensorFlow eager
+// context, because functions share tensors and sessions do not. On a GPU, a call returns as soon as its kernels are
+// queued; uploads and downloads wait for the queue.
+
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { GraphBuilder, Node } from '../tensorflow/graph.ts';
+import { type Library, type Pointer, requireSuccess } from '../tensorflow/library.ts';
+import {
+  allocateTensor,
+  type Constant,
+  copyToMemory,
+  type ElementValues,
+  openTensor,
+  specOf,
+  type TensorSpec,
+} from '../tensorflow/tensor-memory.ts';
+
+/** An immutable tensor on the device. Its memory is freed when it and all views of it are disposed. */
+export interface DeviceTensor extends TensorSpec {
+  readonly handle: Pointer;
+  dispose(): void;
+}
+
+export interface DeviceFunction {
+  /** Inputs on the host are uploaded for this call. The caller disposes the outputs. */
+  run(inputs: readonly (DeviceTensor | Constant)[]): DeviceTensor[];
+  dispose(): void;
+}
+
+export interface FunctionDefinition {
+  /** The function's name in profiles and errors. */
+  readonly label: string;
+  readonly inputs: readonly Node[];
+  readonly outputs: readonly Node[];
+  /** Whether TensorFlow may rewrite the graph. It reorders arithmetic, which changes rounding. */
+  readonly isOptimized: boolean;
+}
+
+export class Device {
+  readonly library: Library;
+  readonly memoryBytes: number;
+  /** Caches that give up their memory when the device is full. Each returns whether it freed any. */
+  readonly evictions = new Set<() => boolean>();
+  readonly #context: Pointer;
+  readonly #name: string;
+  #functions = 0;
+
+  constructor(library: Library, type: 'CPU' | 'GPU', memoryBytes: number) {
+    this.library = library;
+    this.memoryBytes = memoryBytes;
+    this.#name = `/job:localhost/replica:0/task:0/device:${type}:0`;
+    this.#context = this.#checked((status) => library.TFE_NewContext(library.TFE_NewContextOptions(), status));
+  }
+
+  upload(constant: Constant): DeviceTensor {
+    return this.#uploadTemporary(copyToMemory(this.library, constant).pointer, specOf(constant));
+  }
+
+  /** Uploads the values that `fill` writes. It must write every element. */
+  write(spec: TensorSpec, fill: (values: ElementValues) => void): DeviceTensor {
+    const { pointer, values } = allocateTensor(this.library, spec);
+    fill(values);
+    return this.#uploadTemporary(pointer, spec);
+  }
+
+  /** Uploads a TF_Tensor. An int32 tensor stays on the host, where TensorFlow's functions expect it. */
+  copy(tensor: Pointer, spec: TensorSpec): DeviceTensor {
+    const { library } = this;
+    const onHost = this.#tensor(
+      this.#checked((status) => library.TFE_NewTensorHandle(tensor, status)),
+      spec,
+    );
+    if (spec.dtype === 'int32') return onHost;
+    try {
+      const copy = (status: Pointer) =>
+        library.TFE_TensorHandleCopyToDevice(onHost.handle, this.#context, this.#name, status);
+      return this.#tensor(
+        this.#evictingIfFull(() => this.#checked(copy)),
+        spec,
+      );
+    } finally {
+      onHost.dispose();
+    }
+  }
+
+  /** Downloads a tensor. The values are valid only during `consume`. */
+  read<T>({ handle, dtype }: DeviceTensor, consume: (values: ElementValues) => T): T {
+    const { library } = this;
+    const pointer = this.#checked((status) => library.TFE_TensorHandleResolve(handle, status));
+    try {
+      return consume(openTensor(library, pointer, dtype).values);
+    } finally {
+      library.TF_DeleteTensor(pointer);
+    }
+  }
+
+  /** Returns another reference to the tensor's memory, which is disposed separately. */
+  share(tensor: DeviceTensor): DeviceTensor {
+    return this.#tensor(
+      this.#checked((status) => this.library.TFE_TensorHandleCopySharingTensor(tensor.handle, status)),
+      tensor,
+    );
+  }
+
+  /** Turns a graph into a function. The graph may be disposed afterward. */
+  define(graph: GraphBuilder, definition: FunctionDefinition): DeviceFunction {
+    const { library } = this;
+    const name = `${definition.label}_${this.#functions++}`;
+    const compiled = graph.toFunction(name, definition.inputs, definition.outputs);
+    this.#checked((status) => library.TFE_ContextAddFunction(this.#context, compiled, status));
+    library.TF_DeleteFunction(compiled);
+    return {
+      run: (inputs) => {
+        const tensors = inputs.map((input) => ('handle' in input ? input : this.upload(input)));
+        try {
+          return this.#evictingIfFull(() => this.#execute(name, tensors, definition));
+        } finally {
+          disposeAll(tensors.filter((tensor, index) => tensor !== inputs[index]));
+        }
+      },
+      dispose: () => this.#checked((status) => library.TFE_ContextRemoveFunction(this.#context, name, status)),
+    };
+  }
+
+  #execute(
+    name: string,
+    inputs: readonly DeviceTensor[],
+    { outputs, isOptimized }: FunctionDefinition,
+  ): DeviceTensor[] {
+    const { library } = this;
+    const operation = this.#checked((status) => library.TFE_NewOp(this.#context, name, status));
+    try {
+      this.#checked((status) => library.TFE_OpSetDevice(operation, this.#name, status));
+      // Grappler optimizes a function only if the call has a ConfigProto. An empty one selects the defaults.
+      if (isOptimized) library.TFE_OpSetAttrString(operation, 'config_proto', '', 0);
+      // TFE_Execute checks the inputs.
+      for (const { handle } of inputs) library.TFE_OpAddInput(operation, handle, library.status);
+      const results = new BigUint64Array(outputs.length);
+      this.#checked((status) => library.TFE_Execute(operation, results, Int32Array.of(outputs.length), status));
+      return outputs.map((output, index) => this.#tensor(results[index] as Pointer, output));
+    } finally {
+      library.TFE_DeleteOp(operation);
+    }
+  }
+
+  /** A failed call can be repeated, because functions never modify their inputs. */
+  #evictingIfFull<T>(call: () => T): T {
+    try {
+      return call();
+    } catch (thrown) {
+      const isFull = thrown instanceof ThawError && thrown.code === 'GpuOutOfMemory';
+      if (isFull && [...this.evictions].some((evict) => evict())) return this.#evictingIfFull(call);
+      throw thrown;
+    }
+  }
+
+  #uploadTemporary(tensor: Pointer, spec: TensorSpec): DeviceTensor {
+    try {
+      return this.copy(tensor, spec);
+    } finally {
+      this.library.TF_DeleteTensor(tensor);
+    }
+  }
+
+  #tensor(handle: Pointer, { shape, dtype }: TensorSpec): DeviceTensor {
+    return new TensorHandle(this.library, handle, { shape, dtype });
+  }
+
+  #checked<T>(call: (status: Pointer) => T): T {
+    const { library } = this;
+    // Some functions of the eager API leave an earlier error in the status when they succeed.
+    library.TF_SetStatus(library.status, 0, '');
+    const result = call(library.status);
+    requireSuccess(library);
+    return result;
+  }
+}
+
+export function disposeAll(owned: Iterable<{ dispose(): void } | null | undefined>): void {
+  for (const one of owned) one?.dispose();
+}
+
+let live = 0;
+
+/** Number of device tensors that have not been disposed. */
+export const liveDeviceTensors = (): number => live;
+
+/** Guards a TFE_TensorHandle, so that a use after free is an error instead of memory corruption. */
+class TensorHandle implements DeviceTensor {
+  readonly shape: TensorSpec['shape'];
+  readonly dtype: TensorSpec['dtype'];
+  readonly #library: Library;
+  #handle: Pointer | null;
+
+  constructor(library: Library, handle: Pointer, { shape, dtype }: TensorSpec) {
+    this.shape = shape;
+    this.dtype = dtype;
+    this.#library = library;
+    this.#handle = handle;
+    live += 1;
+  }
+
+  get handle(): Pointer {
+    invariant(this.#handle !== null, 'a device tensor was used after it was disposed');
+    return this.#handle;
+  }
+
+  dispose(): void {
+    if (this.#handle === null) return;
+    this.#library.TFE_DeleteTensorHandle(this.#handle);
+    this.#handle = null;
+    live -= 1;
+  }
+}

@@ -1,0 +1,81 @@
+// The layout of gradients and training state on a device: one matrix in which every tensor starts a new row and is
+// padded with zeros. A row belongs to one tensor, so per-tensor factors broadcast over rows and one kernel processes
+// many tensors. The matrix is processed in chunks, which bounds the memory of float64 intermediates.
+
+import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+
+export const rowElements = 256;
+/** Rows per chunk: 16 MiB in float32, which keeps a GPU busy for longer than a kernel launch takes. */
+const chunkRowsDefault = 2 ** 14;
+
+export interface PaddedLayout extends TensorLayout {
+  /** The first row of each entry. */
+  readonly firstRows: readonly number[];
+  /** For each row, the index of its entry. */
+  readonly entryOfRow: Int32Array;
+  readonly chunks: readonly Chunk[];
+}
+
+export interface Chunk {
+  readonly firstRow: number;
+  readonly rows: number;
+}
+
+export function paddedLength(length: number): number {
+  return Math.ceil(length / rowElements) * rowElements;
+}
+
+export function paddedLayout(layout: TensorLayout, chunkRows = chunkRowsDefault): PaddedLayout {
+  const firstRows: number[] = [];
+  let rows = 0;
+  for (const { length } of layout.entries) {
+    firstRows.push(rows);
+    rows += paddedLength(length) / rowElements;
+  }
+  const entryOfRow = new Int32Array(rows);
+  for (const [entry, first] of firstRows.entries()) entryOfRow.fill(entry, first, firstRows[entry + 1]);
+  const chunks = Array.from({ length: Math.ceil(rows / chunkRows) }, (_, index) => ({
+    firstRow: index * chunkRows,
+    rows: Math.min(chunkRows, rows - index * chunkRows),
+  }));
+  return { ...layout, firstRows, entryOfRow, chunks };
+}
+
+/** The host's values of each entry, as 32-bit elements. An entry without values is all zeros on the device. */
+export type HostVectors = readonly (Float32Array | Int32Array | undefined)[];
+
+/** Splits a vector in the unpadded layout into views of its entries. */
+export function entriesOf({ entries }: TensorLayout, vector: Float32Array | Int32Array): HostVectors {
+  return entries.map(({ offset, length }) => vector.subarray(offset, offset + length));
+}
+
+/** Fills `padded`, the rows of a chunk, from the host's vectors. */
+export function pad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
+  for (const [rows, values] of overlaps(layout, chunk, vectors, padded)) rows.fill(0, values.length).set(values);
+}
+
+/** Copies `padded`, the rows of a chunk, into the host's vectors. */
+export function unpad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
+  for (const [rows, values] of overlaps(layout, chunk, vectors, padded)) values.set(rows.subarray(0, values.length));
+}
+
+/** For each entry in a chunk, its rows there and the matching part of its host vector. */
+function* overlaps(
+  { firstRows, entryOfRow }: PaddedLayout,
+  { firstRow, rows }: Chunk,
+  vectors: HostVectors,
+  padded: ArrayBufferView,
+): Generator<readonly [rows: Int32Array, values: Int32Array]> {
+  const endRow = firstRow + rows;
+  for (let row = firstRow; row < endRow; ) {
+    const entry = entryOfRow[row] as number;
+    const next = Math.min(endRow, firstRows[entry + 1] ?? endRow);
+    const part = ({ buffer, byteOffset, byteLength }: ArrayBufferView, origin: number): Int32Array =>
+      new Int32Array(buffer, byteOffset, byteLength / 4).subarray(
+        (row - origin) * rowElements,
+        (next - origin) * rowElements,
+      );
+    yield [part(padded, firstRow), part(vectors[entry] ?? new Int32Array(0), firstRows[entry] as number)];
+    row = next;
+  }
+}

@@ -1,0 +1,200 @@
+// The forward and backward pass of a stage's suffix on one micro-batch.
+
+import * as tf from '@tensorflow/tfjs-core';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Call } from '@thaw/common/layers/layer-kind.ts';
+import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Label } from '@thaw/common/objectives/label.ts';
+import { type Values, weightsOf } from '../model/affine.ts';
+import { dropoutMask, dropoutRate } from '../model/dropout-mask.ts';
+import { execute, type RunOptions } from '../model/execute.ts';
+import { splitBoundary } from './boundary-rows.ts';
+import {
+  feedLossPositions,
+  headAtPositions,
+  outputSize,
+  type Program,
+  type ProgramOptions,
+  requireLogits,
+  targetsFrom,
+  targetsOf,
+  valuesFrom,
+} from './compiled-stage.ts';
+import { type Device, disposeAll } from './device/device.ts';
+import { deviceDropout } from './device/device-dropout.ts';
+import { fusedBatchNorm, hasLeadingSamples, isFusable } from './device/fused-batch-norm.ts';
+import { entriesOf, paddedLayout, paddedLength, rowElements, unpad } from './device/padded-layout.ts';
+import type { DeviceGradient, LossSums, MicroBatch, MicroBatchGradient, StageProgram } from './engine.ts';
+import { withTrainingRemedies } from './gpu-memory-error.ts';
+import type { MeasuredMoments } from './measured-moments.ts';
+import { measureMoments } from './measured-moments.ts';
+import type { StagePrefix } from './stage-prefix.ts';
+import type { DeviceTrace, Feed, TensorFunction } from './tensor-function.ts';
+
+type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'dispose'>;
+type Outputs<T> = [gradient: T, losses: T, logits: T, moments?: T];
+
+export function stageGradients(program: Program, prefix: StagePrefix): StageGradients {
+  const {
+    layout,
+    statistics,
+    options: { microBatch, residency },
+  } = program;
+  const general = compileGradients(program, prefix, { isFused: false });
+  const fused = statistics.entries.some(isFusable) ? compileGradients(program, prefix, { isFused: true }) : null;
+
+  const gradientsOnDevice = (batch: MicroBatch): DeviceGradient => {
+    invariant(!!residency, 'this engine has no device');
+    const pass = fused && hasLeadingSamples(batch) ? fused : general;
+    const tensors = withTrainingRemedies(microBatch, () => pass.call(batch));
+    const [gradient, losses, logits, moments] = tensors as Outputs<tf.Tensor>;
+    return {
+      gradient: residency.of(gradient),
+      moments: moments ? residency.of(moments) : null,
+      sums: () =>
+        lossSums(program, batch, { losses: losses.dataSync<'float32'>(), outputs: logits.dataSync<'float32'>() }),
+      dispose: () => tf.dispose(tensors),
+    };
+  };
+
+  return {
+    gradientsOnDevice,
+    gradients(batch, gradient = new Float32Array(layout.length)) {
+      if (residency) return download(residency.device, gradientsOnDevice(batch), layout, gradient);
+      const [, losses, outputs, moments = new Float32Array(0)] = general.run(batch, [
+        gradient,
+      ]) as Outputs<Float32Array>;
+      return { gradient, ...lossSums(program, batch, { losses, outputs }), moments };
+    },
+    dispose: () => disposeAll([general, fused]),
+  };
+}
+
+function download(
+  device: Device,
+  computed: DeviceGradient,
+  layout: TensorLayout,
+  gradient: Float32Array,
+): MicroBatchGradient {
+  try {
+    const padded = paddedLayout(layout);
+    const whole = { firstRow: 0, rows: padded.entryOfRow.length };
+    device.read(computed.gradient, (values) => unpad(padded, whole, entriesOf(layout, gradient), values));
+    const moments = computed.moments && device.read(computed.moments, (values) => values.slice() as Float32Array);
+    return { gradient, ...computed.sums(), moments: moments ?? new Float32Array(0) };
+  } finally {
+    computed.dispose();
+  }
+}
+
+/**
+ * Computes the gradient in layout order, [microBatch] losses, [microBatch, outputs] logits, and the batch statistics.
+ */
+function compileGradients(
+  program: Program,
+  prefix: StagePrefix,
+  { isFused }: { readonly isFused: boolean },
+): TensorFunction<MicroBatch> {
+  const { options, layout, suffix, constants, partition } = program;
+  const { graph, microBatch } = options;
+  return options.compile((feed, _rowByRow, trace) => {
+    const logitsOf = requireLogits(program);
+    const measured = measureMoments(program.statistics, feed);
+    const rows = feed(({ features }) => prefix.tensorOf(features, microBatch)) as tf.Tensor2D;
+    const inputs = splitBoundary(graph, partition, rows);
+    const targets = targetsFrom(program, inputs, () => feed((batch) => targetsOf(program, batch)));
+    const asked = feedLossPositions(program, microBatch, feed);
+    const weights = feed((batch) => tf.tensor1d(batch.weights));
+    const layers = suffix.map(({ layer }) => layer);
+    const mask = trace ? deviceDropout(trace, { ...options, layers }) : dropoutMasksFrom(options, feed);
+    const value = valuesFrom(program, feed);
+    const names = layout.entries.map(({ name }) => name);
+    const extraOutputs: tf.Tensor[] = [];
+    const lossOf = (...trainable: tf.Tensor[]): tf.Scalar => {
+      const replaced = new Map(names.map((name, i) => [name, trainable[i] as tf.Tensor]));
+      const values: Values = (name) => replaced.get(name) ?? value(name);
+      const head = headAtPositions(program, asked);
+      const run = {
+        value: values,
+        mask,
+        moments: measured.of,
+        constants,
+        logitsOf,
+        around: trace && isFused ? withFusedBatchNorm(head, program, { trace, measured, values }) : head,
+      };
+      const outputs = execute(suffix, inputs, run);
+      const logits = outputs.get(graph.output) as tf.Tensor;
+      const batch = { outputs: logits, targets, asked, skeleton: program.outputSpec.skeleton };
+      const perSample = program.learning.losses(tf, batch, options.loss);
+      // Logits are read back only if accuracy needs them, because they are large for language models.
+      const toReadBack = program.learning.isCorrect ? logits : perSample;
+      extraOutputs.push(tf.keep(tf.clone(perSample)), tf.keep(tf.clone(toReadBack)));
+      return tf.sum(tf.mul(weights, perSample)) as tf.Scalar;
+    };
+    const { grads } = tf.valueAndGrads(lossOf)(names.map(value));
+    const flat = grads.map((gradient) => tf.reshape(gradient, [-1]));
+    return [trace ? paddedRows(flat) : tf.concat(flat), ...extraOutputs, ...measured.take()];
+  });
+}
+
+/** Joins vectors in the padded layout. */
+function paddedRows(vectors: readonly tf.Tensor[]): tf.Tensor {
+  const parts = vectors.flatMap((vector) => [vector, tf.zeros([paddedLength(vector.size) - vector.size])]);
+  return tf.reshape(tf.concat(parts.filter(({ size }) => size > 0)), [-1, rowElements]);
+}
+
+interface Fusing {
+  readonly trace: DeviceTrace<MicroBatch>;
+  readonly measured: MeasuredMoments;
+  readonly values: Values;
+}
+
+function withFusedBatchNorm(
+  around: RunOptions['around'],
+  { statistics }: Program,
+  { trace, measured, values }: Fusing,
+): RunOptions['around'] {
+  const normalize = fusedBatchNorm(trace);
+  return (layer, inputs, run) => {
+    const entry = statistics.entries.find(({ path }) => path === layer.path);
+    if (!entry || !isFusable(entry)) return around?.(layer, inputs, run) ?? run(inputs);
+    const { output, ...moments } = normalize(layer, entry, inputs[0] as tf.Tensor, weightsOf(layer, values));
+    measured.record(layer.path, moments);
+    return output;
+  };
+}
+
+function dropoutMasksFrom({ seed }: ProgramOptions, feed: Feed<MicroBatch>): Call['mask'] {
+  return (layer, shape) => {
+    const rate = dropoutRate(layer);
+    return feed(({ epoch, sampleIds }) => {
+      const mask = dropoutMask({ seed, layer: layer.path, rate, epoch, sampleIds, shape });
+      return tf.tensor(mask, [...shape]);
+    });
+  };
+}
+
+interface Computed {
+  readonly losses: Float32Array;
+  /** The model's outputs before the final activation. */
+  readonly outputs: Float32Array;
+}
+
+function lossSums(
+  { learning, outputSpec }: Program,
+  batch: MicroBatch,
+  { losses, outputs }: Computed,
+): Omit<LossSums, 'moments'> {
+  const size = outputSize(outputSpec);
+  const labels = batch.mixed && batch.mixed.share < 0.5 ? batch.mixed.labels : batch.labels;
+  let loss = 0;
+  let correct = 0;
+  for (let row = 0; row < losses.length; row++) {
+    const weight = batch.weights[row] as number;
+    if (weight === 0) continue;
+    loss += weight * (losses[row] as number);
+    const logits = outputs.subarray(row * size, (row + 1) * size);
+    if (learning.isCorrect?.(logits, labels[row] as Label)) correct += 1;
+  }
+  return { loss, figures: { correct } };
+}

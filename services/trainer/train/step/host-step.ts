@@ -1,0 +1,59 @@
+// The training step of CPU jobs. Gradients are written to the collective's buffers, and the optimizer updates the
+// TrainState in place.
+
+import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
+import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
+import type { ShardContribution } from '../../collective/collective.ts';
+import {
+  pooledMoments,
+  type StatisticsRule,
+  shardStatistics,
+  updateRunningStatistics,
+} from '../state/batch-statistics.ts';
+import { valuesOf } from '../state/train-state.ts';
+import { applyUpdate } from '../state/update-rule.ts';
+import type { StepOptions, TrainingStep } from './training-step.ts';
+
+export function hostStep({ model, program, state, rule, statistics }: StepOptions): TrainingStep<ShardContribution> {
+  const { layout } = program;
+  const running = statistics.layout;
+  const names = [...layout.entries.map(({ name }) => name), ...statisticsNames(running)];
+  const statisticsRule = (): StatisticsRule => ({
+    ...statistics,
+    reference: valuesOf(state, statisticsNames(running)),
+  });
+  return {
+    backward({ shard, batch, count }, buffer) {
+      if (count === 0) return emptyShard(shard, running.length);
+      const { gradient, loss, figures: metrics, moments } = program.gradients(batch, buffer());
+      const measured = shardStatistics(statisticsRule(), moments, count);
+      // Keras' rule: the sum of weighted gradients over the number of samples, whatever their weights.
+      return { shard, gradient, count, weight: count, loss, statistics: packMetrics(metrics, measured) };
+    },
+    collect: (_step, shards) => ({ shards }),
+    apply(reduced, learningRate, part = null) {
+      const applied = applyUpdate(state, layout, { rule, reduced, learningRate, part });
+      if (running.length > 0) {
+        const pooled = pooledMoments(statisticsRule(), reduced.statistics, reduced.count);
+        updateRunningStatistics(state, running, { pooled, set: false });
+      }
+      // A member that holds only a part of the state computes nothing with it: `arrived` writes the weights.
+      if (!part) model.writeWeights(valuesOf(state, names));
+      return applied;
+    },
+    syncState: () => undefined,
+    release: () => undefined,
+  };
+}
+
+/** A shard without readable samples contributes zeros, with as many statistics as the other shards. */
+export function emptyShard(shard: number, statistics: number): ShardContribution {
+  return {
+    shard,
+    gradient: null,
+    count: 0,
+    weight: 0,
+    loss: 0,
+    statistics: packMetrics(null, new BigInt64Array(statistics)),
+  };
+}

@@ -1,0 +1,48 @@
+// The arithmetic of a training step, around the all-reduce. The host step computes in this process's memory, and the
+// device step keeps weights, optimizer state and gradients on a GPU. test/parity/training-step.test.ts is the contract
+// of both.
+
+import type { StepContribution, StepResult } from '../../collective/collective.ts';
+import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
+import type { StatisticsRule } from '../state/batch-statistics.ts';
+import type { TrainState } from '../state/train-state.ts';
+import type { Applied, HeldPart, UpdateRule } from '../state/update-rule.ts';
+
+export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
+  /** Computes a shard's gradient. `buffer` supplies host memory for it, if it needs any. */
+  backward(work: ShardWork, buffer: () => Float32Array): Shard;
+  /** Returns this member's input to the all-reduce. */
+  collect(step: number, shards: readonly Shard[]): Pick<StepContribution, 'shards' | 'summed'>;
+  /**
+   * Applies the all-reduced step to the state and the model's weights. `part`: how much of the state this member holds;
+   * null: all. Throws NonFinite.
+   */
+  apply(result: StepResult, learningRate: number, part?: HeldPart | null): Applied;
+  /** Brings the values in the TrainState up to date. Call it before reading them. */
+  syncState(): void;
+  /** Frees the step's own copy of the state, without saving it. The next step starts from the TrainState. */
+  release(): void;
+}
+
+export interface ShardWork {
+  readonly shard: number;
+  readonly batch: MicroBatch;
+  /** Number of readable samples in the batch; without any, the shard contributes zeros. */
+  readonly count: number;
+}
+
+export interface ComputedShard {
+  readonly shard: number;
+  /** The host memory that the gradient occupies. */
+  readonly gradient: Float32Array | null;
+  dispose?(): void;
+}
+
+export interface StepOptions {
+  readonly model: Pick<EngineModel, 'writeWeights' | 'adoptWeights'>;
+  readonly program: Pick<StageProgram, 'layout' | 'gradients' | 'gradientsOnDevice'>;
+  readonly state: TrainState;
+  readonly rule: UpdateRule;
+  /** The running statistics that every step updates. */
+  readonly statistics: Omit<StatisticsRule, 'reference'>;
+}
