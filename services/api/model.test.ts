@@ -100,3 +100,9 @@ test("a model that cannot be served throws the command's code and message", asyn
   const { PATH } = await shellPrograms(context, { node });
   await assert.rejects(load('out/a', { env: { PATH } }), { code: 'SourceNotFound', message: 'no report' });
 });
+
+test('gpus is passed to the server, also if it is 0', async (context) => {
+  const { options, calls } = await aServer(context, () => [200, {}]);
+  await predict('out/a', [], { ...options, gpus: 0 });
+  assert.match((await calls()).at(-1) ?? '', / --gpus 0$/);
+});

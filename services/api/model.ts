@@ -54,6 +54,8 @@ const endMilliseconds = 1000;
 export interface LoadOptions extends CommonOptions {
   /** Maximum size of a sample in megabytes. Default: 64. */
   readonly bodyMegabytes?: number;
+  /** 1 to run on a GPU, 0 on the CPU. Default: a GPU if one is usable. */
+  readonly gpus?: 0 | 1;
 }
 
 /**
@@ -61,7 +63,11 @@ export interface LoadOptions extends CommonOptions {
  */
 export async function load(out: string, options: LoadOptions = {}): Promise<Model> {
   const bodyLimitArgs = options.bodyMegabytes === undefined ? [] : ['--body-megabytes', String(options.bodyMegabytes)];
-  const command = startCommand(['serve', out, '--listen', '127.0.0.1:0', '--json', ...bodyLimitArgs], options);
+  const gpuArgs = options.gpus === undefined ? [] : ['--gpus', String(options.gpus)];
+  const command = startCommand(
+    ['serve', out, '--listen', '127.0.0.1:0', '--json', ...bodyLimitArgs, ...gpuArgs],
+    options,
+  );
   const lines = command.lines()[Symbol.asyncIterator]();
   const { value: line } = await lines.next();
   if (line === undefined) {

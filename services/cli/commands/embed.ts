@@ -4,6 +4,7 @@
 import { Command } from 'commander';
 import { positiveInteger, setOption } from '../arguments/options.ts';
 import type { EmbedOptions } from '../embeddings/embed-samples.ts';
+import { inferenceGpusOption } from '../inference/device-choice.ts';
 import { engineOption } from '../inference/engine-choice.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -18,11 +19,12 @@ export function embedCommand(world: World): Command {
     .requiredOption('--out <file>', 'NAME.parquet, or NAME.npy (also writes NAME.ids.jsonl and NAME.about.json)')
     .option(
       '--processes <n>',
-      'maximum number of worker processes (default: as many as fit on this machine)',
+      'maximum number of worker processes (default: 1 on a GPU, else as many as fit on this machine)',
       positiveInteger,
     )
     .addOption(set)
     .addOption(engineOption())
+    .addOption(inferenceGpusOption())
     .action(async (model: string, names: string[], options: EmbedOptions) => {
       const { withScratch } = await import('../embeddings/named-samples.ts');
       const { embedSamples } = await import('../embeddings/embed-samples.ts');

@@ -13,7 +13,8 @@ import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { Command } from 'commander';
 import { positiveInteger, scoreNumber } from '../arguments/options.ts';
 import { typedPath } from '../arguments/paths.ts';
-import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
+import { type DeviceChoice, inferenceGpusOption } from '../inference/device-choice.ts';
+import { engineOption } from '../inference/engine-choice.ts';
 import { type InferenceSession, withInferenceSession } from '../inference/inference-session.ts';
 import { listFiles } from '../inference/list-files.ts';
 import { createLocalizer } from '../inference/localizer.ts';
@@ -29,13 +30,12 @@ import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-interface LabelOptions {
+interface LabelOptions extends DeviceChoice {
   readonly to: string;
   /** The annotation format. Default: the format of the training data. */
   readonly as?: string;
   readonly limit?: number;
   readonly score?: number;
-  readonly engine: EngineChoice;
 }
 
 export function labelCommand(world: World): Command {
@@ -48,6 +48,7 @@ export function labelCommand(world: World): Command {
     .option('--limit <n>', 'keep only the first n samples, skipping near-duplicates', positiveInteger)
     .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
     .addOption(engineOption())
+    .addOption(inferenceGpusOption())
     .action((out: string, names: string[], options: LabelOptions) => label(world, { out, names, options }));
 }
 
@@ -73,8 +74,10 @@ async function label(world: World, { out, names, options }: Request): Promise<vo
     const modality = modalityOf(task);
     const listOptions = { cwd: world.cwd, cacheDirectory: folder, columns, hasPairs: readsPairs(result) };
     const listed = await listFiles([...new Set(names)], listOptions, modality);
-    await withInferenceSession(world, { result, engine: options.engine, ...listed, folder }, (session) =>
-      suggest(world, { ...session, result, options, writer, to }),
+    await withInferenceSession(
+      world,
+      { result, engine: options.engine, gpus: options.gpus, ...listed, folder },
+      (session) => suggest(world, { ...session, result, options, writer, to }),
     );
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -3,6 +3,7 @@
 import { Command } from 'commander';
 import { positiveInteger } from '../arguments/options.ts';
 import type { NearestOptions } from '../embeddings/show-nearest.ts';
+import { inferenceGpusOption } from '../inference/device-choice.ts';
 import { engineOption } from '../inference/engine-choice.ts';
 import type { World } from '../world.ts';
 
@@ -16,6 +17,7 @@ export function nearestCommand(world: World): Command {
     .option('--json', 'print one JSON line per query', false)
     .option('--model <model>', 'model that computed the embeddings, if it has moved')
     .addOption(engineOption())
+    .addOption(inferenceGpusOption())
     .action(async (embeddings: string, names: string[], options: NearestOptions) => {
       const { withScratch } = await import('../embeddings/named-samples.ts');
       const { showNearest } = await import('../embeddings/show-nearest.ts');

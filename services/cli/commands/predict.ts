@@ -16,7 +16,8 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import { positiveInteger, scoreNumber } from '../arguments/options.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
-import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
+import { type DeviceChoice, inferenceGpusOption } from '../inference/device-choice.ts';
+import { engineOption } from '../inference/engine-choice.ts';
 import { type InferenceSession, withInferenceSession } from '../inference/inference-session.ts';
 import { fromStdin, listFiles, type NamedFile } from '../inference/list-files.ts';
 import { listQuestions, type QuestionOptions } from '../inference/list-questions.ts';
@@ -37,12 +38,11 @@ import { supportsColor } from '../view/view-mode.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-interface PredictOptions extends LocalizationOptions, QuestionOptions {
+interface PredictOptions extends LocalizationOptions, QuestionOptions, DeviceChoice {
   readonly top: number;
   readonly json: boolean;
   /** Path of the CSV file to write. */
   readonly csv?: string;
-  readonly engine: EngineChoice;
 }
 
 export function predictCommand(world: World): Command {
@@ -62,6 +62,7 @@ export function predictCommand(world: World): Command {
     .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
     .option('--json', 'print the full predictions as JSON lines', false)
     .addOption(engineOption())
+    .addOption(inferenceGpusOption())
     .action((out: string, names: string[], options: PredictOptions) => predict(world, { out, names, options }));
 }
 
@@ -100,7 +101,7 @@ async function predict(world: World, { out, names: typed, options }: Request): P
             files: [...listed.files, ...piped],
           }),
         );
-    const listed = { result, engine: options.engine, unreadable, files, folder };
+    const listed = { result, engine: options.engine, gpus: options.gpus, unreadable, files, folder };
     await withInferenceSession(world, listed, (asked) => predictAll(world, { ...asked, result, options, writeCsv }));
   } finally {
     await rm(folder, { recursive: true, force: true });

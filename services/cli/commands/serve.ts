@@ -7,9 +7,9 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { Command } from 'commander';
 import { listenAddress, origins, positiveInteger } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
-import { chosenEngine, type EngineChoice, engineOption } from '../inference/engine-choice.ts';
+import { type DeviceChoice, inferenceGpusOption, prepareDevice } from '../inference/device-choice.ts';
+import { engineOption } from '../inference/engine-choice.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
-import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
 import { watchSignals } from '../processes/signals.ts';
 import { chatEndpoints } from '../serving/chat/chat-endpoints.ts';
 import { type FollowOptions, followLink, linkedFolder } from '../serving/follow-link.ts';
@@ -23,14 +23,13 @@ import { serveOnCluster } from '../serving/serve-on-cluster.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-interface ServeOptions extends ClusterOptions {
+interface ServeOptions extends ClusterOptions, DeviceChoice {
   /** host:port */
   readonly listen: string;
   readonly bodyMegabytes: number;
   readonly allowOrigin: readonly string[];
   readonly processes?: number;
   readonly json: boolean;
-  readonly engine: EngineChoice;
   readonly image?: string;
   readonly pvc?: string;
 }
@@ -54,11 +53,12 @@ export function serveCommand(world: World): Command {
     )
     .option(
       '--processes <n>',
-      'number of model worker processes (default: based on CPU cores and memory)',
+      'number of model worker processes (default: 1 on a GPU, else based on CPU cores and memory)',
       positiveInteger,
     )
     .option('--json', 'print the URL as JSON to stdout', false)
     .addOption(engineOption())
+    .addOption(inferenceGpusOption())
     .option('--image <image>', "image of the serving pods (default: the operator's trainer image)")
     .option('--pvc <name>', "PersistentVolumeClaim that contains the model (default: the job's, or thaw)")
     .action((out: string, options: ServeOptions, self: Command) =>
@@ -75,13 +75,14 @@ export function serveCommand(world: World): Command {
 
 /** Returns the explicitly given options, to be passed on to the pod. */
 function forwardedArguments(command: Command): readonly string[] {
-  const { allowOrigin, bodyMegabytes, engine, processes } = command.opts<ServeOptions>();
+  const { allowOrigin, bodyMegabytes, engine, gpus, processes } = command.opts<ServeOptions>();
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli';
   return [
     ...(isGiven('bodyMegabytes') ? ['--body-megabytes', String(bodyMegabytes)] : []),
     ...allowOrigin.flatMap((origin) => ['--allow-origin', origin]),
     ...(processes === undefined ? [] : ['--processes', String(processes)]),
     ...(isGiven('engine') ? ['--engine', engine] : []),
+    ...(gpus === undefined ? [] : ['--gpus', String(gpus)]),
   ];
 }
 
@@ -90,14 +91,13 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
   const link = path.resolve(world.cwd, out);
   const from = await linkedFolder(link);
   const result = await openTrainedModel(from, world);
-  const engine = chosenEngine(options.engine, world);
-  await ensureComponents(engineComponents(engine), env);
+  const device = await prepareDevice(options, world);
   const onLost = ({ message }: ThawError) =>
     void writeText(stderr, `the model's process exited and is being restarted: ${message}\n`);
   const { processes, bodyMegabytes, listen, allowOrigin } = options;
   const stopping = watchSignals(env, () => process.exit(130));
   try {
-    const open = (one: TrainedModel) => openRoute({ result: one, engine, env, processes, onLost }, bodyMegabytes);
+    const open = (one: TrainedModel) => openRoute({ ...device, result: one, processes, onLost }, bodyMegabytes);
     const route = await Promise.race([open(result), stopping.requested]);
     if (typeof route === 'string') return process.exit(130); // no requests to drain yet
     const server = await startModelServer({ result, route, listen, origins: allowOrigin }).catch(

@@ -2,22 +2,22 @@
 // are delivered in order, so memory use does not grow with the number of samples.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { prefetchCapacity } from '@thaw/common/data/loader-layout.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Embed, withEmbedder } from '@thaw/trainer/inference/inference-process.ts';
 import type { Embedded } from '@thaw/trainer/inference/messages.ts';
-import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
+import { type DeviceChoice, prepareDevice } from '../inference/device-choice.ts';
 import type { NamedFile } from '../inference/list-files.ts';
-import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
 import { modelProcesses } from '../processes/model-processes.ts';
 import type { World } from '../world.ts';
 import type { Embedder } from './embedder.ts';
 
-export interface EmbeddingRunOptions {
+export interface EmbeddingRunOptions extends DeviceChoice {
   readonly network: Embedder;
-  readonly engine: EngineChoice;
-  /** Maximum number of processes. The default depends on CPU cores and memory. */
+  /** Maximum number of processes. The default is 1 on a GPU, and otherwise depends on CPU cores and memory. */
   readonly processesMax?: number | undefined;
   /** Whether to compute samples one at a time. This is faster for a few samples but changes the last digits. */
   readonly isUnbatched?: boolean;
@@ -29,6 +29,8 @@ export type ChunkHandler = (samples: readonly NamedFile[], embedded: readonly Em
 
 /** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
 const textsPerChunk = 512;
+/** Samples per chunk on a GPU, where they have fixed positions, so only large chunks fill their blocks. */
+const gpuChunkMax = 1024;
 /** Minimum number of blocks (fixed-size batches) per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
 /** Chunks in flight per process: one is read while another is computed. */
@@ -40,24 +42,27 @@ const liveActivations = 3;
 export async function computeEmbeddings(
   world: World,
   samples: readonly NamedFile[],
-  { network, engine: choice, processesMax = processLimit(network), isUnbatched = false, ending }: EmbeddingRunOptions,
+  { network, processesMax: given, isUnbatched = false, ending, ...choice }: EmbeddingRunOptions,
   onChunk: ChunkHandler,
 ): Promise<void> {
-  const engine = chosenEngine(choice, world);
-  await ensureComponents(engineComponents(engine), world.env);
+  const { engine, gpus, env } = await prepareDevice(choice, world);
+  const processesMax = given ?? (gpus > 0 ? 1 : processLimit(network));
   ending.throwIfAborted();
   const { task, graph, weights, preprocessing, loss, place } = network;
   const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
-  const model = { task, graph, weights, preprocessing, loss, place, engine, cacheDirectory };
+  const model = { task, graph, weights, preprocessing, loss, place, engine, gpus, cacheDirectory };
   const blockSize = blockSizeOf(graph);
-  const chunkSize = modalityOf(task).canBeInline ? textsPerChunk : blockSize;
+  const chunkSize = Math.max(
+    modalityOf(task).canBeInline ? textsPerChunk : blockSize,
+    gpus > 0 ? gpuChunkSize(network) : 0,
+  );
   const samplesPerProcessMin = Math.max(chunkSize, processBlocksMin * blockSize);
   const processes = Math.max(1, Math.min(processesMax, Math.floor(samples.length / samplesPerProcessMin)));
   const work = inOrder(samples, chunkSize, onChunk);
   const failing = new AbortController();
   const signal = AbortSignal.any([ending, failing.signal]);
   const workAll = (embed: Embed) => Promise.all(Array.from({ length: chunksInFlight }, () => work(embed)));
-  const running = Array.from({ length: processes }, () => withEmbedder(model, world.env, workAll, signal));
+  const running = Array.from({ length: processes }, () => withEmbedder(model, env, workAll, signal));
   try {
     await Promise.all(running);
   } finally {
@@ -86,6 +91,12 @@ export function inOrder(
       await delivered;
     }
   };
+}
+
+/** Limits the decoded images or clips of all chunks in flight, which take one byte per input value. */
+function gpuChunkSize({ graph }: Embedder): number {
+  const rowBytes = floatsOf(graph.layers.find(({ path }) => path === graph.input) as Layer);
+  return Math.min(gpuChunkMax, prefetchCapacity(chunksInFlight * rowBytes));
 }
 
 /** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */

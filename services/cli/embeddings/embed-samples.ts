@@ -9,7 +9,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import type { EngineChoice } from '../inference/engine-choice.ts';
+import type { DeviceChoice } from '../inference/device-choice.ts';
 import type { NamedFile } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
@@ -22,11 +22,10 @@ import { areClips, type EmbeddingContext, entryFields, entryOf, listSamples } fr
 import { npySidecars } from './npy-embeddings.ts';
 import { sampleNotes } from './sample-notes.ts';
 
-export interface EmbedOptions {
+export interface EmbedOptions extends DeviceChoice {
   readonly out: string;
   readonly set: readonly string[];
   readonly processes?: number;
-  readonly engine: EngineChoice;
 }
 
 export async function embedSamples(
@@ -36,7 +35,7 @@ export async function embedSamples(
   options: EmbedOptions,
 ) {
   const { world, ending } = work;
-  const { out, set, engine, processes } = options;
+  const { out, set, engine, gpus, processes } = options;
   await requireOutputPath(world.cwd, out);
   const modelOptions = { folder: world.cwd, set, areClips: () => areClips(work, names) };
   const embedder = await openEmbedder(world, model, modelOptions);
@@ -61,7 +60,7 @@ export async function embedSamples(
   const writer = await embeddingWriter(file, about, entryFields(work, samples, modality));
   ending.addEventListener('abort', writer.discard);
   try {
-    const computing = { network: embedder, engine, processesMax: processes, ending };
+    const computing = { network: embedder, engine, gpus, processesMax: processes, ending };
     const { written, kept } = await writeAll(work, samples, { computing, writer, notes });
     if (written === 0) throw noSamplesError;
     ending.removeEventListener('abort', writer.discard);

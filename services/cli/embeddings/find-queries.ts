@@ -13,7 +13,7 @@ import { anySample } from '@thaw/common/tasks.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import { suggestSimilarFile } from '../arguments/similar-file.ts';
-import type { EngineChoice } from '../inference/engine-choice.ts';
+import type { DeviceChoice } from '../inference/device-choice.ts';
 import { fromStdin, type NamedFile, tableExtensions } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { computeEmbeddings } from './compute-embeddings.ts';
@@ -38,10 +38,9 @@ export interface NamedSet extends EmbeddingSet {
   readonly folder: string;
 }
 
-export interface QueryOptions {
+export interface QueryOptions extends DeviceChoice {
   /** The model's current location, if it has moved since the set was written. */
   readonly model?: string;
-  readonly engine: EngineChoice;
 }
 
 /** An entry whose `file` is absolute, where it has one. */
@@ -85,6 +84,7 @@ export async function findQueries(
     const computing = {
       network: embedder,
       engine: options.engine,
+      gpus: options.gpus,
       isUnbatched: samples.length <= fewSamplesMax,
       ending,
     };

@@ -3,19 +3,17 @@
 
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
-import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
 import { threadsOf } from '../processes/model-processes.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { chosenEngine, type EngineChoice } from './engine-choice.ts';
+import { type DeviceChoice, prepareDevice } from './device-choice.ts';
 import type { ListedFiles } from './list-files.ts';
 import { type InputSample, prepareInputs } from './model-inputs.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 
-export interface InferenceInputs extends ListedFiles {
+export interface InferenceInputs extends ListedFiles, DeviceChoice {
   readonly result: TrainedModel;
-  readonly engine: EngineChoice;
   /** Folder for temporary files. */
   readonly folder: string;
 }
@@ -29,14 +27,14 @@ export interface InferenceSession {
 
 /**
  * Up to this many inputs are computed one by one on all CPU cores, as in serving. More are computed in the same blocks
- * as in training, which reproduces the test results exactly.
+ * as in training, which reproduces the test results exactly on a CPU.
  */
 const fewRowsMax = 4;
 
 /** Calls `work` with the open model, unless no file can be read. */
 export async function withInferenceSession(
   world: World,
-  { result, engine: choice, files, unreadable, folder }: InferenceInputs,
+  { result, files, unreadable, folder, ...choice }: InferenceInputs,
   work: (session: InferenceSession) => Promise<void>,
 ): Promise<void> {
   let refused = 0;
@@ -49,12 +47,11 @@ export async function withInferenceSession(
   for (const { name, reason } of untokenizable) refuse(name, reason);
   if (samples.length > 0) {
     const { task, graph, weights, temperature, testViews, loss } = result;
-    const engine = chosenEngine(choice, world);
-    await ensureComponents(engineComponents(engine), world.env);
+    const { engine, gpus, env } = await prepareDevice(choice, world);
     const isUnbatched = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
-    const threads = isUnbatched ? threadsOf(0, engine, result) : 1;
-    const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, threads };
-    await withInference({ ...model, isBrief: isUnbatched, isExact: !isUnbatched }, world.env, (opened) => {
+    const threads = isUnbatched && gpus === 0 ? threadsOf(0, engine, result) : 1;
+    const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, gpus, threads };
+    await withInference({ ...model, isBrief: isUnbatched, isExact: !isUnbatched }, env, (opened) => {
       const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) =>
         opened.predict(rows, isUnbatched, onNotice);
       return work({ inference: { ...opened, predict }, samples, refuse });

@@ -12,8 +12,10 @@ import { modelProcesses, threadsOf } from '../processes/model-processes.ts';
 export interface ModelQueueOptions {
   readonly result: TrainedModel;
   readonly engine: EngineKind;
+  /** 1 if the workers share a GPU; default 0. */
+  readonly gpus?: number;
   readonly env: NodeJS.ProcessEnv;
-  /** Number of worker processes. The default depends on CPU cores and memory. */
+  /** Number of worker processes. The default is 1 on a GPU, and otherwise depends on CPU cores and memory. */
   readonly processes?: number | undefined;
   /** Called when a worker exits unexpectedly. */
   readonly onLost: (error: ThawError) => void;
@@ -87,7 +89,7 @@ export async function openModelQueue<Request, Answer>(
       workers.push(superviseWorker(state, work, { ...options, worker, onOpen: resolve, onUnopened: reject }));
     });
   await start();
-  const { result, processes = modelProcesses(result), onLost } = options;
+  const { result, gpus, processes = gpus ? 1 : modelProcesses(result), onLost } = options;
   const startOthers = async (): Promise<void> => {
     while (workers.length < processes && !state.ending.signal.aborted) {
       start().catch(onLost); // if not all workers fit, the rest serve the requests
@@ -138,9 +140,9 @@ async function superviseWorker<Request, Answer>(
   work: ModelWork<Request, Answer>,
   { worker, onOpen, onUnopened, ...options }: WorkerOptions,
 ): Promise<void> {
-  const { engine, env } = options;
-  const threads = threadsOf(worker, engine, options.result);
-  const model = { ...options.result, preprocessing: inputPreprocessing(options.result), engine, threads };
+  const { engine, gpus = 0, env } = options;
+  const threads = gpus > 0 ? 1 : threadsOf(worker, engine, options.result);
+  const model = { ...options.result, preprocessing: inputPreprocessing(options.result), engine, gpus, threads };
   const { signal } = state.ending;
   let wasOpen = false;
   while (!signal.aborted) {

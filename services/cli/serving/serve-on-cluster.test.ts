@@ -7,6 +7,7 @@ import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aFakeCluster, fakeCluster } from '../cluster/testing/fake-cluster.ts';
+import { serveCommand } from '../commands/serve.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { noOpenShift } from '../testing/fake-kubectl.ts';
 import { type ServeOnCluster, serveOnCluster } from './serve-on-cluster.ts';
@@ -166,4 +167,17 @@ test('a pod is selected by job name, is restricted and has a volume for each mou
   );
   assert.deepEqual([container.name, imagePullSecrets], ['serve', [{ name: 'pull' }]]);
   assert.deepEqual([securityContext.runAsNonRoot, container.securityContext.allowPrivilegeEscalation], [true, false]);
+});
+
+test('with --gpus 1 the pod requests a GPU and tolerates the taint of GPU nodes', async (context) => {
+  const { world } = await aFakeCluster(context, script);
+  const serve = (...flags: string[]) =>
+    serveCommand(world).parseAsync(['digits', '--kube', '--gpus', '1', ...flags], { from: 'user' });
+  await serve();
+  const [deployment] = parseAllDocuments(world.stdoutText()).map((document) => document.toJS());
+  assert.deepEqual(faults(deployment, 'V1Deployment', 'Deployment'), []);
+  const { containers, tolerations } = deployment.spec.template.spec;
+  assert.deepEqual(containers[0].command.slice(-2), ['--gpus', '1']);
+  assert.deepEqual([containers[0].resources.limits['nvidia.com/gpu'], tolerations[0].key], [1, 'nvidia.com/gpu']);
+  await assert.rejects(serve('--engine', 'wasm'), { code: 'EngineUnavailable' });
 });

@@ -13,11 +13,12 @@ import { nameOnCluster, readJob, terminalCondition } from '../cluster/cluster-jo
 import type { ClusterTarget } from '../cluster/kubectl.ts';
 import { namespaceOfClaim } from '../cluster/workspace/claim.ts';
 import { readSettings } from '../cluster/workspace/operator-settings.ts';
+import { type DeviceChoice, requireGpuEngine } from '../inference/device-choice.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { servingObjects } from './serving-objects.ts';
 
-export interface ServeOnCluster extends ClusterTarget {
+export interface ServeOnCluster extends ClusterTarget, Partial<DeviceChoice> {
   /** Further arguments of `thaw serve`, for the pod. */
   readonly arguments: readonly string[];
   readonly image?: string | undefined;
@@ -26,6 +27,7 @@ export interface ServeOnCluster extends ClusterTarget {
 
 /** `jobArgument` is a job name, a job file or a folder downloaded by `thaw results`. */
 export async function serveOnCluster(world: World, jobArgument: string, options: ServeOnCluster): Promise<void> {
+  requireGpuEngine(options);
   const mark = await readJobMarker(resultFiles(path.resolve(world.cwd, jobArgument)).jobMark);
   const named = await nameOnCluster(world, mark?.name ?? jobArgument, options);
   const { name, kubectl } = named;
@@ -48,6 +50,7 @@ export async function serveOnCluster(world: World, jobArgument: string, options:
     folder: resultFolder(namespace, name),
     image: options.image ?? trainerImage,
     options: options.arguments,
+    hasGpu: options.gpus === 1,
   });
   writeText(world.stdout, objects.map((object) => stringify(object, { aliasDuplicateObjects: false })).join('---\n'));
 }

@@ -11,6 +11,7 @@ import {
   workspaceLabel,
 } from '@thaw/common/cluster/restricted-pod.ts';
 import { pullSecretsOf } from '@thaw/operator/objects/pull-secrets.ts';
+import { gpuName, gpuToleration } from '@thaw/operator/objects/trainer-size.ts';
 
 export interface ServedModel {
   /** Name of the job that has trained the model. */
@@ -28,6 +29,7 @@ export interface ServedModel {
   readonly imagePullSecrets: readonly string[];
   /** The image's CPU architecture as Kubernetes names it, or null if unknown. */
   readonly architecture: string | null;
+  readonly hasGpu?: boolean;
   readonly users: PodUsers;
   /** Further arguments of `thaw serve`. */
   readonly options: readonly string[];
@@ -38,6 +40,9 @@ const modelFolder = '/model';
 const role = 'serve';
 /** Large models take minutes to be read from a slow volume. */
 const startSecondsMax = 600;
+const cpuLimits = { cpu: '4', memory: '4Gi' };
+/** The CUDA libraries need host memory too. */
+const gpuLimits = { ...cpuLimits, memory: '8Gi', [gpuName]: 1 };
 
 export function servingObjects(model: ServedModel): readonly object[] {
   const { name, namespace } = model;
@@ -83,6 +88,7 @@ function podSpec(model: ServedModel): object {
     ...restrictedPod(users),
     ...pullSecretsOf({ imagePullSecrets }),
     ...(architecture !== null && { nodeSelector: architectureSelector(architecture) }),
+    ...(model.hasGpu && { tolerations: [gpuToleration] }),
     affinity: workspaceAffinity(claim),
     containers: [
       {
@@ -91,7 +97,7 @@ function podSpec(model: ServedModel): object {
         command: ['thaw', 'serve', modelPath, '--listen', `[::]:${port}`, ...options],
         env: [{ name: 'HOME', value: '/tmp' }],
         ports: [{ name: 'http', containerPort: port }],
-        resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '4', memory: '4Gi' } },
+        resources: { requests: { cpu: '1', memory: '1Gi' }, limits: model.hasGpu ? gpuLimits : cpuLimits },
         ...restrictedContainer,
         startupProbe: { ...probe, failureThreshold: startSecondsMax / probe.periodSeconds },
         readinessProbe: probe,

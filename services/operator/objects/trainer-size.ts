@@ -17,6 +17,8 @@ export interface TrainerSize {
 const memoryShare = 0.25;
 const diskShare = 0.5;
 export const gpuName = 'nvidia.com/gpu';
+/** For the usual taint of GPU nodes. Only some clusters add this toleration themselves, and only for a GPU limit. */
+export const gpuToleration = { key: gpuName, operator: 'Exists', effect: 'NoSchedule' } as const;
 
 /** Memory request until the coordinator has estimated one. */
 const memoryDefault = '2Gi';

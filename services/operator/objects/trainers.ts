@@ -15,14 +15,12 @@ import { deployment } from './deployment.ts';
 import type { Deployment } from './kubernetes.ts';
 import { type EnvironmentVariable, scratch, secretFiles, secretValue, type Volume } from './pod-template.ts';
 import type { Settings } from './settings.ts';
-import { gpuName, type TrainerSize, trainerSize } from './trainer-size.ts';
+import { gpuToleration, type TrainerSize, trainerSize } from './trainer-size.ts';
 
 const certificatesFolder = '/certs';
 const cacheFolder = '/cache';
 /** Seconds for storing the state, and for another trainer to take over, when a node is drained. */
 const graceSecondsDefault = 30;
-/** For the usual taint of GPU nodes. Only some clusters add this toleration themselves, and only for a GPU limit. */
-const gpuToleration = { key: gpuName, operator: 'Exists', effect: 'NoSchedule' } as const;
 
 export function trainerObjects(
   job: FineTuneJob,

@@ -7,10 +7,10 @@ import type { EngineClass } from '../engine/engine.ts';
 import type { SampleRef } from './level.ts';
 import { type SampleKeyInputs, sampleKeys } from './sample-key.ts';
 
-export interface BlockLayout {
+export interface BlockLayout<Sample = SampleRef> {
   readonly blockSize: number;
   /** A sample's fixed position in a block; absent if any position gives the same features. */
-  readonly positionOf?: ((ref: SampleRef) => number) | undefined;
+  readonly positionOf?: ((ref: Sample) => number) | undefined;
 }
 
 /** Maximum number of blocks being filled at once. A higher limit leaves fewer gaps, but reorders samples more. */
@@ -27,12 +27,20 @@ export function hasFixedPositions({ device }: Pick<EngineClass, 'device'>): bool
  */
 export function samplePositions(samples: SampleKeyInputs, blockSize: number): (ref: SampleRef) => number {
   const keyOf = sampleKeys(samples, ({ ids, contents, looks }, row) => (contents && !looks ? contents : ids).at(row));
-  return (ref) => Number.parseInt((keyOf(ref) as string).slice(0, 8), 16) % blockSize;
+  return (ref) => positionOfKey(keyOf(ref) as string, blockSize);
+}
+
+/** The position of the sample with this cache key. */
+export function positionOfKey(key: string, blockSize: number): number {
+  return Number.parseInt(key.slice(0, 8), 16) % blockSize;
 }
 
 /** Splits samples into blocks in which no two have the same position. Each sample takes the first block with room. */
-export function packBlocks(refs: readonly SampleRef[], { blockSize, positionOf }: BlockLayout): SampleRef[][] {
-  const blocks: SampleRef[][] = [];
+export function packBlocks<Sample>(
+  refs: readonly Sample[],
+  { blockSize, positionOf }: BlockLayout<Sample>,
+): Sample[][] {
+  const blocks: Sample[][] = [];
   const firstFree = new Uint32Array(blockSize);
   for (const [index, ref] of refs.entries()) {
     const position = positionOf?.(ref) ?? index % blockSize;

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { contentOf, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
@@ -17,6 +17,7 @@ import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { samplePositions } from '../cache/block-positions.ts';
 import { prefixKey, weightDigests } from '../cache/prefix-key.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import type { EngineClass } from '../engine/engine.ts';
@@ -176,3 +177,44 @@ for (const [change, same] of [
     assert.equal(vectorOf(expected).length, 8);
   });
 }
+
+/** An engine that claims to be a GPU. Every output of a row is the row's position, as if rounding depended on it. */
+const positionEngine: typeof createEngine = async (options) => {
+  const engine = await createEngine(options);
+  return {
+    ...engine,
+    engineClass: { ...engine.engineClass, device: 'GPU' },
+    loadModel(...given) {
+      const model = engine.loadModel(...given);
+      const floats = wholePrefix(model.graph).boundaryFloats;
+      return {
+        ...model,
+        prefixProgram: (wanted) => ({
+          ...model.prefixProgram(wanted),
+          run: () => [Float32Array.from({ length: wanted.blockSize * floats }, (_, i) => Math.floor(i / floats))],
+        }),
+      };
+    },
+  };
+};
+
+test("on a GPU a sample takes its position in a job, so the cache is verified, and is separate from the CPU's", async (context) => {
+  const model = { ...ofImages, cacheDirectory: await temporaryFolder(context) };
+  const images = await Promise.all([...'abcdefghijkla'].map(image));
+  const train = { ids: [], paths: [], labels: [], byteLengths: [], contents: images.map(contentOf) };
+  const manifest = { sets: { train, validation: train, test: train } };
+  const inJob = samplePositions({ manifest, data: { augment: [] }, seed: 0 }, 32);
+  const first = await (await openEmbedder(model, positionEngine)).embed(images);
+  assert.deepEqual(
+    first.map((one) => vectorOf(one)[0]),
+    images.map((_, index) => inJob({ set: 'train', index, view: 0 })),
+  );
+  for (const [openEngine, isCached] of [
+    [createEngine, false],
+    [positionEngine, true],
+  ] as const) {
+    const { embed } = await openEmbedder(model, openEngine);
+    await embed(images.slice(5, 7));
+    assert.deepEqual(areKept(await embed(images.slice(0, 1))), [isCached]);
+  }
+});

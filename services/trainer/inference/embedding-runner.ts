@@ -1,8 +1,11 @@
 // Computes embeddings with the decoding and block sizes of a job. Blocks are always padded to full size, so an
 // embedding is bitwise identical regardless of the other samples in its block. If the embedding is also the cache
-// boundary of a job's first stage, both use the same feature cache key and share their results.
+// boundary of a job's first stage, both use the same feature cache key and share their results. On a GPU, a sample
+// therefore takes the same position in its block as in a job (cache/block-positions.ts).
 
 import { stat } from 'node:fs/promises';
+import { setImmediate as turn } from 'node:timers/promises';
+import { loaderCoresMax } from '@thaw/common/data/loader-layout.ts';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
@@ -15,10 +18,12 @@ import {
 } from '@thaw/common/model/embedding-output.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { hasFixedPositions, packBlocks, positionOfKey } from '../cache/block-positions.ts';
 import { type EmbeddingCache, embeddingCache } from '../cache/embedding-cache.ts';
 import type { Level } from '../cache/level.ts';
 import { prefixKey } from '../cache/prefix-key.ts';
 import { plainSampleKey } from '../cache/sample-key.ts';
+import { type Semaphore, semaphore } from '../data/semaphore.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import type { EngineClass, PrefixProgram } from '../engine/engine.ts';
 import type { Embedded, EmbeddingModel, SampleInput } from './messages.ts';
@@ -40,6 +45,9 @@ interface Runner {
   readonly areTexts: boolean;
   /** The embedding cache; null if samples are computed individually. */
   readonly cache: EmbeddingCache | null;
+  readonly hasFixedPositions: boolean;
+  /** Limits the files in memory, because a GPU receives many blocks at once. */
+  readonly withFile: Semaphore;
   /** The program for rows of each length in bytes. */
   readonly programs: Map<number, PrefixProgram>;
 }
@@ -52,10 +60,10 @@ interface Found {
 }
 
 /** Opens a model that ends at the embedding layer, once per process. Throws SetupMissing or EngineUnavailable. */
-export async function openEmbedder(model: EmbeddingModel): Promise<EmbeddingRunner> {
+export async function openEmbedder(model: EmbeddingModel, openEngine = createEngine): Promise<EmbeddingRunner> {
   const { graph, weights, place, cacheDirectory } = model;
   const modality = modalityOf(model.task);
-  const engine = await createEngine({ kind: model.engine, threads: 1, gpus: 0 });
+  const engine = await openEngine({ kind: model.engine, threads: 1, gpus: model.gpus ?? 0 });
   const { engineClass } = engine;
   const models = await openSizedModels(engine.loadModel(graph, weights, modality.toInput(model.preprocessing)), model);
   const { blockSize } = models.usual;
@@ -65,6 +73,8 @@ export async function openEmbedder(model: EmbeddingModel): Promise<EmbeddingRunn
     width: embeddingDimension(graph, place),
     areTexts: modality.canBeInline === true,
     cache: cacheDirectory === null ? null : embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
+    hasFixedPositions: hasFixedPositions(engineClass),
+    withFile: semaphore(loaderCoresMax),
     programs: new Map(),
   };
   let first: Promise<Embedded[]> | undefined;
@@ -100,13 +110,12 @@ export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSi
 
 async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<Embedded[]> {
   const { models, place, cache } = runner;
-  const found = await Promise.all(samples.map((one) => withContent(models, one, (content) => find(runner, content))));
-  const missing = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
-  const computed = compute(
-    runner,
-    missing.flatMap(({ row }) => row ?? []),
+  const found = await Promise.all(
+    samples.map((one) => runner.withFile(1, () => withContent(models, one, (content) => find(runner, content)))),
   );
-  const computedOf = ({ row }: Found): Float32Array => computed.get(row as FullLengthRow) as Float32Array;
+  const missing = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
+  const computed = await compute(runner, missing);
+  const computedOf = (one: Found): Float32Array => computed.get(identityOf(one)) as Float32Array;
   const toCache = missing.flatMap((one) => (one.key === null ? [] : [[one.key, computedOf(one)] as const]));
   if (toCache.length > 0) await cache?.keep(new Map(toCache));
   return found.map((one): Embedded => {
@@ -145,33 +154,45 @@ export async function keyOf(content: Content): Promise<string | null> {
   return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));
 }
 
-/** Computes each sample's pooled embedding, batching samples of equal length. */
-function compute(runner: Runner, rows: readonly FullLengthRow[]): Map<FullLengthRow, Float32Array> {
+/** Duplicates are computed once. With fixed positions, each of them would need a block of its own. */
+function identityOf(one: Found): string | Found {
+  return one.key ?? one;
+}
+
+/** Computes each sample's pooled embedding, by identityOf(), batching samples of equal length. */
+async function compute(runner: Runner, missing: readonly Found[]): Promise<Map<string | Found, Float32Array>> {
   const { models, programs, cache } = runner;
-  const vectors = new Map<FullLengthRow, Float32Array>();
-  for (const rowBytes of new Set(rows.map(({ bytes }) => bytes.length))) {
+  const vectors = new Map<string | Found, Float32Array>();
+  const distinct = [...new Map(missing.map((one) => [identityOf(one), one])).values()];
+  const bytesOf = ({ row }: Found): Uint8Array => (row as FullLengthRow).bytes;
+  for (const rowBytes of new Set(distinct.map((one) => bytesOf(one).length))) {
     const { model, blockSize: defaultBlockSize } = models.sized(rowBytes);
     const blockSize = cache ? defaultBlockSize : 1;
     const program =
       programs.get(rowBytes) ?? model.prefixProgram({ from: null, targets: [wholePrefix(model.graph)], blockSize });
     programs.set(rowBytes, program);
-    const sameSize = rows.filter(({ bytes }) => bytes.length === rowBytes);
-    while (sameSize.length > 0) {
-      const block = sameSize.splice(0, blockSize);
+    const positionOf = runner.hasFixedPositions
+      ? (one: Found) => positionOfKey(one.key ?? contentOf(bytesOf(one)), blockSize)
+      : undefined;
+    const sameSize = distinct.filter((one) => bytesOf(one).length === rowBytes);
+    for (const block of packBlocks(sameSize, { blockSize, positionOf })) {
+      const placed = block.map((one, i) => [positionOf?.(one) ?? i, one] as const);
       const input = new Uint8Array(blockSize * rowBytes);
-      for (const [i, { bytes }] of block.entries()) input.set(bytes, i * rowBytes);
+      for (const [i, one] of placed) input.set(bytesOf(one), i * rowBytes);
       const outputs = program.run(input)[0] as Float32Array;
       const floats = outputs.length / blockSize;
-      for (const [i, row] of block.entries()) {
-        vectors.set(row, embeddingOf(runner, row, outputs.subarray(i * floats, (i + 1) * floats)));
+      for (const [i, one] of placed) {
+        vectors.set(identityOf(one), embeddingOf(runner, bytesOf(one), outputs.subarray(i * floats, (i + 1) * floats)));
       }
+      // Lets the next request's samples advance to the decoder.
+      await turn();
     }
   }
   return vectors;
 }
 
 /** Pools one sample's output. For a text, padding positions are excluded. */
-function embeddingOf({ place, width, areTexts }: Runner, { bytes }: FullLengthRow, output: Float32Array): Float32Array {
+function embeddingOf({ place, width, areTexts }: Runner, bytes: Uint8Array, output: Float32Array): Float32Array {
   const padding = areTexts ? new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4).indexOf(-1) : -1;
   return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, place.pooling);
 }

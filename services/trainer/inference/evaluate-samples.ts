@@ -12,7 +12,8 @@ import { windowsIn } from '../cache/sample-windows.ts';
 import { featuresOfWindows } from '../cache/window-features.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import { type LabeledData, labelsOf } from '../data/labels.ts';
-import { createRowSource } from '../data/row-source.ts';
+import { gpuLoader } from '../data/loader-pool.ts';
+import { createRowSource, type RowSourceOptions } from '../data/row-source.ts';
 import { evaluateParts } from '../train/step/evaluation.ts';
 import type { LabeledSamples, Notice } from './messages.ts';
 import { readSampleInput } from './read-sample-input.ts';
@@ -23,6 +24,7 @@ const featureBytesMax = 256 * 1024 * 1024;
 
 interface EvaluateOptions extends Pick<LabeledData, 'job'> {
   readonly views?: TestViews | undefined;
+  readonly gpus?: number;
   readonly notify: (notice: Notice) => void;
 }
 
@@ -65,19 +67,29 @@ interface Chosen {
 async function evaluate(
   { program: programOf, reader, blockSize }: SizedModel,
   { manifest, indices }: Chosen,
-  { notify, job, views }: EvaluateOptions,
+  { notify, job, views, gpus = 0 }: EvaluateOptions,
 ): Promise<Evaluated__Output> {
   const program = programOf();
-  const rows = createRowSource({
+  const reading: Omit<RowSourceOptions, 'reader'> = {
     manifest,
     root: '/',
-    reader,
     seed: 0,
     blockSize,
     onBad(samples) {
       for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
     },
-  });
+  };
+  // Loader threads open the model's usual reader, whereas texts have a reader for each length.
+  const rows =
+    gpus > 0 && !modalityOf(job.task).canBeInline
+      ? gpuLoader({
+          ...reading,
+          task: job.task,
+          settings: job.model.preprocessing,
+          augment: [],
+          rowBytes: reader.rowBytes,
+        })
+      : createRowSource({ ...reading, reader });
   const board = progressBoard(newBoardBuffer());
   const checkCanceled = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
@@ -90,7 +102,7 @@ async function evaluate(
     program,
     memoryBytes: featureBytesMax,
     blockSize,
-    loadBlock: (refs) => rows.loadBlock(refs),
+    ...rows,
     board,
     checkCanceled,
   });

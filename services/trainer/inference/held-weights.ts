@@ -13,7 +13,9 @@ export interface HeldWeights {
   /** Attaches the weights received since the last call. */
   withWeights<Given>(given: Given): Weighted<Given>;
   /** Like withWeights(), but memory-maps the weights of an inference-only model. Only TensorFlow supports that. */
-  withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine' | 'isExact'>>(given: Model): Weighted<Model>;
+  withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine' | 'gpus' | 'isExact'>>(
+    given: Model,
+  ): Weighted<Model>;
   /** Throws ModelInvalid if a mapped file was modified. */
   requireUnchanged(): void;
 }

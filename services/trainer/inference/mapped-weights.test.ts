@@ -70,11 +70,12 @@ test("an exact model's outputs are bitwise identical to those from copies, on an
   assert.deepEqual((await computedWith(weights)).answers, (await computedWith(made)).answers);
 });
 
-test('transposed matrices are copied only for an exact model on a CPU without AVX-512', async (context) => {
+test('transposed matrices are copied only on a GPU, and for an exact model on a CPU without AVX-512', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
   assert.deepEqual([count(true, 'avx2'), count(true, 'avx2', 'avx512f'), count(false, 'avx2')], [1, 4, 4]);
+  assert.equal(mappedIn(mappedWeights({ graph, weights, gpus: 1 }, { processor: ['avx512f'] }).weights).length, 1);
 });
 
 test('a mapped matrix has its values in its own order', async (context) => {

@@ -25,6 +25,7 @@ export interface MappedWeights {
 interface MappedModel {
   readonly graph: Pick<Graph, 'layers'>;
   readonly weights: Weights;
+  readonly gpus?: number;
   readonly isExact?: boolean;
 }
 
@@ -33,10 +34,11 @@ interface MappedModel {
  * that would change the results of an `isExact` model. Warns if mmap fails for a file.
  */
 export function mappedWeights(
-  { graph, weights: given, isExact = false }: MappedModel,
+  { graph, weights: given, gpus = 0, isExact = false }: MappedModel,
   { map = mappedBytes, warn = warnParent, processor = cpuFeatures() } = {},
 ): MappedWeights {
-  const mayBeTransposed = !isExact || isFusedTransposeExact(processor);
+  // cuBLAS picks other kernels for transposed operands, so embeddings would differ from a job's cached features.
+  const mayBeTransposed = gpus === 0 && (!isExact || isFusedTransposeExact(processor));
   const weights = new Map(given);
   const mapped = new Map<number, { readonly file: OpenFile; readonly whole: Uint8Array }>();
   const unmappable = new Set<number>();

@@ -41,6 +41,8 @@ export interface InferenceModel {
   /** Test-time augmentation: the views whose outputs are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
   readonly engine: EngineKind;
+  /** 1 to run on the first visible GPU; default 0. */
+  readonly gpus?: number;
   /** Number of engine threads; default 1. It affects the last digits of the outputs. */
   readonly threads?: number;
   /** Whether outputs must be bitwise identical to those of evaluation during training, even at a cost in memory. */
@@ -60,7 +62,7 @@ export type Prediction =
 
 /** A model that computes embeddings. */
 export interface EmbeddingModel
-  extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine'> {
+  extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine' | 'gpus'> {
   /** The layer that produces the embedding, with its pooling and normalization. */
   readonly place: EmbeddingSpec;
   /**

@@ -4,6 +4,7 @@ import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { describeEngine } from './describe-engine.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';
+import { withInferenceRemedy } from './gpu-remedies.ts';
 import { heldWeights } from './held-weights.ts';
 import { measureTimes } from './measure-times.ts';
 import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
@@ -24,6 +25,8 @@ export function requestHandler({ send, lost }: Parent, held = heldWeights()): (m
   let embedder: EmbeddingRunner | null = null;
   /** Whether the current generation request was canceled. */
   let isStopped = false;
+  /** Whether a model was requested on a GPU. */
+  let isOnGpu = false;
 
   function endIfChanged(): void {
     try {
@@ -82,10 +85,12 @@ export function requestHandler({ send, lost }: Parent, held = heldWeights()): (m
       return;
     }
     const { number, request } = message;
+    if ('model' in request) isOnGpu = Boolean(request.model.gpus);
     handle(request, (notice) => send({ number, kind: 'notice', notice })).then(
       (reply) => send({ number, kind: 'reply', reply }),
       (thrown: unknown) => {
-        const { code, message } = toThawError(thrown);
+        const error = toThawError(thrown);
+        const { code, message } = isOnGpu ? withInferenceRemedy(error) : error;
         send({ number, kind: 'failed', code, message });
       },
     );
