@@ -15,6 +15,8 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
+import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
+import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
@@ -73,6 +75,10 @@ export interface PlanSummary {
   readonly trainer: TrainerNeeds;
   /** Estimated peak GPU memory of a trainer over all stages; absent for a CPU job. */
   readonly gpuMemoryBytes?: number;
+  /** Estimated CPU cores that keep a GPU busy; absent for a CPU job. */
+  readonly gpuFeeding?: GpuFeeding;
+  /** The shards and micro-batch size that suit the job's GPUs; absent for a CPU job. */
+  readonly gpuBatches?: GpuBatches;
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
   readonly stages: readonly StageSummary[];
@@ -125,8 +131,8 @@ export interface StageSummary {
 
 const floatBytes = 4;
 
-/** Summarizes the plan. `pace` is the measured speed relative to a typical CPU, if known. */
-export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
+/** Summarizes the plan. `pace` is the measured speed relative to a typical CPU, and `gpu` the job's GPU, if known. */
+export function planSummary(prepared: PreparedJob, pace?: number, gpu?: TargetGpu): PlanSummary {
   const { job, plan, origin, graph } = prepared;
   const seconds = maxJobSeconds(plan);
   const clips = clipCosts(prepared, pace);
@@ -154,7 +160,11 @@ export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
     ...(clips.length > 0 && { clips }),
     ...(next && { nextBlocks: next }),
     trainer: trainerNeeds(prepared),
-    ...(job.trainers.gpus > 0 && { gpuMemoryBytes: Math.max(...stages.map((stage) => stage.gpuMemoryBytes ?? 0)) }),
+    ...(job.trainers.gpus > 0 && {
+      gpuMemoryBytes: Math.max(...stages.map((stage) => stage.gpuMemoryBytes ?? 0)),
+      gpuFeeding: gpuFeeding(prepared),
+      gpuBatches: gpuBatches(prepared, gpu),
+    }),
     warnings: plan.warnings ?? [],
     stages,
     ways: trainingMethods(prepared, pace),

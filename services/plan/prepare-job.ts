@@ -203,6 +203,7 @@ async function assemble(
     job,
     jobDigest: digest,
     modelDigest: source.digest,
+    ...(parsed.job.spec.trainers.max !== undefined && { hasTrainersMax: true }),
     origin: source.origin,
     ...(pretrained && { pretrained }),
     graph,

@@ -17,6 +17,8 @@ export interface PreparedJob {
   readonly job: ResolvedJob;
   readonly jobDigest: Digest;
   readonly modelDigest: Digest;
+  /** Set if the job file has trainers.max, which otherwise follows data.shards. */
+  readonly hasTrainersMax?: true;
   /** Where the pretrained model comes from, in a sentence. */
   readonly origin: string;
   /** The files that were taken from a hub; absent for other models. */

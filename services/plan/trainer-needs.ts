@@ -17,6 +17,7 @@ import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { totalTestViews } from './total-test-views.ts';
@@ -73,9 +74,10 @@ export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
     job.trainers.cache?.diskBytes ?? diskBytesMax,
     sampleBytes(prepared) + cacheBytes(prepared),
   );
+  const hasGpu = job.trainers.gpus > 0;
   return {
-    processors: job.trainers.threads,
-    memoryBytes: Math.max(...stages.map(({ memoryBytes }) => memoryBytes)),
+    processors: hasGpu ? gpuFeeding(prepared).requestedCores : job.trainers.threads,
+    memoryBytes: Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared) : 0),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
     // Downloaded weights, and states waiting for upload to the coordinator.
     scratchBytes: temporaryBytes + 4 * weights + cachedBytes,

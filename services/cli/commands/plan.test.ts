@@ -156,3 +156,21 @@ it('plans for the trainers and the fields that the command names', async () => {
   ) as PlanSummary;
   assert.deepEqual([found.trainers, found.stages[0]?.epochsMax, found.data.shards], [3, 6, 4]);
 });
+
+it('advises CPU cores and shards, only for a GPU job', async () => {
+  const spec = { data: { shards: 4 }, trainers: { engine: 'tensorflow', replicas: 2, max: 2 } };
+  assert.doesNotMatch(await plan(spec, '--json'), /gpuFeeding|gpuBatches/);
+  const summary = JSON.parse(await plan(spec, '--gpus', '1', '--json')) as Required<PlanSummary>;
+  const { gpuFeeding: feeding, gpuBatches: batches } = summary;
+  const advised = { ...(batches.advised ?? assert.fail('no advice')), gpuMemoryBytes: 3e9 };
+  const cases = {
+    'a small dataset': [{}, { advised }],
+    'a large dataset': [{ requestedCores: 6, cappedBy: 'nodeSize' }, { advised: { ...advised, shards: 4 } }],
+    'a large text model': [{ decodeSeconds: null, cores: 2, requestedCores: 2, cappedBy: null }, { advised: null }],
+    'three GPUs': [{}, { gpus: 3, isDivisible: false, advised: null }],
+  } as const;
+  for (const [name, [cores, shards]] of Object.entries(cases)) {
+    const changed = { ...summary, gpuFeeding: { ...feeding, ...cores }, gpuBatches: { ...batches, ...shards } };
+    golden(`GPU advice for ${name}`, printedPlan(changed, 'image').match(/^(cores|shards) .*(\n {8}.*)?/gm) ?? []);
+  }
+});

@@ -8,12 +8,14 @@ import { nounOf } from '@thaw/common/tasks.ts';
 import { bytesText, durationText, plural, secondsText, shortText } from '@thaw/common/text/number-text.ts';
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
+import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
 import { addFieldOptions, type FieldOptions, fieldOverrides, positiveInteger } from '../arguments/options.ts';
+import { batchLines, feedingLines } from '../inference/gpu-advice-lines.ts';
 import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
 import { strategyLines } from '../inference/strategy-lines.ts';
 import { ensureEngine } from '../processes/ensure-components.ts';
@@ -60,9 +62,10 @@ export function planCommand(world: World): Command {
       });
       if (options.measure) requireLocalData(job, prepared, '--measure runs');
       const times = options.measure ? await measured(world, prepared) : null;
-      const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined);
+      const gpu = prepared.job.trainers.gpus > 0 ? availableGpu(world.env) : null;
+      const target = gpu?.memoryBytes ? { name: gpu.name, memoryBytes: gpu.memoryBytes } : undefined;
+      const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined, target);
       const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
-      const gpu = plan.gpuMemoryBytes === undefined ? null : availableGpu(world.env);
       const json = { ...plan, ...(scale && { scale }) };
       const text = `${printedPlan(plan, nounOf(prepared.job.task), gpu)}${scale ? `${scaleLines(scale).join('\n')}\n` : ''}`;
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
@@ -101,6 +104,8 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     ...previousTaskRow(plan),
     `trainers ${trainers}, each with ${resourcesText(plan.trainer)}`,
     ...gpuRows(plan, gpu),
+    ...(plan.gpuFeeding ? feedingLines(plan.gpuFeeding, plan.data.windows ? 'clip' : noun) : []),
+    ...(plan.gpuBatches ? batchLines(plan.gpuBatches, data.shards) : []),
     ...(plan.seconds === null
       ? []
       : [`time    about ${secondsText(plan.seconds)}, less if stages stop early or are cached`]),
@@ -115,9 +120,6 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
 function resourcesText({ processors, memoryBytes, scratchBytes }: PlanSummary['trainer']): string {
   return `${plural(processors, 'CPU core')}, ${bytesText(memoryBytes)} of memory and ${bytesText(scratchBytes)} of disk`;
 }
-
-/** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which the estimate does not include. */
-const gpuReserveBytes = 1e9;
 
 function gpuRows({ gpuMemoryBytes: bytes }: PlanSummary, gpu: Gpu | null): string[] {
   if (bytes === undefined) return [];

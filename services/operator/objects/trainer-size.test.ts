@@ -101,3 +101,18 @@ describe('a Deployment whose coordinator has read the job', () => {
 function without(quantities: Quantities, name: string): Quantities {
   return Object.fromEntries(Object.entries(quantities).filter(([one]) => one !== name));
 }
+
+it('a GPU trainer requests the estimated cores, unless the job sets a CPU request or limit', () => {
+  const limited = { limits: { cpu: 2 } };
+  const requested = (trainers: Partial<JobSpec['trainers']>) => {
+    const job = jobWith({ gpus: 1, ...trainers });
+    const [made] = trainerObjects(job, { trainerImage: 'thaw', podUsers: 'thaw' } as Settings) as [Deployment];
+    const resized = overlaid(made.spec.template, resizedTemplate(made, job, needs)) as Deployment['spec']['template'];
+    const [container] = resized?.spec.containers ?? [];
+    assert.ok(container?.env?.some(({ name }) => name === 'UV_THREADPOOL_SIZE'));
+    return container?.resources?.requests?.cpu;
+  };
+  const template = { spec: { containers: [{ name: 'trainer', resources: limited }] } };
+  const jobs = [{}, { resources: { requests: { cpu: 24 } } }, { resources: limited }, { template }];
+  assert.deepEqual(jobs.map(requested), [4, 24, undefined, 1]);
+});

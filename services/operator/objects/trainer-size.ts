@@ -77,7 +77,10 @@ function inBytes(name: string, bytes: number | undefined): Readonly<Record<strin
  */
 export function resizedTemplate(deployment: Deployment, job: FineTuneJob, needs: TrainerNeeds__Output): object {
   const container = deployment.spec.template?.spec.containers.find(({ name }) => name === 'trainer');
-  const [before, desired] = [trainerSize(job, null), trainerSize(job, needs)];
+  // A request above a CPU limit from the user's template would make the pod invalid.
+  const keepsCpu = job.spec.trainers.gpus > 0 && container?.resources?.limits?.cpu !== undefined;
+  const processors = keepsCpu ? job.spec.trainers.threads : needs.processors;
+  const [before, desired] = [trainerSize(job, null), trainerSize(job, { ...needs, processors })];
   const requests = untouched(container?.resources?.requests, before.resources.requests, desired.resources.requests);
   const current = Object.fromEntries((container?.env ?? []).map(({ name, value = '' }) => [name, value]));
   const environment = untouched(current, before.environment, desired.environment);

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
+import { gpuFeeding, loaderBytes, requestedCoresMax } from './gpu-feeding.ts';
+import { gpuMemoryBytes } from './gpu-memory.ts';
+import { prepareJob } from './prepare-job.ts';
+import type { PreparedJob } from './prepared-job.ts';
+import { stageBytes, trainerNeeds } from './trainer-needs.ts';
+
+let folder = '';
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-advice-'));
+  await writeTinyJob(folder, { images: { perClass: 12 } });
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+const head = { name: 'head', trainable: ['head/**'], steps: 1 };
+const all = { name: 'all', trainable: ['**'], steps: 1 };
+
+function aGpuJob(trainers: Fields = {}, { shards = 8, microBatch = 16, stages = [all] as Fields[] } = {}) {
+  const spec = {
+    data: { shards },
+    train: { microBatch, schedule: { stages } },
+    trainers: { engine: 'tensorflow', gpus: 1, replicas: 1, max: undefined, ...trainers },
+  };
+  const cacheDirectory = path.join(folder, 'cache');
+  return prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder, cacheDirectory });
+}
+
+/** Gives the job a million samples, and multiplies the MACs of its convolutions. */
+function enlarged(prepared: PreparedJob, factor: number): PreparedJob {
+  const { graph, plan } = prepared;
+  const layers = graph.layers.map((layer) =>
+    layer.kind.includes('Conv')
+      ? { ...layer, outputShape: layer.outputShape.map((n, i) => (i ? n : factor * n)) }
+      : layer,
+  );
+  return { ...prepared, graph: { ...graph, layers }, plan: { ...plan, samples: { ...plan.samples, train: 1e6 } } };
+}
+
+test('a trainer requests the cores that keep its GPU busy, within both caps', async () => {
+  const small = await aGpuJob({}, { stages: [head] });
+  for (const [prepared, requested, cap] of [
+    [small, 1, 'datasetSize'],
+    [await aGpuJob({ threads: 32 }), 32, null],
+    [enlarged(small, 1), requestedCoresMax, 'nodeSize'],
+    [enlarged(small, 1e9), 2, null],
+  ] as const) {
+    const { requestedCores, cappedBy } = gpuFeeding(prepared);
+    assert.deepEqual([requestedCores, trainerNeeds(prepared).processors, cappedBy], [requested, requested, cap]);
+  }
+});
+
+test('the GPU time is higher in float32, and includes the backward pass if no features are cached', async () => {
+  const seconds = async (trainers: Fields, stage: Fields) =>
+    gpuFeeding(enlarged(await aGpuJob(trainers, { stages: [stage] }), 1e9)).gpuSeconds;
+  const frozen = await seconds({}, head);
+  assert.ok((await seconds({ matmulPrecision: 'float32' }, head)) > 3 * frozen);
+  assert.ok((await seconds({}, all)) > 1.9 * frozen);
+});
+
+test('only a GPU trainer has cores and memory for the loader', async () => {
+  const [cpu, gpu] = [enlarged(await aGpuJob({ gpus: 0 }), 1), await aGpuJob()];
+  const extra = (one: PreparedJob) =>
+    one.stages.map((stage) => trainerNeeds(one).memoryBytes - stageBytes(one, stage).memoryBytes);
+  assert.deepEqual([trainerNeeds(cpu).processors, extra(cpu), extra(gpu)], [1, [0], [loaderBytes(gpu)]]);
+});
+
+for (const [trainers, shards, microBatch] of [
+  [{}, 1, 128],
+  [{ replicas: 2 }, 2, 64],
+  [{ replicas: 2, max: 4 }, 4, 32],
+  [{ replicas: 2, max: 8 }, 8, 16],
+] as const) {
+  test(`trainers ${JSON.stringify(trainers)} are advised a valid job with ${shards} x ${microBatch}`, async () => {
+    const followed = await aGpuJob(trainers, { shards, microBatch });
+    const [bytes] = followed.stages.map((stage) => gpuMemoryBytes(followed, stage));
+    assert.deepEqual(gpuBatches(await aGpuJob(trainers)).advised, {
+      shards,
+      microBatch,
+      stages: [],
+      gpuMemoryBytes: bytes,
+    });
+  });
+}
+
+test('a stage with its own microBatch keeps its batch size', async () => {
+  const { advised } = gpuBatches(await aGpuJob({}, { stages: [head, { ...all, microBatch: 3 }] }));
+  assert.deepEqual(advised?.stages, [{ name: 'all', microBatch: 24 }]);
+});
+
+test('a smaller GPU gets more shards, and nothing is advised that does not fit or divide', async () => {
+  const prepared = enlarged(await aGpuJob(), 1000);
+  const on = (bytes: number) => gpuBatches(prepared, { name: 'small', memoryBytes: gpuReserveBytes + bytes });
+  assert.equal(on(on(1e15).advised?.gpuMemoryBytes ?? 0).advised?.shards, 2);
+  assert.deepEqual(on(0), { gpus: 1, gpu: 'small', isDivisible: true, advised: null });
+  const { isDivisible, advised } = gpuBatches(await aGpuJob({ replicas: 3 }));
+  assert.deepEqual([isDivisible, advised], [false, null]);
+});

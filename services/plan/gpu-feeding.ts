@@ -1,0 +1,105 @@
+// Estimates the CPU cores and memory that a trainer needs to keep its GPU busy in the first stage, which decodes every
+// sample. Decoding costs were measured on an AMD EPYC; GPU times follow from the reference GPU's data sheet. Pure.
+
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/data/loader-layout.ts';
+import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
+import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
+import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
+import { mixesInput } from './mixing.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+
+export const referenceGpu = { name: 'NVIDIA A100 40GB', memoryBytes: 40 * 2 ** 30 } as const;
+/** The reference GPU's peak matmul rates in FLOPS. */
+const matmulFlops = { float32: 19.5e12, tf32: 156e12, bfloat16: 312e12 } as const;
+/** Time of the memory-bound kernels per matmul FLOP, from the bytes that ResNet-50 and V-JEPA 2 move in inference. */
+const otherSecondsPerFlop = 1 / 75e12;
+/** Host time for launching the kernels of one batch, which bounds the speed of small models. */
+const launchSeconds = 0.004;
+
+/** CPU time per frame of a clip, for H.264 at 340 x 256 (docs/benchmarks.md). Manifests do not list frame sizes. */
+const frameSeconds = 0.055 / 16;
+/** CPU time per JPEG: 7 ms for an output of 224 x 224, plus 26 ms per megabyte of the file. */
+const imageSeconds = { fixed: 0.001, perOutputByte: 40e-9, perFileByte: 26e-9 } as const;
+
+/** The largest default request. It leaves room for system pods on a node with 8 cores per GPU. */
+export const requestedCoresMax = 6;
+/** A further core is requested only for this much decoding. */
+const decodeSecondsPerCore = 60;
+/** Memory of a loader thread or an ffmpeg process. */
+const decoderBytes = 60e6;
+
+export interface GpuFeeding {
+  /** The GPU that the estimates assume. */
+  readonly referenceGpu: string;
+  /** Estimated CPU time to decode one image or clip; null for texts, which one loader thread reads. */
+  readonly decodeSeconds: number | null;
+  /** Estimated GPU time per decoded sample. */
+  readonly gpuSeconds: number;
+  /** Estimated CPU cores that keep one GPU busy, including one for the compute thread. */
+  readonly cores: number;
+  /** A trainer pod's CPU request, unless the job sets one. */
+  readonly requestedCores: number;
+  /** Why fewer cores are requested than `cores`; null if they are not. */
+  readonly cappedBy: 'nodeSize' | 'datasetSize' | null;
+}
+
+export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
+  const { job, plan } = prepared;
+  const [decodeSeconds, gpuSeconds] = [decodeSecondsOf(prepared), gpuSecondsOf(prepared)];
+  const cores = 1 + (decodeSeconds === null ? 1 : Math.ceil(decodeSeconds / gpuSeconds));
+  const { train, validation, test } = plan.windows ?? plan.samples;
+  const decoded = (train * distinctViews(job) + validation + test) / job.trainers.replicas;
+  const worthwhile = decodeSeconds === null ? cores : Math.ceil((decoded * decodeSeconds) / decodeSecondsPerCore);
+  const requestedCores = Math.max(job.trainers.threads, Math.min(cores, worthwhile, requestedCoresMax));
+  const cap = worthwhile < requestedCoresMax ? 'datasetSize' : 'nodeSize';
+  const cappedBy = requestedCores < cores ? cap : null;
+  return { referenceGpu: referenceGpu.name, decodeSeconds, gpuSeconds, cores, requestedCores, cappedBy };
+}
+
+/** Memory of the data loader on a large node: a pod without a CPU limit uses all cores, whatever it requests. */
+export function loaderBytes(prepared: PreparedJob): number {
+  const modality = modalityOf(prepared.job.task);
+  const [blockSize, rowBytes] = [blockSizeOf(prepared.graph), inputValues(prepared)];
+  const { threads, decoders, blocksAhead } = loaderLayout({ modality, cores: loaderCoresMax, blockSize, rowBytes });
+  const samples = Math.min(blocksAhead * blockSize, (prepared.plan.windows ?? prepared.plan.samples).train);
+  const processes = modality.opensFiles ? Math.min(samples, threads * decoders) : 0;
+  const downloaded = Math.min(downloadedBytesMax, samples * meanFileBytes(prepared));
+  return Math.ceil((threads + processes) * decoderBytes + samples * rowBytes + downloaded);
+}
+
+function decodeSecondsOf(prepared: PreparedJob): number | null {
+  const { task, model } = prepared.job;
+  if (modalityOf(task).canBeInline) return null;
+  const { frames } = model.preprocessing as Partial<ClipSettings>;
+  if (frames) return frames * frameSeconds;
+  const { fixed, perOutputByte, perFileByte } = imageSeconds;
+  return fixed + perOutputByte * inputValues(prepared) + perFileByte * meanFileBytes(prepared);
+}
+
+/** Decoding overlaps with the frozen prefix and, if its features are not cached, with the training step too. */
+function gpuSecondsOf({ job, graph, stages }: PreparedJob): number {
+  const { stage, partition, trainable } = stages[0] as PreparedStage;
+  const isCached = prefixComputes(partition) && !mixesInput(job);
+  const prefix = graph.layers.filter(({ path }) => partition.prefix.includes(path));
+  const macs =
+    prefix.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0) +
+    (isCached ? 0 : stepMacs(graph, partition, new Set(trainable.map(({ name }) => name))));
+  const secondsPerFlop = 1 / matmulFlops[job.trainers.products ?? 'tf32'] + otherSecondsPerFlop;
+  return Math.max(2 * macs * secondsPerFlop, launchSeconds / (isCached ? blockSizeOf(graph) : stage.microBatch));
+}
+
+function inputValues({ graph }: PreparedJob): number {
+  return floatsOf(graph.layers.find(({ path }) => path === graph.input) as Layer);
+}
+
+function meanFileBytes({ manifest }: PreparedJob): number {
+  const { byteLengths } = manifest.sets.train;
+  let bytes = 0;
+  for (const length of byteLengths) bytes += length;
+  return bytes / Math.max(1, byteLengths.length);
+}
