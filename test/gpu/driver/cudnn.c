@@ -84,42 +84,67 @@ int cudnnBackendGetAttribute(Descriptor *descriptor, int name, int type, int64_t
   return OK;
 }
 
-int cudnnBackendExecute(void *handle, Descriptor *plan, void *arguments) {
+int cudnnBackendExecute(Library *handle, Descriptor *plan, void *arguments) {
   int type = plan->work.type;
-  tally(type == F32 ? "flops conv f32" : type == BF16 ? "flops conv bf16" : type == F16 ? "flops conv f16" : "flops conv other",
-        plan->work.flops);
-  return OK;
+  const char *name = type == F32    ? "flops conv f32"
+                     : type == BF16 ? "flops conv bf16"
+                     : type == F16  ? "flops conv f16"
+                                    : "flops conv other";
+  return run_matmul(handle->stream, name, plan->work.flops), OK;
 }
 
 int cudnnGetProperty(int part, int *value) { return *value = (int[]){9, 10, 2}[part], OK; }
 size_t cudnnGetVersion(void) { return 91002; }
 size_t cudnnGetCudartVersion(void) { return 12090; }
 const char *cudnnGetErrorString(int status) { return "refused by the null driver"; }
-int cudnnCreate(void **handle) { return new_handle(handle); }
+int cudnnCreate(Library **handle) { return *handle = calloc(1, sizeof **handle), OK; }
+int cudnnSetStream(Library *handle, Timeline *stream) { return handle->stream = stream, OK; }
 
 // The older API, which TensorFlow uses for pooling and batch normalization.
-int cudnnCreateTensorDescriptor(void **made) { return new_handle(made); }
+typedef struct { double bytes; } Tensor;
+
+int cudnnSetTensorNdDescriptor(Tensor *tensor, int type, int rank, const int *dimensions) {
+  tensor->bytes = type == F16 || type == BF16 ? 2 : 4;
+  for (int axis = 0; axis < rank; axis++) tensor->bytes *= dimensions[axis];
+  return OK;
+}
+
+int cudnnCreateTensorDescriptor(Tensor **made) { return *made = calloc(1, sizeof **made), OK; }
+int cudnnDestroyTensorDescriptor(Tensor *tensor) { return free(tensor), OK; }
 int cudnnCreateFilterDescriptor(void **made) { return new_handle(made); }
 int cudnnCreateConvolutionDescriptor(void **made) { return new_handle(made); }
 int cudnnCreatePoolingDescriptor(void **made) { return new_handle(made); }
 int cudnnCreateActivationDescriptor(void **made) { return new_handle(made); }
-int cudnnPoolingForward(void) { return tally("launch", 0), OK; }
-int cudnnPoolingBackward(void) { return tally("launch", 0), OK; }
-int cudnnBatchNormalizationForwardInference(void) { return tally("launch", 0), OK; }
-int cudnnBatchNormalizationForwardTraining(void) { return tally("launch", 0), OK; }
-int cudnnBatchNormalizationForwardTrainingEx(void) { return tally("launch", 0), OK; }
-int cudnnBatchNormalizationBackward(void) { return tally("launch", 0), OK; }
-int cudnnBatchNormalizationBackwardEx(void) { return tally("launch", 0), OK; }
 
-#define MODE void *handle, int mode, int operations
-int cudnnGetBatchNormalizationForwardTrainingExWorkspaceSize(MODE, void *x, void *z, void *y, void *scale,
+static int launch(Library *handle, double bytes) { return run_kernel(handle->stream, "launch", bytes), OK; }
+
+#define POOLING Library *handle, void *pooling, void *alpha
+int cudnnPoolingForward(POOLING, Tensor *x, void *x_data, void *beta, Tensor *y) {
+  return launch(handle, x->bytes + y->bytes);
+}
+int cudnnPoolingBackward(POOLING, Tensor *y, void *y_data, Tensor *dy, void *dy_data, Tensor *x) {
+  return launch(handle, 2 * (x->bytes + y->bytes));
+}
+
+// In training, batch normalization reads its inputs twice: for the sums, and for the output.
+#define MODE Library *handle, int mode
+#define MODE_EX MODE, int operations
+#define FORWARD void *alpha, void *beta, Tensor *x
+#define BACKWARD void *data_alpha, void *data_beta, FORWARD
+int cudnnBatchNormalizationForwardInference(MODE, FORWARD) { return launch(handle, 2 * x->bytes); }
+int cudnnBatchNormalizationForwardTraining(MODE, FORWARD) { return launch(handle, 3 * x->bytes); }
+int cudnnBatchNormalizationForwardTrainingEx(MODE_EX, FORWARD) { return launch(handle, 3 * x->bytes); }
+int cudnnBatchNormalizationBackward(MODE, BACKWARD) { return launch(handle, 5 * x->bytes); }
+int cudnnBatchNormalizationBackwardEx(MODE_EX, BACKWARD) { return launch(handle, 5 * x->bytes); }
+
+int cudnnGetBatchNormalizationForwardTrainingExWorkspaceSize(MODE_EX, void *x, void *z, void *y, void *scale,
                                                              void *activation, size_t *bytes) {
   return *bytes = 0, OK;
 }
-int cudnnGetBatchNormalizationBackwardExWorkspaceSize(MODE, void *x, void *y, void *dy, void *dz, void *dx, void *scale,
+int cudnnGetBatchNormalizationBackwardExWorkspaceSize(MODE_EX, void *x, void *y, void *dy, void *dz, void *dx, void *scale,
                                                       void *activation, size_t *bytes) {
   return *bytes = 0, OK;
 }
-int cudnnGetBatchNormalizationTrainingExReserveSpaceSize(MODE, void *activation, void *x, size_t *bytes) {
+int cudnnGetBatchNormalizationTrainingExReserveSpaceSize(MODE_EX, void *activation, void *x, size_t *bytes) {
   return *bytes = 0, OK;
 }

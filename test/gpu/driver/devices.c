@@ -1,5 +1,4 @@
-// Devices, contexts, streams, events and launches, for the driver API (cu...) and the runtime API (cuda...).
-// All work completes immediately, so streams and events are always ready.
+// Devices, contexts and launches, for the driver API (cu...) and the runtime API (cuda...).
 #include "null-gpu.h"
 #include <limits.h>
 #include <unistd.h>
@@ -50,7 +49,7 @@ static int attribute(int which) {
     case 10: return 32;                               // warp
     case 12: case 82: return 65536;                   // registers of a block, of a multiprocessor
     case 13: return 1410000;                          // kHz
-    case 16: return 108;                              // multiprocessors
+    case 16: return atoi(setting("NULL_GPU_MULTIPROCESSORS", "108"));
     case 36: return 1215000;                          // memory clock in kHz
     case 37: return 5120;                             // memory bus width in bits
     case 38: return 40 << 20;                         // L2 cache
@@ -117,33 +116,24 @@ int cuCtxGetDevice(int *device) { return *device = current ? current - contexts 
 int cuCtxGetStreamPriorityRange(int *least, int *greatest) { return *least = 0, *greatest = -5, OK; }
 int cudaSetDevice(int device) { return current = contexts + device, OK; }
 int cudaGetDevice(int *device) { return cuCtxGetDevice(device); }
-
-// Streams and events -------------------------------------------------------------------------------------------------
-
-int cuStreamCreate(void **stream, unsigned flags) { return new_handle(stream); }
-int cuStreamCreateWithPriority(void **stream, unsigned flags, int priority) { return new_handle(stream); }
 int cuStreamGetCtx(void *stream, void **context) { return cuCtxGetCurrent(context); }
-int cuStreamIsCapturing(void *stream, int *status) { return *status = 0, OK; }
-int cuEventCreate(void **event, unsigned flags) { return new_handle(event); }
-int cuEventElapsedTime(float *milliseconds, void *start, void *end) { return *milliseconds = 1, OK; }
-int cuLaunchHostFunc(void *stream, void (*call)(void *), void *data) { return call(data), OK; }
-
-int cuStreamSynchronize(void *stream) { return tally("sync", 0), OK; }
-int cuEventSynchronize(void *event) { return tally("sync", 0), OK; }
-int cuCtxSynchronize(void) { return tally("sync", 0), OK; }
-int cudaStreamSynchronize(void *stream) { return tally("sync", 0), OK; }
-int cudaDeviceSynchronize(void) { return tally("sync", 0), OK; }
 
 // Kernels ------------------------------------------------------------------------------------------------------------
 
 typedef struct { unsigned x, y, z; } Dim3;
+typedef struct { Dim3 grid, block; unsigned shared_bytes; Timeline *stream; } LaunchConfig;
+
+// A kernel's arguments are opaque, so its memory traffic is estimated from its threads. An element takes a float32 read
+// and a write. TensorFlow's generated elementwise kernels, which use the driver API, handle four elements per thread.
+enum { RUNTIME_THREAD_BYTES = 8, DRIVER_THREAD_BYTES = 32 };
 
 // Counts a launch. Returns whether a real GPU would accept its dimensions.
-static int launch(Dim3 grid, Dim3 block) {
+static int launch(Dim3 grid, Dim3 block, Timeline *stream, double thread_bytes) {
   uint64_t threads = (uint64_t)block.x * block.y * block.z;
   int is_valid = grid.x && grid.y && grid.z && grid.x <= INT32_MAX && grid.y <= GRID_SIDE_MAX &&
                  grid.z <= GRID_SIDE_MAX && threads && threads <= THREADS_PER_BLOCK;
-  tally(is_valid ? "launch" : "refused launch", 0);
+  if (is_valid) run_kernel(stream, "launch", thread_bytes * threads * grid.x * grid.y * grid.z);
+  else tally("refused launch", 0);
   return is_valid;
 }
 
@@ -154,11 +144,16 @@ int cuModuleGetFunction(void **function, void *module, const char *name) { retur
 int cuFuncGetAttribute(int *value, int which, void *function) { return *value = which ? 0 : THREADS_PER_BLOCK, OK; }
 int cudaGetFuncBySymbol(void **function, void *symbol) { return *function = symbol, OK; }
 
-int cuLaunchKernel(void *function, unsigned gx, unsigned gy, unsigned gz, unsigned bx, unsigned by, unsigned bz) {
-  return launch((Dim3){gx, gy, gz}, (Dim3){bx, by, bz}) ? OK : INVALID_VALUE;
+int cuLaunchKernel(void *function, unsigned gx, unsigned gy, unsigned gz, unsigned bx, unsigned by, unsigned bz,
+                   unsigned shared_bytes, Timeline *stream) {
+  return launch((Dim3){gx, gy, gz}, (Dim3){bx, by, bz}, stream, DRIVER_THREAD_BYTES) ? OK : INVALID_VALUE;
 }
-int cuLaunchKernelEx(const Dim3 *shape) { return launch(shape[0], shape[1]) ? OK : INVALID_VALUE; }
-int cudaLaunchKernel(void *function, Dim3 grid, Dim3 block) { return launch(grid, block) ? OK : INVALID_CONFIGURATION; }
+int cuLaunchKernelEx(const LaunchConfig *config) {
+  return launch(config->grid, config->block, config->stream, DRIVER_THREAD_BYTES) ? OK : INVALID_VALUE;
+}
+int cudaLaunchKernel(void *function, Dim3 grid, Dim3 block, void **arguments, size_t shared_bytes, Timeline *stream) {
+  return launch(grid, block, stream, RUNTIME_THREAD_BYTES) ? OK : INVALID_CONFIGURATION;
+}
 
 // The compiler translates kernel<<<grid, block, bytes, stream>>>(...) into these calls.
 static __thread struct { Dim3 grid, block; size_t bytes; void *stream; } pushed;

@@ -1,0 +1,120 @@
+// Streams and events. By default all work completes immediately. With NULL_GPU_TIMING=1, work is queued and takes its
+// estimated time, and synchronization waits for it. Kernels, uploads and downloads each have one engine, so they overlap
+// with each other but not among themselves. All times are seconds on the monotonic clock.
+#include "null-gpu.h"
+#include <errno.h>
+#include <pthread.h>
+#include <time.h>
+
+// A launch blocks while QUEUE_DEPTH kernels are pending. Handles up to DEFAULT_STREAM_MAX name the default stream.
+enum { NOT_READY = 600, QUEUE_DEPTH = 1024, DEFAULT_STREAM_MAX = 2 };
+
+struct Timeline { double end; };
+
+static int is_timed;
+static double flops_rate, memory_rate, pinned_rate, pageable_rate;
+static Timeline default_stream, engines[ENGINES], whole_device, queue[QUEUE_DEPTH];
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+__attribute__((constructor)) static void read_settings(void) {
+  is_timed = atoi(setting("NULL_GPU_TIMING", "0"));
+  flops_rate = 1e12 * atof(setting("NULL_GPU_TFLOPS", "19.5"));
+  memory_rate = 1e9 * atof(setting("NULL_GPU_MEMORY_GBPS", "1555"));
+  pinned_rate = 1e9 * atof(setting("NULL_GPU_PINNED_GBPS", "25"));
+  pageable_rate = 1e9 * atof(setting("NULL_GPU_PAGEABLE_GBPS", "10"));
+}
+
+static double now(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return time.tv_sec + time.tv_nsec / 1e9;
+}
+
+static void sleep_until(double end) {
+  struct timespec time = {(time_t)end, (end - (time_t)end) * 1e9};
+  while (end > now() && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) == EINTR) {}
+}
+
+static double later(double a, double b) { return a > b ? a : b; }
+static Timeline *resolve(Timeline *handle) { return (uintptr_t)handle > DEFAULT_STREAM_MAX ? handle : &default_stream; }
+
+static double end_of(Timeline *timeline) {
+  if (!is_timed) return 0;
+  pthread_mutex_lock(&lock);
+  double end = resolve(timeline)->end;
+  pthread_mutex_unlock(&lock);
+  return end;
+}
+
+// Work ---------------------------------------------------------------------------------------------------------------
+
+static void enqueue(Timeline *stream, Engine engine, double seconds) {
+  static unsigned launched;
+  if (!is_timed) return;
+  Timeline *slot = engine == KERNELS ? queue + __atomic_fetch_add(&launched, 1, __ATOMIC_RELAXED) % QUEUE_DEPTH : NULL;
+  if (slot) sleep_until(end_of(slot));
+  pthread_mutex_lock(&lock);
+  double end = later(now(), later(resolve(stream)->end, engines[engine].end)) + seconds;
+  resolve(stream)->end = engines[engine].end = end;
+  whole_device.end = later(whole_device.end, end);
+  if (slot) slot->end = end;
+  pthread_mutex_unlock(&lock);
+  tally(engine == KERNELS ? "busy ns" : "copying ns", 1e9 * seconds);
+}
+
+void run_matmul(Timeline *stream, const char *name, double flops) {
+  tally(name, flops);
+  enqueue(stream, KERNELS, flops / flops_rate);
+}
+
+void run_kernel(Timeline *stream, const char *name, double bytes) {
+  tally(name, bytes);
+  enqueue(stream, KERNELS, bytes / memory_rate);
+}
+
+// As in CUDA, a copy of pageable memory blocks the caller, unless it is a small upload.
+void run_copy(Timeline *stream, Engine engine, double bytes, int is_pinned) {
+  enum { SMALL_BYTES = 64 << 10 };
+  enqueue(stream, engine, bytes / (is_pinned ? pinned_rate : pageable_rate));
+  if (!is_pinned && (engine == DOWNLOADS || bytes > SMALL_BYTES)) wait_for(stream);
+}
+
+void wait_for(Timeline *timeline) { sleep_until(end_of(timeline)); }
+
+// Streams and events -------------------------------------------------------------------------------------------------
+
+static int create(Timeline **made) { return *made = calloc(1, sizeof **made), OK; }
+static int query(Timeline *timeline) { return end_of(timeline) > now() ? NOT_READY : OK; }
+static int synchronize(Timeline *timeline) { return tally("sync", 0), wait_for(timeline), OK; }
+
+int cuStreamCreate(Timeline **stream) { return create(stream); }
+int cuStreamCreateWithPriority(Timeline **stream) { return create(stream); }
+int cuStreamIsCapturing(Timeline *stream, int *status) { return *status = 0, OK; }
+int cuStreamQuery(Timeline *stream) { return query(stream); }
+int cuEventCreate(Timeline **event) { return create(event); }
+int cuEventDestroy_v2(Timeline *event) { return free(event), OK; }
+int cuEventQuery(Timeline *event) { return query(event); }
+int cuEventElapsedTime(float *milliseconds, Timeline *start, Timeline *end) { return *milliseconds = 1, OK; }
+
+int cuStreamSynchronize(Timeline *stream) { return synchronize(stream); }
+int cuEventSynchronize(Timeline *event) { return synchronize(event); }
+int cuCtxSynchronize(void) { return synchronize(&whole_device); }
+int cudaStreamSynchronize(Timeline *stream) { return synchronize(stream); }
+int cudaDeviceSynchronize(void) { return synchronize(&whole_device); }
+
+int cuEventRecord(Timeline *event, Timeline *stream) {
+  pthread_mutex_lock(&lock);
+  event->end = resolve(stream)->end;
+  pthread_mutex_unlock(&lock);
+  return OK;
+}
+
+int cuStreamWaitEvent(Timeline *stream, Timeline *event) {
+  pthread_mutex_lock(&lock);
+  resolve(stream)->end = later(resolve(stream)->end, event->end);
+  pthread_mutex_unlock(&lock);
+  return OK;
+}
+
+// Unlike CUDA, this runs the callback on the calling thread, which can only understate the overlap.
+int cuLaunchHostFunc(Timeline *stream, void (*call)(void *), void *data) { return wait_for(stream), call(data), OK; }
