@@ -15,6 +15,10 @@ export interface BenchmarkOptions {
   readonly megabytes?: readonly number[] | undefined;
   readonly seconds?: number | undefined;
   readonly passes?: number | undefined;
+  /** A commit of this repository to measure as well. */
+  readonly baseline?: string | undefined;
+  /** Matmul rate of a simulated GPU. */
+  readonly tflops?: number | undefined;
 }
 
 export type Print = (line: string) => void;

@@ -108,7 +108,7 @@ const videoSeconds = 10;
 const encoded = 3;
 
 /** Writes 340 x 256 videos and their table. The validation and test sets each have a fifth of `clips`. */
-async function writeVideos(folder: string, clips: number): Promise<void> {
+export async function writeVideos(folder: string, clips: number): Promise<void> {
   await mkdir(path.join(folder, 'videos'));
   const held = Math.max(classes.length, Math.round(clips / 5));
   const rows = [['path', 'label', 'split']];

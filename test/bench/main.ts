@@ -10,6 +10,8 @@
 //   forgetting      --images 24 --sizes 96 --epochs 6 --passes 3 (seeds)
 //   time-to-result  --images 256 --networks vgg16,mobilenetV2 --sizes 96,224 --epochs 10 --workers 1
 //   goodput         --seconds 200 (under kills)
+//   gpu             --networks resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras,busy --members 1,2
+//                   --tflops 1 (of the simulated GPU in `busy`) --baseline COMMIT (none by default)
 //   large-set       --images 1000000
 //   outage          --passes 5
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
@@ -35,6 +37,7 @@ import { benchEngines } from './engines.ts';
 import { benchEpochTime } from './epoch-time.ts';
 import { benchForgetting } from './forgetting.ts';
 import { benchGoodput } from './goodput.ts';
+import { benchGpu } from './gpu.ts';
 import { benchLargeSet } from './large-set.ts';
 import { benchOutage } from './outage.ts';
 import { benchProducts } from './products.ts';
@@ -59,6 +62,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ['forgetting', benchForgetting],
   ['time-to-result', benchTimeToResult],
   ['goodput', benchGoodput],
+  ['gpu', benchGpu],
   ['large-set', benchLargeSet],
   ['outage', benchOutage],
   ['products', benchProducts],
@@ -74,7 +78,7 @@ const text = { type: 'string' } as const;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    ...{ members: text, megabytes: text, seconds: text, passes: text },
+    ...{ members: text, megabytes: text, seconds: text, passes: text, baseline: text, tflops: text },
     ...{ images: text, sizes: text, networks: text, epochs: text, steps: text, workers: text },
   },
 });
@@ -104,5 +108,7 @@ function optionsGiven(): BenchmarkOptions {
     ...{ epochs: number(values.epochs), steps: number(values.steps), workers: number(values.workers) },
     ...{ members: list(values.members)?.map(Number), megabytes: list(values.megabytes)?.map(Number) },
     ...{ seconds: number(values.seconds), passes: number(values.passes) },
+    baseline: values.baseline,
+    tflops: number(values.tflops),
   };
 }

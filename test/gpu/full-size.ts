@@ -7,11 +7,14 @@ import { writeImages } from '../support/fixtures/tiny-images.ts';
 import type { Fields } from '../support/fixtures/tiny-job.ts';
 import { taskWorkload, type Workload } from './workloads.ts';
 
+/** Steps of each workload. One epoch covers them at a batch of 128 images or texts, or 16 conversations. */
+export const fullSizeSteps = 6;
+
 const pretrained = (name: string, fields: Fields = {}) => ({
   fields: { source: `hf:${name}`, ...fields },
   write: async () => {},
 });
-const sharded = { shards: 8, split: { train: 0.94, validation: 0.03, test: 0.03 } };
+const sharded = { shards: 8, split: { train: 0.96, validation: 0.03, test: 0.01 } };
 const words = 'bird river stone green walks quickly under seven old houses before winter'.split(' ');
 const text = (seed: number, length: number): string =>
   `${seed} ${Array.from({ length }, (_, i) => words[(seed * 7 + i * i) % words.length]).join(' ')}`;
@@ -29,19 +32,19 @@ const resnet = {
   model: pretrained('timm/resnet50.a1_in1k', { input: { size: 224 } }),
   data: {
     fields: { source: 'file:images', ...sharded },
-    write: (folder) => writeImages(path.join(folder, 'images'), { perClass: 180 }),
+    write: (folder) => writeImages(path.join(folder, 'images'), { perClass: 280 }),
   },
 } satisfies Workload;
 const distilbert = {
   task: 'textClassification',
   model: pretrained('distilbert/distilbert-base-uncased', { input: { tokens: 128 }, dropout: { source: {} } }),
-  data: jsonLines(540, (index) => ({ text: text(index, 130), label: `class-${index % 2}` })),
+  data: jsonLines(840, (index) => ({ text: text(index, 130), label: `class-${index % 2}` })),
 } satisfies Workload;
 const vjepa = { ...taskWorkload('videoClassification'), model: pretrained('facebook/vjepa2-vitl-fpc64-256') };
 const smollm = (fields: Fields): Workload => ({
   task: 'chat',
   model: pretrained('HuggingFaceTB/SmolLM2-135M-Instruct', { input: { tokens: 128 }, ...fields }),
-  data: jsonLines(68, (index) => ({
+  data: jsonLines(106, (index) => ({
     messages: [
       { role: 'user', content: text(index, 50) },
       { role: 'assistant', content: text(index + 1, 30) },
@@ -56,7 +59,7 @@ const training = (
   fields: Fields = {},
 ): Workload => ({
   ...workload,
-  stages: [{ name: 'only', trainable, microBatch, steps: 4, ...fields }],
+  stages: [{ name: 'only', trainable, microBatch, steps: fullSizeSteps, ...fields }],
 });
 
 export const fullSizeWorkloads = {

@@ -4,16 +4,13 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { runThaw } from '../support/thaw-process.ts';
 import { fullSizeWorkloads } from './full-size.ts';
-import { aGpuJob, trainerLog, trainOnGpu } from './train-workload.ts';
-
-const logsPeaks = { TF_CPP_MIN_LOG_LEVEL: '0', TF_CPP_VMODULE: 'bfc_allocator=2' };
+import { aGpuJob, logsPeaks, peakBytes, trainOnGpu } from './train-workload.ts';
 
 for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
   it(`${name}: the estimate is within 25 % of the peak`, async (context) => {
     const job = await aGpuJob(context, workload, logsPeaks);
     await trainOnGpu(job);
-    const log = await trainerLog(job);
-    const peak = Number([...log.matchAll(/New Peak memory usage of (\d+) bytes for GPU_0_bfc/g)].at(-1)?.[1]);
+    const peak = await peakBytes(job);
     const { gpuMemoryBytes } = JSON.parse((await runThaw(['plan', 'job.yaml', '--json'], job)).stdout);
     context.diagnostic(`estimate ${Math.round(gpuMemoryBytes / 1e6)} MB, peak ${Math.round(peak / 1e6)} MB`);
     assert.ok(Math.abs(gpuMemoryBytes / peak - 1) <= 0.25);

@@ -49,3 +49,12 @@ export async function assertRanOnGpu(
 export function trainerLog({ out }: GpuJob): Promise<string> {
   return readFile(path.join(resultFiles(out).logs, 'trainer-0.stderr.log'), 'utf8');
 }
+
+/** The settings that peakBytes() needs. */
+export const logsPeaks = { TF_CPP_MIN_LOG_LEVEL: '0', TF_CPP_VMODULE: 'bfc_allocator=2' };
+
+/** The peak of TensorFlow's GPU allocator in the first trainer. */
+export async function peakBytes(job: GpuJob): Promise<number> {
+  const peaks = (await trainerLog(job)).matchAll(/New Peak memory usage of (\d+) bytes for GPU_0_bfc/g);
+  return Number([...peaks].at(-1)?.[1]);
+}

@@ -34,12 +34,14 @@ export interface Workload {
   readonly model: Part;
   readonly data: Part;
   readonly stages?: readonly Fields[];
+  /** Further fields of `train`. */
+  readonly train?: Fields;
 }
 
 /** Writes the workload's files and `job.yaml`, a job for one trainer on a GPU. */
 export async function writeWorkload(
   folder: string,
-  { task, model, data, stages = [head, all] }: Workload,
+  { task, model, data, train, stages = [head, all] }: Workload,
 ): Promise<void> {
   await data.write(folder);
   await model.write(folder);
@@ -47,8 +49,9 @@ export async function writeWorkload(
     task,
     model: model.fields,
     data: { shards: 2, ...data.fields },
-    train: { microBatch: 2, schedule: { stages } },
+    train: { microBatch: 2, schedule: { stages }, ...train },
     trainers: { gpus: 1, replicas: 1 },
+    snapshot: { everySeconds: 86_400 },
     output: { formats: ['safetensors'] },
   };
   await writeFile(path.join(folder, 'job.yaml'), JSON.stringify(job));

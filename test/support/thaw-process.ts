@@ -19,6 +19,8 @@ export interface ThawOptions {
   readonly user?: number;
   /** A wrapper program and its arguments, such as `nsenter …`. */
   readonly through?: readonly string[];
+  /** The root of another checkout, whose `thaw` runs instead of this one's. */
+  readonly checkout?: string;
 }
 
 export interface Ended {
@@ -52,7 +54,7 @@ const mark = 'THAW_TEST_RUN';
 const pollMilliseconds = 20;
 
 export async function startThaw(args: readonly string[], options: ThawOptions): Promise<ThawProcess> {
-  const { cwd, env, user, through = [] } = options;
+  const { cwd, env, user, checkout, through = [] } = options;
   await compileChangedPrograms();
   const id = randomBytes(8).toString('hex');
   const own = path.join(cwd, `tmp-${id}`);
@@ -61,7 +63,8 @@ export async function startThaw(args: readonly string[], options: ThawOptions): 
   await chmod(temporary, 0o777);
   const cache = env?.THAW_CACHE ?? (await ownCache(path.join(own, 'cache')));
   const started = performance.now();
-  const [command, ...rest] = [...through, process.execPath, commandLine, ...args];
+  const program = checkout ? [path.join(checkout, 'thaw')] : [process.execPath, commandLine];
+  const [command, ...rest] = [...through, ...program, ...args];
   const child = spawn(command as string, rest, {
     cwd,
     env: {
