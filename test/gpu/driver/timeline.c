@@ -9,7 +9,7 @@
 // A launch blocks while QUEUE_DEPTH kernels are pending. Handles up to DEFAULT_STREAM_MAX name the default stream.
 enum { NOT_READY = 600, QUEUE_DEPTH = 1024, DEFAULT_STREAM_MAX = 2 };
 
-struct Timeline { double end; };
+struct Timeline { double end; int has_kernels; };
 
 static int is_timed;
 static double flops_rate, memory_rate, pinned_rate, pageable_rate;
@@ -50,6 +50,7 @@ static double end_of(Timeline *timeline) {
 
 static void enqueue(Timeline *stream, Engine engine, double seconds) {
   static unsigned launched;
+  if (engine == KERNELS) resolve(stream)->has_kernels = 1;
   if (!is_timed) return;
   Timeline *slot = engine == KERNELS ? queue + __atomic_fetch_add(&launched, 1, __ATOMIC_RELAXED) % QUEUE_DEPTH : NULL;
   if (slot) sleep_until(end_of(slot));
@@ -80,6 +81,7 @@ void run_copy(Timeline *stream, Engine engine, double bytes, int is_pinned) {
 }
 
 void wait_for(Timeline *timeline) { sleep_until(end_of(timeline)); }
+int has_kernels(Timeline *stream) { return resolve(stream)->has_kernels; }
 
 // Streams and events -------------------------------------------------------------------------------------------------
 
