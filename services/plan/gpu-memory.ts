@@ -1,4 +1,5 @@
 // Estimates the peak of TensorFlow's GPU allocator in a stage. The CUDA context and cuDNN's workspace come on top.
+// Cached features are left out, because a trainer evicts them when it needs the memory.
 // test/gpu/memory.gpu.ts compares the estimate with the allocator.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
@@ -14,37 +15,60 @@ const floatBytes = 4;
 /** Number of output-sized tensors that each activation function saves for the backward pass; 3 if it is not listed. */
 const activationTensors: Readonly<Record<string, number>> = { linear: 0, relu: 1, relu6: 1, softmax: 2 };
 
-/** The larger of a forward pass through the frozen layers, an evaluation batch and a training micro-batch. */
+/** Quantization and the update process the weights in chunks of this size. */
+const chunkBytesMax = floatBytes * 2 ** 22;
+/** Chunk-sized temporaries of the update, and of quantization for each shard. A float64 tensor counts twice. */
+const updateChunks = 12;
+const quantizationChunks = 3;
+
+/**
+ * The resident weights and optimizer state, plus the largest of an inference block, the last shard's backward pass and
+ * the update. Assumes trainers.min trainers, when each holds the gradients of the most shards.
+ */
 export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): number {
   const { stage, partition, trainable } = planned;
   const graph = withLossPositions(prepared);
-  const layersOf = (paths: readonly string[]) => graph.layers.filter(({ path }) => paths.includes(path));
-  const inference = (paths: readonly string[]) =>
-    weightBytes(prepared, layersOf(paths)) + floatBytes * blockSizeOf(graph) * largestLive(graph, paths);
-  const suffix = layersOf(partition.suffix);
+  const shards = Math.ceil(prepared.job.data.shards / prepared.job.trainers.min);
   const gradient = floatBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths);
+  const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
   const activations = floatBytes * stage.microBatch * savedFloats(graph, suffix, planned);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
-  const training = weightBytes(prepared, suffix) + Math.max(activations, 2 * gradient);
-  return Math.max(inference(partition.prefix), inference(partition.suffix), training);
+  const backward = (shards - 1) * gradient + Math.max(activations, 2 * gradient);
+  const temporaries = Math.min(gradient, chunkBytesMax) * Math.max(updateChunks, quantizationChunks * shards);
+  const update = (shards + 1) * gradient + temporaries;
+  const resident = weightBytes(prepared, planned) + foldedBytes(graph, planned) + stateVectors(planned) * gradient;
+  return resident + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
 }
 
-/** Weights stored in 16 bits stay in 16 bits, and are converted one at a time. A tied LM head needs the embedding too. */
-function weightBytes({ graph, weights }: PreparedJob, layers: readonly Layer[]): number {
-  const tied = graph.layers.filter(({ path }) =>
-    layers.some(({ kind, config }) => kind === 'TiedDense' && config.of === path),
-  );
-  const used = [...new Set([...layers, ...tied])];
+/** Number of gradient-sized vectors besides the weights: optimizer slots, the EMA and the L2-SP anchors. */
+function stateVectors({ stage: { optimizer, emaDecay, l2sp } }: PreparedStage): number {
+  const slots = { sgd: 0, momentum: 1, adam: 2, adamw: 2, rmsprop: 1 }[optimizer.kind];
+  const others = [optimizer.kind === 'rmsprop' && optimizer.momentum > 0, emaDecay !== null, l2sp > 0];
+  return slots + others.filter(Boolean).length;
+}
+
+/** Frozen weights stored in 16 bits stay in 16 bits, and are converted one at a time. */
+function weightBytes({ graph, weights }: PreparedJob, { trainable }: PreparedStage): number {
+  const trained = new Set(trainable.map(({ name }) => name));
   const isHalf = (name: string): boolean => (storedFormOf(weights.get(name) ?? {})?.type ?? 'F32') !== 'F32';
-  const halfPrecisionSizes = used
+  const halfPrecisionSizes = graph.layers
     .flatMap((layer) => layer.weights)
-    .flatMap(({ name, shape }) => (isHalf(name) ? [elementsOf(shape)] : []));
+    .flatMap(({ name, shape }) => (isHalf(name) && !trained.has(name) ? [elementsOf(shape)] : []));
   return (
     floatBytes *
-    (parametersOf(used) -
+    (parametersOf(graph.layers) -
       halfPrecisionSizes.reduce((sum, count) => sum + count / 2, 0) +
       Math.max(0, ...halfPrecisionSizes))
   );
+}
+
+/** A frozen layer has a second copy of its kernel, with the batch normalization that follows it folded in. */
+function foldedBytes({ layers }: Graph, { trainable }: PreparedStage): number {
+  const trained = new Set(trainable.map(({ name }) => name));
+  const frozen = layers.filter(({ weights }) => !weights.some(({ name }) => trained.has(name)));
+  const normalized = new Set(frozen.flatMap(({ kind, inputs }) => (kind === 'BatchNormalization' ? inputs : [])));
+  return floatBytes * parametersOf(frozen.filter(({ path }) => normalized.has(path)));
 }
 
 /** Floats per sample that the forward pass saves for the backward pass. */
