@@ -33,11 +33,11 @@ const trainingClips = 160;
 /** The frozen pass is measured in the last blocks, which excludes those of the determinism check. */
 const blocks = 20;
 
-const step = (name: string, inputBytes: number, isHead = false): Unit => ({
+const step = (name: string, inputBytes: number, isCheap = false): Unit => ({
   name,
   inputBytes,
   isStep: true,
-  costs: (calls, trainers) => steadySteps(calls, { shards: shards / trainers, steps: fullSizeSteps, isHead }),
+  costs: (calls, trainers) => steadySteps(calls, { shards: shards / trainers, steps: fullSizeSteps, isCheap }),
 });
 const block = (name: string, inputBytes: number): Unit => ({
   name,

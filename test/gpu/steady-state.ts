@@ -11,13 +11,13 @@ export interface Steps {
   readonly shards: number;
   /** Number of steps at the end of the job to examine. They must be in one epoch. */
   readonly steps: number;
-  /** Whether only a head trains, whose gradient graph is the most frequent but not the most expensive. */
-  readonly isHead?: boolean;
+  /** Recognizes the gradient graph as the most frequent one, for jobs in which inference has more FLOPs. */
+  readonly isCheap?: boolean;
 }
 
 /** Each step is measured from its first micro-batch to that of the next step. */
-export function steadySteps(calls: readonly Call[], { shards, steps, isHead }: Steps): Cost[] {
-  const runs = runsOfTopGraph(calls, (flops) => (isHead ? Math.sign(flops) : flops)).slice(-shards * steps);
+export function steadySteps(calls: readonly Call[], { shards, steps, isCheap }: Steps): Cost[] {
+  const runs = runsOfTopGraph(calls, (flops) => (isCheap ? Math.sign(flops) : flops)).slice(-shards * steps);
   const firstShards = runs.filter((_, index) => index % shards === 0);
   return steadyPeriods(calls, firstShards);
 }
