@@ -123,16 +123,22 @@ int cuStreamGetCtx(void *stream, void **context) { return cuCtxGetCurrent(contex
 typedef struct { unsigned x, y, z; } Dim3;
 typedef struct { Dim3 grid, block; unsigned shared_bytes; Timeline *stream; } LaunchConfig;
 
-// A kernel's arguments are opaque, so its memory traffic is estimated from its threads. An element takes a float32 read
-// and a write. TensorFlow's generated elementwise kernels, which use the driver API, handle four elements per thread.
-enum { RUNTIME_THREAD_BYTES = 8, DRIVER_THREAD_BYTES = 32 };
+// A kernel's memory traffic is estimated from its threads. An element takes one or two float32 reads and a write.
+enum { ELEMENT_BYTES = 10 };
+
+// Some of TensorFlow's generated kernels handle four elements per thread. Their first argument is the element count.
+static int elements_per_thread(double blocks, double threads, uint32_t **arguments) {
+  enum { UNROLLED = 4 };
+  double needed = arguments && arguments[0] ? *arguments[0] / (UNROLLED * threads) : 0;
+  return blocks > 1 && needed > blocks - 1 && needed <= blocks ? UNROLLED : 1;
+}
 
 // Counts a launch. Returns whether a real GPU would accept its dimensions.
-static int launch(Dim3 grid, Dim3 block, Timeline *stream, double thread_bytes) {
+static int launch(Dim3 grid, Dim3 block, Timeline *stream, int elements) {
   uint64_t threads = (uint64_t)block.x * block.y * block.z;
   int is_valid = grid.x && grid.y && grid.z && grid.x <= INT32_MAX && grid.y <= GRID_SIDE_MAX &&
                  grid.z <= GRID_SIDE_MAX && threads && threads <= THREADS_PER_BLOCK;
-  if (is_valid) run_kernel(stream, "launch", thread_bytes * threads * grid.x * grid.y * grid.z);
+  if (is_valid) run_kernel(stream, "launch", threads * elements * ELEMENT_BYTES * grid.x * grid.y * grid.z);
   else tally("refused launch", 0);
   return is_valid;
 }
@@ -145,14 +151,15 @@ int cuFuncGetAttribute(int *value, int which, void *function) { return *value = 
 int cudaGetFuncBySymbol(void **function, void *symbol) { return *function = symbol, OK; }
 
 int cuLaunchKernel(void *function, unsigned gx, unsigned gy, unsigned gz, unsigned bx, unsigned by, unsigned bz,
-                   unsigned shared_bytes, Timeline *stream) {
-  return launch((Dim3){gx, gy, gz}, (Dim3){bx, by, bz}, stream, DRIVER_THREAD_BYTES) ? OK : INVALID_VALUE;
+                   unsigned shared_bytes, Timeline *stream, uint32_t **arguments) {
+  int elements = elements_per_thread(gx, bx, arguments);
+  return launch((Dim3){gx, gy, gz}, (Dim3){bx, by, bz}, stream, elements) ? OK : INVALID_VALUE;
 }
 int cuLaunchKernelEx(const LaunchConfig *config) {
-  return launch(config->grid, config->block, config->stream, DRIVER_THREAD_BYTES) ? OK : INVALID_VALUE;
+  return launch(config->grid, config->block, config->stream, 1) ? OK : INVALID_VALUE;
 }
 int cudaLaunchKernel(void *function, Dim3 grid, Dim3 block, void **arguments, size_t shared_bytes, Timeline *stream) {
-  return launch(grid, block, stream, RUNTIME_THREAD_BYTES) ? OK : INVALID_CONFIGURATION;
+  return launch(grid, block, stream, 1) ? OK : INVALID_CONFIGURATION;
 }
 
 // The compiler translates kernel<<<grid, block, bytes, stream>>>(...) into these calls.
