@@ -165,12 +165,15 @@ it('advises CPU cores and shards, only for a GPU job', async () => {
   const advised = { ...(batches.advised ?? assert.fail('no advice')), gpuMemoryBytes: 3e9 };
   const cases = {
     'a small dataset': [{}, { advised }],
-    'a large dataset': [{ requestedCores: 6, cappedBy: 'nodeSize' }, { advised: { ...advised, shards: 4 } }],
+    'a large dataset': [
+      { cores: 111, decodeSeconds: 0.014, requestedCores: 6, cappedBy: 'nodeSize' },
+      { advised: { ...advised, shards: 4 } },
+    ],
     'a large text model': [{ decodeSeconds: null, cores: 2, requestedCores: 2, cappedBy: null }, { advised: null }],
     'three GPUs': [{}, { gpus: 3, isDivisible: false, advised: null }],
   } as const;
   for (const [name, [cores, shards]] of Object.entries(cases)) {
     const changed = { ...summary, gpuFeeding: { ...feeding, ...cores }, gpuBatches: { ...batches, ...shards } };
-    golden(`GPU advice for ${name}`, printedPlan(changed, 'image').match(/^(cores|shards) .*(\n {8}.*)?/gm) ?? []);
+    golden(`GPU advice for ${name}`, printedPlan(changed, 'image').match(/^(cores|shards) .*(\n {8}.*)*/gm) ?? []);
   }
 });

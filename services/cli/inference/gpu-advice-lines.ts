@@ -1,5 +1,6 @@
 // Formats the advice of `thaw plan` for a GPU job: CPU cores per GPU, shards and micro-batch size.
 
+import { loaderCoresMax } from '@thaw/common/data/loader-layout.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import type { GpuBatches } from '@thaw/plan/gpu-batches.ts';
 import type { GpuFeeding } from '@thaw/plan/gpu-feeding.ts';
@@ -20,6 +21,9 @@ export function feedingLines(feeding: GpuFeeding, noun: string): string[] {
   const cap = cappedBy ? `, ${capReasons[cappedBy]}` : '';
   return [
     `cores   an estimated ${cores} CPU cores keep one ${referenceGpu} busy: ${basis}`,
+    ...(cores - 1 > loaderCoresMax
+      ? [`        a trainer decodes on at most ${loaderCoresMax}, so the GPU will wait until the cache is filled`]
+      : []),
     `        a trainer pod requests ${requestedCores}${cap}; trainers.resources.requests.cpu overrides this`,
   ];
 }
