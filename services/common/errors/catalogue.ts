@@ -114,7 +114,7 @@ export const errorCatalogue = {
   GpuOutOfMemory: {
     retryable: false,
     summary: 'The model and its activations do not fit in GPU memory.',
-    remedy: 'Lower `microBatch` and raise `data.shards`, train LoRA adapters, or free the GPU and resume the run.',
+    remedy: 'Lower `microBatch` or `data.shards`, train LoRA adapters, or free the GPU and resume the run.',
   },
   OutOfMemory: {
     retryable: true,

@@ -6,6 +6,7 @@ import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/outcome.ts';
 import type { FromHost, ToHost } from './messages.ts';
+import { wordVector } from './shared-buffers.ts';
 import { serveSingleMember, singleMemberGeneration } from './single-member.ts';
 
 const layout = tensorLayout([{ name: 'head/bias', shape: [3] }]);
@@ -200,4 +201,25 @@ test('a wrong gradient length, concurrent steps and invalid broadcasts violate i
   await assert.rejects(collective.broadcast(1, new Int32Array(4)), /4 words; at most 3 fit/);
   void collective.broadcast(1, new Int32Array(3));
   assert.throws(() => exchange(2), /step 2 .*in progress/);
+});
+
+test('a caller that sums its own gradients writes them once the scale is known, unless it has given up', async (context) => {
+  const { collective, tell, open, heard } = played(context);
+  const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
+  await open(1, { generation: { ...opening.generation, members } });
+  const { memory } = heard().opening;
+  const replies = [false, true];
+  const write = (exponents: Int32Array, target: Int32Array): boolean => {
+    target.fill(exponents[0] as number);
+    return replies.shift() ?? assert.fail('out of memory');
+  };
+  const summed = { maxima: Uint32Array.of(5), statistics: BigInt64Array.of(2n), write };
+  const shards = [{ shard: 0, gradient: null, count: 1, weight: 1, loss: 1, statistics: BigInt64Array.of(1n) }];
+  const result = collective.exchange({ step: 1, acknowledgedPlan: 0, shards, summed });
+  const { announcement, isSummed } = heard();
+  assert.deepEqual([isSummed, ...announcement.maxima, ...announcement.statistics], [true, 5, 1n, 2n]);
+  for (const step of [9, 1, 1, 1]) tell({ kind: 'scaled', opening: 1, step, exponents: Int32Array.of(7) });
+  await assert.rejects(result, /out of memory/);
+  assert.deepEqual([heard(), heard()], [{ kind: 'summed', opening: 1, step: 1 }, undefined]);
+  assert.deepEqual([...wordVector(memory)], [7, 7, 7]);
 });

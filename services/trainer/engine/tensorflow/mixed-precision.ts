@@ -2,7 +2,6 @@
 // devices TensorFlow would emulate it, which is slower than float32.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineClass } from '../engine.ts';
 
 /** Depthwise convolutions would gain nothing. */
 const convolutions = new Set(['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter']);
@@ -21,7 +20,9 @@ const capabilityMin = 8;
  * Returns the engine class for bfloat16 matmuls. Its version string is part of cache keys, so its features, stages and
  * determinism checks are never confused with those of float32. Throws EngineUnavailable.
  */
-export function withBfloat16Matmul(engineClass: EngineClass): EngineClass {
+export function withBfloat16Matmul<Class extends Record<'version' | 'cpuFeatures' | 'gpu', string>>(
+  engineClass: Class,
+): Class {
   const { version, cpuFeatures, gpu } = engineClass;
   const capability = Number(/compute capability (\d+)/.exec(gpu)?.[1]);
   if (gpu === '' ? /\b(avx512|amx)_bf16\b/.test(cpuFeatures) : capability >= capabilityMin)

@@ -20,7 +20,7 @@ export interface TensorSpec {
 export interface Constant {
   readonly shape: readonly number[];
   readonly values: ElementValues;
-  /** By default it follows from the values, and a Uint8Array holds booleans, as in tfjs. */
+  /** The default follows from the values, and a Uint8Array holds booleans, as in tfjs. */
   readonly dtype?: ElementType;
 }
 

@@ -33,6 +33,12 @@ export interface DeviceSum {
   dispose(): void;
 }
 
+/**
+ * Adding this to a float64 rounds it half to even, and leaves the integer in the low 32 bits of the result. TensorFlow's
+ * Rint takes eight kernels on a GPU.
+ */
+const roundingOffset = 1.5 * 2 ** 52;
+
 export function deviceSum(matrix: DeviceMatrix, bits: SumBits): DeviceSum {
   const { device, layout } = matrix;
   const measuring = deviceKernel(device, 'maxima', (ops, gradient) => [
@@ -45,18 +51,10 @@ export function deviceSum(matrix: DeviceMatrix, bits: SumBits): DeviceSum {
     const noise = bits === 16 ? roundingNoise(ops, starts, keys) : [];
     const rounded = gradients.map((gradient, index) => {
       const scaled = ops.mul(gradient, factor);
-      return ops.cast(ops.op('Rint', [noise[index] ? ops.add(scaled, noise[index]) : scaled]), 'float64');
+      const wide = ops.cast(noise[index] ? ops.add(scaled, noise[index]) : scaled, 'float64');
+      return ops.bitcast(ops.add(wide, roundingOffset), 'int64');
     });
-    // The sum is exact in float64, so its order does not matter.
-    return [
-      ops.bitcast(
-        ops.cast(
-          rounded.reduce((sum, next) => ops.add(sum, next)),
-          'int32',
-        ),
-        'float32',
-      ),
-    ];
+    return [ops.bitcast(ops.cast(ops.op('AddN', [rounded]), 'int32'), 'float32')];
   });
   const starts = rowStarts(matrix);
   return {

@@ -1,0 +1,55 @@
+// Whole jobs on the device path of GPU jobs, run on the CPU so that their results are real.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { taskWorkload, writeWorkload } from '../gpu/workloads.ts';
+import { seededRandom } from '../sim/random.ts';
+import { assertBitwiseIdentical, trainedBy } from '../support/determinism.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { writeChaosJob } from './chaos/chaos-job.ts';
+import { always, atOnce, type Fault } from './chaos/fault.ts';
+import { killOne } from './chaos/faults/signals.ts';
+import { play } from './chaos/play.ts';
+
+const interrupt: Fault = {
+  kind: 'Ctrl-C',
+  isPossible: always,
+  async inject(run) {
+    process.kill(run.pid, 'SIGINT');
+    return { description: 'the run is interrupted', victims: [], healed: atOnce };
+  },
+};
+
+describe('the device path', { skip: await skipWithoutEngine() }, () => {
+  it('has one digest for one trainer and for four, through a kill, a join and a resume', async (context) => {
+    process.env.THAW_TEST_DEVICE_PATH = '1';
+    const folder = await temporaryFolder(context);
+    await writeChaosJob(folder, { epochs: 12 });
+    const options = { folder, ownNetwork: false, ownDisks: false };
+    const planned = [
+      { fault: killOne, when: { step: 2, delayMilliseconds: 0 } },
+      { fault: interrupt, when: { step: 120, delayMilliseconds: 0 } },
+    ].map((one) => ({ ...one, random: seededRandom(1, 'pace') }));
+    const alone = await play({ seed: 1, trainers: 1, planned: [] }, { ...options, name: 'alone' });
+    const disturbed = await play({ seed: 1, trainers: 4, planned }, { ...options, name: 'disturbed' });
+    for (const { ended } of [alone, disturbed]) assert.equal(ended?.status, 0, ended?.said);
+    assert.match(JSON.stringify(disturbed.events.find(({ kind }) => kind === 'trainerReady')), /device path/);
+    for (const { kind, trainers, firstStep } of disturbed.events)
+      if (kind === 'generationStarted') context.diagnostic(`step ${firstStep}: ${trainers}`);
+    assert.deepEqual([disturbed.weightsDigest, disturbed.resumed], [alone.weightsDigest, 1]);
+  });
+
+  // Between them, these cover cached features, stages without frozen layers, pixels, adapters and generation.
+  for (const task of ['objectDetection', 'chat'] as const) {
+    it(`gives the results of the host path with two trainers: ${task}`, async (context) => {
+      const folder = await temporaryFolder(context);
+      await writeWorkload(folder, taskWorkload(task));
+      const trained = (trainers: number, switchValue: string) => {
+        process.env.THAW_TEST_DEVICE_PATH = switchValue;
+        return trainedBy([trainers], folder, { args: ['--gpus', '0'] });
+      };
+      assertBitwiseIdentical(await trained(2, '1'), await trained(1, ''));
+    });
+  }
+});

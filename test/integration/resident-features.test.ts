@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { FeatureSource } from '@thaw/trainer/cache/feature-source.ts';
+import { Device, liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
+import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
+import { residentFeatures } from '@thaw/trainer/train/device/resident-features.ts';
+import { batchOf } from '@thaw/trainer/train/stage/batch-source.ts';
+import { skipWithoutTensorflow } from '../support/tensorflow.ts';
+
+const skip = await skipWithoutTensorflow();
+const unreadable = 0;
+
+/** A sample's one feature is its index. The device has room for four rows. */
+function aCache() {
+  const device = new Device(tensorflowBackend().library, 'CPU', 4 * 4 * 16 * 1024);
+  const read = new Set<number>();
+  const rows: FeatureSource['rows'] = (refs, length) => {
+    for (const { index } of refs) read.add(index);
+    return {
+      features: Float32Array.from({ length }, (_, row) => refs[row]?.index ?? 0),
+      present: refs.map(({ index }) => index !== unreadable),
+    };
+  };
+  const cache = residentFeatures({ rows } as FeatureSource, device, [1, 1]);
+  /** Checks the batch, and returns the samples that came from the host. */
+  const fromHost = (...indices: number[]): number[] => {
+    read.clear();
+    const { features, present } = batchOf(
+      cache,
+      indices.map((index) => ({ set: 'train', index, view: 0 })),
+      indices.length + 1,
+    );
+    const tensor = 'assemble' in features ? features.assemble() : null;
+    assert.deepEqual(
+      tensor ? device.read(tensor, (values) => values.slice()) : features,
+      Float32Array.of(...indices, 0),
+    );
+    assert.deepEqual(
+      present,
+      indices.map((index) => index !== unreadable),
+    );
+    tensor?.dispose();
+    return [...read];
+  };
+  return { device, cache, fromHost };
+}
+
+it('keeps rows on the device while they fit', { skip }, () => {
+  const { cache, fromHost } = aCache();
+  assert.deepEqual(fromHost(1, unreadable, 2), [1, unreadable, 2]);
+  assert.deepEqual(fromHost(2, 3, 4, 5), [3, 4, 5]);
+  assert.deepEqual(fromHost(4, 3, 2, 1), []);
+  assert.deepEqual(fromHost(1, 5, 2), [5]);
+  assert.deepEqual(fromHost(1, 5, 6), [1, 5, 6]);
+  cache.dispose();
+  assert.equal(liveDeviceTensors(), 0);
+});
+
+it('gives up its rows when the device is full, and then keeps half as many', { skip }, ({ mock }) => {
+  const { device, fromHost } = aCache();
+  fromHost(1, 2, 3, 4);
+  const full = (): never => {
+    throw new ThawError('GpuOutOfMemory', 'full');
+  };
+  mock.method(device.library, 'TFE_Execute', full, { times: 1 });
+  assert.deepEqual(fromHost(1, 2, 3, 4), []);
+  assert.deepEqual(fromHost(1, 2, 3, 4), [1, 2, 3, 4]);
+  assert.deepEqual(fromHost(1, 2, 3, 4), [3, 4]);
+  mock.method(device.library, 'TFE_Execute', full);
+  assert.throws(() => fromHost(1, 2), { code: 'GpuOutOfMemory' });
+});

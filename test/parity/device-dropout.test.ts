@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { deviceDropout } from '@thaw/trainer/engine/device/device-dropout.ts';
+import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
+import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
+import { dropoutMask } from '@thaw/trainer/model/dropout-mask.ts';
+import { skipWithoutTensorflow, tensorflowOn } from '../support/tensorflow.ts';
+
+const masks = [
+  { layer: 'attention', rate: 0.1, shape: [2, 3, 97, 97] },
+  { layer: 'branch', rate: 0.5, shape: [2, 1, 1] },
+  { layer: 'windows', rate: 0.9, shape: [6, 5] },
+  { layer: 'unused', rate: 0, shape: [2, 7] },
+];
+
+it('the device draws the dropout masks of the host', { skip: await skipWithoutTensorflow() }, async () => {
+  await tensorflowOn('device');
+  const layers = masks.map(({ layer, rate }) => ({ path: layer, dropout: { rate } }) as Layer);
+  const program = compileGraphs(tensorflowBackend())<{ epoch: number; sampleIds: readonly string[] }>(
+    (_feed, _rows, trace) => {
+      const mask = deviceDropout(trace ?? assert.fail(), { seed: 3, microBatch: 2, layers }) ?? assert.fail();
+      return masks.map(({ shape }, index) => mask(layers[index] as Layer, shape));
+    },
+  );
+  for (const batch of [
+    { epoch: 0, sampleIds: ['a', 'b'] },
+    { epoch: 1, sampleIds: ['c', 'a'] },
+  ]) {
+    assert.deepEqual(
+      program.run(batch),
+      masks.map((mask) => dropoutMask({ ...mask, ...batch, seed: 3 })),
+    );
+  }
+});
