@@ -24,6 +24,7 @@ import type { SweepTime } from '../../test/bench/sweep.ts';
 import type { SwitchResult } from '../../test/bench/switch.ts';
 import type { TextRun, TextStep } from '../../test/bench/texts.ts';
 import type { TimeToResult } from '../../test/bench/time-to-result.ts';
+import { gpuTables } from './gpu-tables.ts';
 import { type Row, tableOf } from './markdown-table.ts';
 
 interface BenchmarkFile {
@@ -277,11 +278,12 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
   return Promise.all(
     names.map(async (name): Promise<[string, string]> => {
       const { benchmark, machine, options, results } = await readResults(root, name);
-      const { header, rows } = tables[benchmark as keyof typeof tables] as Table<never>;
+      const table = tables[benchmark as keyof typeof tables] as Table<never>;
+      const text = benchmark === 'gpu' ? gpuTables(results) : tableOf(table.header, table.rows(results));
       const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
       return [
         `benchmark ${benchmark}`,
-        `${tableOf(header, rows(results))}\n\`${command}\`, ${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})\n`,
+        `${text}\n\`${command}\`, ${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})\n`,
       ];
     }),
   );

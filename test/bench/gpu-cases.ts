@@ -10,6 +10,8 @@ export interface GpuCase {
   readonly workload: Workload;
   /** Epochs of the workload, if it has more than one. */
   readonly epochs?: number;
+  /** Whether the driver runs in timing mode, to measure how busy the device is. */
+  readonly isTimed?: boolean;
   readonly units: readonly Unit[];
 }
 
@@ -86,6 +88,7 @@ export const gpuCases = {
       data: { fields: { source: 'file:clips.csv', shards }, write: (folder) => writeVideos(folder, trainingClips) },
       stages: head(8, 1),
     },
+    isTimed: true,
     units: [block('V-JEPA 2 frozen, 8 clips', 8 * clipBytes)],
   },
 } satisfies Record<string, GpuCase>;

@@ -60,7 +60,7 @@ const threadPerElement = { NULL_GPU_MULTIPROCESSORS: '65535' };
 const a100 = { flops: 156e9, memory: 1555e6, pinned: 25e6, pageable: 10e6, launches: 200 };
 
 export async function benchGpu(options: BenchmarkOptions, print: Print): Promise<GpuResult[]> {
-  const known = [...Object.keys(gpuCases), 'keras', 'busy'];
+  const known = [...Object.keys(gpuCases), 'keras'];
   const { networks = known, members = [1, 2] } = options;
   const unknown = networks.filter((name) => !known.includes(name));
   if (unknown.length > 0) throw new Error(`no case for ${unknown.join(', ')}; expected some of: ${known.join(', ')}`);
@@ -83,15 +83,16 @@ async function* measureAll(folder: string, options: BenchmarkOptions): AsyncGene
   const checkouts: Checkout[] = [{ version: 'current', root: repositoryRoot }];
   if (baseline) checkouts.unshift(await checkOut(baseline, folder));
   for (const [name, one] of Object.entries<GpuCase>(gpuCases)) {
-    const isTimed = one === gpuCases.vjepa2 && networks.includes('busy');
-    if (!networks.includes(name) && !isTimed) continue;
+    if (!networks.includes(name)) continue;
     const cwd = path.join(folder, name);
     await mkdir(cwd);
     await writeWorkload(cwd, one.workload);
-    for (const trainers of networks.includes(name) ? members : []) {
-      for (const checkout of checkouts) yield* await measureUnits(cwd, checkout, one, trainers);
+    for (const trainers of members) {
+      // Several trainers of a baseline with a host step may not fit in the machine's memory.
+      for (const checkout of trainers === 1 ? checkouts : checkouts.slice(-1)) {
+        yield* await measureCase(cwd, checkout, one, { trainers, tflops });
+      }
     }
-    if (isTimed) for (const checkout of checkouts) yield await measureBusy(cwd, checkout, tflops);
     await rm(cwd, { recursive: true });
   }
   if (networks.includes('keras')) yield await measureKeras(folder);
@@ -128,16 +129,24 @@ async function train(cwd: string, { root }: Checkout, { trainers, epochs = 1, se
   return { calls, peak };
 }
 
-async function measureUnits(cwd: string, checkout: Checkout, one: GpuCase, trainers: number): Promise<UnitResult[]> {
+async function measureCase(
+  cwd: string,
+  checkout: Checkout,
+  one: GpuCase,
+  { trainers, tflops }: { trainers: number; tflops: number },
+): Promise<GpuResult[]> {
   const units = one.units.filter(({ isStep }) => isStep || trainers === 1);
   if (units.length === 0) return [];
   // Trainers exchange only nonzero gradients. These are subnormal and would distort the host time of a single trainer.
-  const settings = { NULL_GPU_WORD: trainers > 1 ? '1' : '0' };
+  const settings = {
+    NULL_GPU_WORD: trainers > 1 ? '1' : '0',
+    ...(one.isTimed && { NULL_GPU_TIMING: '1', NULL_GPU_TFLOPS: String(tflops) }),
+  };
   const { calls, peak } = await train(cwd, checkout, { trainers, epochs: one.epochs, settings });
-  return units.map(({ name, inputBytes, costs }) => {
+  return units.flatMap(({ name, inputBytes, costs }): GpuResult[] => {
     const periods = costs(calls, trainers);
     const cost = medians(periods);
-    return {
+    const unit: UnitResult = {
       kind: 'unit',
       name,
       version: checkout.version,
@@ -148,6 +157,9 @@ async function measureUnits(cwd: string, checkout: Checkout, one: GpuCase, train
       peakBytes: peak,
       estimatedA100Ms: estimatedA100Ms(cost),
     };
+    if (!one.isTimed) return [unit];
+    const mean = (key: keyof Cost): number => periods.reduce((sum, period) => sum + period[key], 0) / periods.length;
+    return [unit, { kind: 'busy', version: checkout.version, tflops, busyMs: mean('busyMs'), wallMs: mean('wallMs') }];
   });
 }
 
@@ -162,14 +174,6 @@ function estimatedA100Ms(cost: Cost): number {
   const copies = pinnedBytes / a100.pinned + cost.pageableBytes / a100.pageable;
   const kernels = cost.flops / a100.flops + cost.kernelBytes / a100.memory;
   return copies + Math.max(kernels, cost.launches / a100.launches) + cost.outsideMs;
-}
-
-async function measureBusy(cwd: string, checkout: Checkout, tflops: number): Promise<BusyResult> {
-  const settings = { NULL_GPU_TIMING: '1', NULL_GPU_TFLOPS: String(tflops) };
-  const { calls } = await train(cwd, checkout, { trainers: 1, settings });
-  const blocks = gpuCases.vjepa2.units.flatMap(({ costs }) => costs(calls, 1));
-  const mean = (key: keyof Cost): number => blocks.reduce((sum, cost) => sum + cost[key], 0) / blocks.length;
-  return { kind: 'busy', version: checkout.version, tflops, busyMs: mean('busyMs'), wallMs: mean('wallMs') };
 }
 
 async function measureKeras(folder: string): Promise<KerasResult> {

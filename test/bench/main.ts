@@ -10,8 +10,8 @@
 //   forgetting      --images 24 --sizes 96 --epochs 6 --passes 3 (seeds)
 //   time-to-result  --images 256 --networks vgg16,mobilenetV2 --sizes 96,224 --epochs 10 --workers 1
 //   goodput         --seconds 200 (under kills)
-//   gpu             --networks resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras,busy --members 1,2
-//                   --tflops 1 (of the simulated GPU in `busy`) --baseline COMMIT (none by default)
+//   gpu             --networks resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras --members 1,2
+//                   --tflops 1 (of the simulated GPU for vjepa2) --baseline COMMIT (none by default)
 //   large-set       --images 1000000
 //   outage          --passes 5
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
