@@ -30,6 +30,7 @@ test('each metric counts the right observations', async () => {
     bytes: { memory: 10, written: 13 },
   } as never);
   metrics.framesRefused('corrupt', 14);
+  metrics.sent('a', 'direct', 99);
   metrics.fetched(15);
   metrics.received(17, 'trainer');
   metrics.served(18);
@@ -54,6 +55,7 @@ test('each metric counts the right observations', async () => {
     feature_cache_bytes: 10,
     feature_cache_written_bytes: 13,
     'frames_refused_total{reason="corrupt"}': 14,
+    'network_bytes_total{node="a",route="direct"}': 99,
     fetch_seconds_total: 15,
     'fetched_bytes_total{from="trainer"}': 17,
     blob_served_bytes_total: 18,

@@ -10,6 +10,8 @@ export interface TrainerMetrics {
   observe(observation: Observation): void;
   /** Counts frames that the collective refused, by reason. */
   framesRefused(reason: string, count: number): void;
+  /** Counts bytes of the collective that left for another node or for the job's broker. */
+  sent(node: string, route: 'direct' | 'broker', bytes: number): void;
   /** Measures one blob that was read from the cache or fetched. */
   fetched(seconds: number): void;
   /** Counts downloaded blob bytes. */
@@ -78,6 +80,7 @@ export function trainerMetrics(
       }
     },
     framesRefused: (reason, count) => exchange.refused.inc({ reason }, count),
+    sent: (node, route, bytes) => exchange.network.inc({ node, route }, bytes),
     fetched: (seconds) => blobs.seconds.inc(seconds),
     received: (bytes, from) => blobs.fetched.inc({ from }, bytes),
     served: (bytes) => blobs.served.inc(bytes),
@@ -182,6 +185,12 @@ function checkpointMetrics(registers: Registry[]) {
 
 function exchangeMetrics(registers: Registry[]) {
   return {
+    network: new Counter({
+      name: 'thaw_trainer_network_bytes_total',
+      help: "All-reduce bytes sent from this trainer's node, by route: direct to other nodes, or through the job's broker.",
+      labelNames: ['node', 'route'],
+      registers,
+    }),
     refused: new Counter({
       name: 'thaw_trainer_frames_refused_total',
       help: 'All-reduce frames dropped, by reason.',

@@ -138,7 +138,7 @@ export class Exchange {
 
   #hostOf(opening: Opening): OpenExchange {
     const { world, incarnation, welcome } = this.#owner;
-    return openExchange(world.frames.clientOf(this.#owner), {
+    return openExchange(world.frames.transportOf(this.#owner, opening.generation.members), {
       uid,
       runToken: identity64(welcome?.runToken ?? '', 'run token'),
       incarnation: identity64(incarnation, 'incarnation'),
@@ -168,6 +168,7 @@ export class Exchange {
     const again = (): void =>
       this.#owner.after(milliseconds, () => {
         if (isOver) return;
+        this.#opened?.host.drained(); // a link may have changed
         happen();
         again();
       });

@@ -131,6 +131,22 @@ function injectTrainerFault(world: World, kind: FaultOfTrainer, victim: TrainerP
       time.after(milliseconds, () => victim.wake());
       return;
     }
+    case 'killServer':
+      journal.fault(kind, who, 'loses its nats-server');
+      for (const sender of world.trainers.values())
+        world.frames.breakRoute(sender, victim, world.draw('faults', [1, 200]));
+      return;
+    case 'cutRoute': {
+      const sender = world.chance('faults').pick([...world.trainers.values()]);
+      const milliseconds = world.draw('faults', [1, 6000]);
+      journal.fault(kind, who, `receives nothing from ${sender.name} ${seconds(milliseconds)}`);
+      world.frames.breakRoute(sender, victim, milliseconds);
+      return;
+    }
+    case 'loseNode':
+      journal.fault(kind, victim.node, 'disappears with all its trainers');
+      for (const trainer of [...world.trainers.values()]) if (trainer.node === victim.node) trainer.kill(false);
+      return;
     case 'leave':
       journal.fault(kind, who, 'is asked to leave');
       victim.leave('SIGTERM');

@@ -1,7 +1,8 @@
 // The simulated broker and network. A published frame reaches every subscriber over an independent link, where it may
 // be lost, delayed, reordered, duplicated or corrupted, or be replayed from an earlier generation.
 
-import type { NatsClient } from '@thaw/trainer/nats/nats-client.ts';
+import type { Member } from '@thaw/trainer/collective/collective.ts';
+import type { Link, Transport } from '@thaw/trainer/collective/links.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 
@@ -20,24 +21,42 @@ export class FrameNetwork {
   readonly #subscribers = new Map<string, Set<Subscriber>>();
   /** Sent frames, by the subject's last segment: broadcast, or a member index. */
   readonly #kept = new Map<string, Uint8Array[]>();
+  /** Broken direct links, by the incarnations of sender and receiver. */
+  readonly #outages = new Map<string, Record<'noticedAt' | 'fallbackAt' | 'restoredAt', number>>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
   /** Returns the transport for a trainer's collective. */
-  clientOf(owner: TrainerProcess): NatsClient {
-    return {
-      maxPayload: 1024 * 1024,
+  transportOf(owner: TrainerProcess, members: readonly Member[]): Transport {
+    const link: Link = {
       pendingBytes: () => 0,
       publish: (subject, parts) => {
         if (!owner.isCutOff('sending')) this.#publish(owner, subject, Buffer.concat(parts));
         return true;
       },
-      subscribe: (subject, onMessage) => this.#subscribe(subject, { isSubscribed: true, owner, onMessage }),
-      flush: () => Promise.resolve(),
-      close: () => Promise.resolve(),
     };
+    return {
+      ...link,
+      subscribe: (subject, onMessage) => this.#subscribe(subject, { isSubscribed: true, owner, onMessage }),
+      linkTo: (member) => {
+        const { time, scenario } = this.#world;
+        const outage = this.#outages.get(`${owner.incarnation} ${members[member]?.incarnation}`);
+        if (scenario.nodes === 0) return null;
+        if (!outage || time.now >= outage.restoredAt) return link;
+        if (time.now < outage.noticedAt) return { ...link, publish: () => true };
+        return time.now < outage.fallbackAt ? 'connecting' : null;
+      },
+    };
+  }
+
+  /** A direct link loses its frames until the sender notices. Frames then wait, and then go through the broker. */
+  breakRoute(from: TrainerProcess, to: TrainerProcess, unnoticedMilliseconds: number): void {
+    const noticedAt = this.#world.time.now + unnoticedMilliseconds;
+    const fallbackAt = noticedAt + this.#world.draw('faults', [0, 3000]);
+    const restoredAt = fallbackAt + this.#world.draw('faults', [0, 10_000]);
+    this.#outages.set(`${from.incarnation} ${to.incarnation}`, { noticedAt, fallbackAt, restoredAt });
   }
 
   #subscribe(subject: string, subscriber: Subscriber): () => void {

@@ -3,7 +3,18 @@
 
 import { philox } from '@thaw/common/random/stream.ts';
 
-const purposes = { job: 1, faults: 2, network: 3, pace: 4, disk: 5, names: 6, clocks: 7, fuzz: 8, sharing: 9 } as const;
+const purposes = {
+  job: 1,
+  faults: 2,
+  network: 3,
+  pace: 4,
+  disk: 5,
+  names: 6,
+  clocks: 7,
+  fuzz: 8,
+  sharing: 9,
+  mesh: 10,
+} as const;
 
 export type Purpose = keyof typeof purposes;
 

@@ -24,7 +24,9 @@ export const faultKinds = [
   'damageSnapshot',
   'stallWrites',
 ] as const;
-export type FaultKind = (typeof faultKinds)[number];
+/** Faults of jobs whose trainers have nats-servers of their own. */
+const meshFaultKinds = ['killServer', 'cutRoute', 'loseNode'] as const;
+export type FaultKind = (typeof faultKinds | typeof meshFaultKinds)[number];
 
 /** A range of milliseconds, both ends included. */
 export type Range = readonly [least: number, most: number];
@@ -46,6 +48,8 @@ export interface Scenario {
   readonly strayed: number;
   /** How many machines the trainers share; 0 gives each its own. */
   readonly machines: number;
+  /** How many nodes the trainers report; with 0 they report none and use only the broker. */
+  readonly nodes: number;
   /** The probability that no shared-memory file is available. */
   readonly fileless: number;
   /** The time for one shard's gradient, or one part of an evaluation. */
@@ -104,10 +108,19 @@ export function scenarioOf(seed: number): Scenario {
     faultEvery: chance.pick([300, 1000, 3000]),
     quietAt: chance.between(3000, 60_000),
     machines: chance.pick([0, 1, 1, 2]),
+    nodes: 0,
     fileless: chance.pick([0, 0, 0.3]),
     preparing: [0, chance.pick([10, 300, 3000])],
   };
-  return withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn);
+  return withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn));
+}
+
+/** Spreads the trainers over nodes. Those that share no memory may still share a node, as pods do. */
+function withMesh(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'mesh');
+  if (drawn.machines === 1 || chance.happens(0.15)) return drawn;
+  const faults = [...drawn.faults, ...meshFaultKinds.filter(() => chance.happens(0.6))];
+  return { ...drawn, faults, nodes: drawn.machines || chance.pick([2, 3, 1000]) };
 }
 
 /** Adds feature sharing. There may be more trainers than shards until the first pass ends. */

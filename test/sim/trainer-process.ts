@@ -55,6 +55,7 @@ export class TrainerProcess implements Identity {
   readonly exchange: Exchange;
   /** The exchange used for state transfer. */
   readonly stateWay: Exchange;
+  readonly node: string;
   readonly gradients: StepGradients<ShardContribution>;
   readonly state: ModelState;
   readonly snapshots: SimulatedCheckpoints;
@@ -85,24 +86,29 @@ export class TrainerProcess implements Identity {
     this.incarnation = identity.incarnation;
     this.name = identity.name;
     this.pid = identity.pid;
+    const { nodes } = world.scenario;
+    this.node = nodes === 0 ? '' : `node-${this.pid % nodes}`;
     this.#clock = new ProcessClock(world.time, world.clockRate());
     this.exchange = new Exchange(this);
     this.stateWay = new Exchange(this);
     this.gradients = createStepGradients(this.exchange);
     this.state = new ModelState(world.scenario.optimizers);
     this.snapshots = new SimulatedCheckpoints(this);
-    this.#session = createSession(identity, {
-      welcome: (welcome) => {
-        this.welcome = welcome;
+    this.#session = createSession(
+      { ...identity, node: this.node },
+      {
+        welcome: (welcome) => {
+          this.welcome = welcome;
+        },
+        directive: (directive) => {
+          this.directive = directive;
+        },
+        plan: (plan) => {
+          this.plan = plan;
+        },
+        fatal: (error) => this.fail(error),
       },
-      directive: (directive) => {
-        this.directive = directive;
-      },
-      plan: (plan) => {
-        this.plan = plan;
-      },
-      fatal: (error) => this.fail(error),
-    });
+    );
     this.#connection = new Connection(this, this.#session);
     this.#program = new Program(this, trainerLoop(this));
   }

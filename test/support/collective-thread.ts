@@ -7,7 +7,7 @@ import { collectiveClient } from '@thaw/trainer/collective/client.ts';
 import type { Collective } from '@thaw/trainer/collective/collective.ts';
 import { type CollectiveHostOptions, startCollectiveHost } from '@thaw/trainer/collective/host.ts';
 
-type PlainOptions = Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused'>;
+type PlainOptions = Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused' | 'onFallback' | 'onSent'>;
 
 interface CollectiveThreadData {
   readonly collectiveThread: PlainOptions;
@@ -17,6 +17,7 @@ interface CollectiveThreadData {
 export type CollectiveNotice =
   | { readonly kind: 'waiting'; readonly who: string }
   | { readonly kind: 'refused'; readonly reason: string; readonly count: number }
+  | { readonly kind: 'fallback'; readonly peer: string; readonly reason: string }
   | { readonly kind: 'closed' };
 
 export interface CollectiveThread {
@@ -53,6 +54,7 @@ async function serve({ collectiveThread, port }: CollectiveThreadData): Promise<
   const host = startCollectiveHost([port], {
     ...collectiveThread,
     onWaiting: (who) => tell({ kind: 'waiting', who }),
+    onFallback: (peer, reason) => tell({ kind: 'fallback', peer, reason }),
     onRefused: (reason, count) => tell({ kind: 'refused', reason, count }),
   });
   // A failure reaches the compute thread through the port.

@@ -3,11 +3,12 @@
 
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
-import { decodeFrame, encodeHeader, type FrameHeader } from '@thaw/common/wire/frames/frame.ts';
-import { createExchange, type Effect, type Exchange, type Sending } from '@thaw/trainer/collective/core/exchange.ts';
+import { decodeFrame, encodeHeader, type FrameHeader, phases } from '@thaw/common/wire/frames/frame.ts';
+import { createExchange, type Effect, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
 import { type GeometryOptions, geometryOf, sendOrder } from '@thaw/trainer/collective/core/geometry.ts';
 import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
 import type { Outcome } from '@thaw/trainer/collective/core/outcome.ts';
+import type { Sending } from '@thaw/trainer/collective/core/outgoing.ts';
 import type { StepBuffers } from '@thaw/trainer/collective/core/step-record.ts';
 
 export interface NetworkOptions {
@@ -23,6 +24,8 @@ export interface NetworkOptions {
   readonly faults: { readonly drop: number; readonly repeat: number; readonly spoil: number; readonly forge: number };
   /** Deliveries, and ticks without one, after which faults stop. */
   readonly faultyDeliveries: number;
+  /** Time that passes on one in ten deliveries; 50 by default. */
+  readonly tickMilliseconds?: number;
   /** Announced by all members; by default there is none. */
   readonly machine?: bigint;
   /** The length of a shard's statistics. The default and maximum is 2. */
@@ -45,6 +48,8 @@ export interface NetworkResult {
   /** The members' simulated time, which advances on one in ten deliveries. */
   readonly milliseconds: number;
   readonly sentBytes: number;
+  /** Every part and sum that was sent. */
+  readonly chunks: readonly { from: number; to: number; count: number; isRetransmission: boolean }[];
 }
 
 const runToken = 0x1122334455667788n;
@@ -70,6 +75,7 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
   let deliveries = 0;
   let stalled = 0;
   let sentBytes = 0;
+  const chunks: NetworkResult['chunks'][number][] = [];
   const members = Array.from({ length: count }, (_, self): Member => {
     const vectors = (): StepBuffers => ({ parts: new Int32Array(layout.length), sums: new Int32Array(layout.length) });
     const { tensors, shards } = { tensors: tensorLengths.length, shards: options.shardOwners.length };
@@ -132,7 +138,7 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
       carryOut(self, exchange.quantized(step, made));
     }
   };
-  const transmit = (self: number, { to: receiver, frame }: Sending): void => {
+  const transmit = (self: number, { to: receiver, frame, isRetransmission }: Sending): void => {
     const header: FrameHeader = {
       ...frame,
       runToken,
@@ -146,6 +152,8 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     for (const to of targets) {
       if (to === self) continue;
       sentBytes += bytes.length;
+      if (frame.phase === phases.part || frame.phase === phases.sum)
+        chunks.push({ from: self, to, count: frame.count, isRetransmission });
       wire.push({ to, bytes });
       if (isFaulty() && random() < options.faults.forge)
         wire.push({ to, bytes: forged(header, frame.payload, random) });
@@ -177,10 +185,10 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     else stalled++;
     if (stalled > stallTicksMax) throw new Error(`no end after ${now} ms: ${members.map((m) => m.outcomes.length)}`);
     if (wire.length > 0 && random() < 0.9) continue;
-    now += tickMilliseconds;
+    now += options.tickMilliseconds ?? tickMilliseconds;
     for (const [self, { exchange }] of members.entries()) carryOut(self, exchange.tick(now));
   }
-  return { members, deliveries, milliseconds: now, sentBytes };
+  return { members, deliveries, milliseconds: now, sentBytes, chunks };
 }
 
 /** One integer per shard that no float can represent, and one that grows beyond 2^53. */

@@ -40,6 +40,33 @@ export function brokerConfig(options: BrokerConfig): string {
   return `${escapedForNats(JSON.stringify(config, null, 2))}\n`;
 }
 
+export interface TrainerServerConfig extends Pick<BrokerConfig, 'host' | 'certificates'> {
+  readonly uid: string;
+  /** 0 takes a free port. */
+  readonly port: number;
+  readonly password: string;
+}
+
+/** Seconds for a TLS handshake and for authentication. A peer may connect over a link that is full of gradients. */
+const handshakeSeconds = 10;
+
+/** The configuration of the nats-server beside a trainer, on one line. It carries only the job's gradients. */
+export function trainerServerConfig({ uid, host, port, password, certificates }: TrainerServerConfig): string {
+  const permissions = { publish: gradientSubjects(uid), subscribe: gradientSubjects(uid) };
+  const config = {
+    host,
+    port: port || -1,
+    authorization: { users: [{ user: userName(uid, 'trainer'), password, permissions }], timeout: handshakeSeconds },
+    ...(certificates !== null && {
+      tls: { ...tls(certificateFiles(certificates, 'trainer')), timeout: handshakeSeconds },
+    }),
+  };
+  return escapedForNats(JSON.stringify(config));
+}
+
+/** Gradients have the subjects of a generation, such as thaw.UID.3.0.all; the job's events do not. */
+const gradientSubjects = (uid: string): string[] => [`thaw.${uid}.*.>`];
+
 const escapeCodes: Readonly<Record<string, string>> = { b: '08', f: '0c' };
 
 /**
@@ -62,8 +89,7 @@ function account({ uid, passwords }: JobAccount) {
     password: passwords[name],
     permissions: { publish, subscribe },
   });
-  // Gradients have the subjects of a generation, such as thaw.UID.3.0.all; the job's events do not.
-  const gradients = [`thaw.${uid}.*.>`];
+  const gradients = gradientSubjects(uid);
   return {
     // JetStream is per account, so other jobs' streams are not visible.
     jetstream: 'enabled',

@@ -18,6 +18,8 @@ export interface Member {
   /** Identifies one process lifetime: 64 random bits in hex, generated at startup. */
   readonly incarnation: string;
   readonly name: string;
+  /** The member's node; absent for trainers of older releases. */
+  readonly node?: string | undefined;
 }
 
 export interface Collective {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decodeFrame, type Frame, headerBytes, phases } from '@thaw/common/wire/frames/frame.ts';
 import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import type { NatsClient } from '../nats/nats-client.ts';
-import type { OutgoingFrame, Sending } from './core/exchange.ts';
+import type { OutgoingFrame, Sending } from './core/outgoing.ts';
 import { frameSender } from './frame-sender.ts';
 import type { Neighbors } from './neighbors.ts';
 
@@ -27,6 +27,7 @@ function aSender({ lends }: { readonly lends: boolean }) {
     ...place,
     incarnation: 1n,
     source: 0,
+    members: 2,
     subjects: generationSubjects('job', 3, 2),
     bits: 32,
   } as const;

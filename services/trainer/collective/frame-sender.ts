@@ -1,13 +1,13 @@
-// Sends frames in order, respecting the socket's backpressure. Headers and checksums are computed just before the
+// Sends frames in order on each link, respecting its backpressure. Headers and checksums are computed just before the
 // write, so a payload is read while it is still in the CPU cache and is sent without a copy.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { encodeHeader, headerBytes, payloadBytesMax, phases } from '@thaw/common/wire/frames/frame.ts';
 import type { GenerationSubjects } from '@thaw/common/wire/frames/subjects.ts';
-import type { NatsClient } from '../nats/nats-client.ts';
-import type { OutgoingFrame, Sending } from './core/exchange.ts';
+import type { OutgoingFrame, Sending } from './core/outgoing.ts';
 import type { SumBits } from './core/scale.ts';
 import { writeNarrow } from './core/vector-kernels.ts';
+import type { Link, Transport } from './links.ts';
 import type { Neighbors } from './neighbors.ts';
 import { type SendRingBuffer, sendRingBuffer } from './send-ring-buffer.ts';
 
@@ -20,6 +20,7 @@ export interface FrameIdentity {
   readonly stage: number;
   /** The sender's member index. */
   readonly source: number;
+  readonly members: number;
   readonly subjects: GenerationSubjects;
   /** Bit width of the integers in parts and sums on the wire. */
   readonly bits: SumBits;
@@ -41,6 +42,7 @@ export interface FrameSender {
 /** Chunks that one receiver, or everyone, is to read in the sender's memory. */
 interface Lent extends Pick<Sending, 'to'> {
   readonly frame: OutgoingFrame;
+  readonly link: Link;
   /** The encoded location of the first chunk in shared memory, sent instead of the data. */
   readonly loan: Uint8Array;
   /** Number of elements in all the merged chunks. */
@@ -50,53 +52,72 @@ interface Lent extends Pick<Sending, 'to'> {
 /** High-water mark of the socket, in bytes. Pending writes are views of the step's buffers, not copies. */
 const socketBytesMax = 2 * 1024 * 1024;
 
-export function frameSender(client: NatsClient, identity: FrameIdentity, neighbors: Neighbors): FrameSender {
-  const queue: Sending[] = [];
+/** The memory of each link's int16 payloads that are not sent yet. */
+const narrowBuffers = new WeakMap<Link, SendRingBuffer>();
+
+export function frameSender(transport: Transport, identity: FrameIdentity, neighbors: Neighbors): FrameSender {
+  const { subjects, runToken, incarnation, generation, stage, source, members, bits } = identity;
+  /** The other members, starting after this one so that not all members send to the same one first. */
+  const peers = Array.from({ length: members - 1 }, (_, index) => (source + 1 + index) % members);
+  /** Waiting frames by the member of their direct link. Those for the broker share one queue, to stay in order. */
+  const queues = new Map<number | 'broker', Sending[]>();
   const lent = new Map<Sending['to'], Lent>();
-  const { subjects, runToken, incarnation, generation, stage, source, bits } = identity;
-  const narrow = bits === 16 ? sendRingBuffer(socketBytesMax, payloadBytesMax) : null;
+  /** A sum goes to several members with the same header. */
+  const headers = new WeakMap<OutgoingFrame, Uint8Array>();
   let sentBytes = 0;
-  const publish = ({ to, frame }: Pick<Sending, 'to' | 'frame'>, loan: Uint8Array | null, count: number): void => {
+  const directLink = (to: number | string) => (typeof to === 'number' ? (transport.linkTo?.(to) ?? null) : null);
+  const publish = (
+    link: Link,
+    { to, frame }: Pick<Sending, 'to' | 'frame'>,
+    loan: Uint8Array | null,
+    count: number,
+  ): void => {
     const subject = to === 'everyone' ? subjects.everyone : subjects.member(to);
-    const payload = loan ?? (narrow ? narrowPayload(frame, narrow) : frame.payload);
+    const payload = loan ?? (bits === 16 ? narrowPayload(frame, link) : frame.payload);
     const { phase, step, slice, offset } = frame;
     const fields = { runToken, incarnation, generation, stage, source, phase, step, slice, offset, count };
-    const header = encodeHeader(fields, payload, loan !== null);
-    if (client.publish(subject, [header, payload])) sentBytes += headerBytes + (loan ? count * 4 : payload.length);
+    const header = loan ? encodeHeader(fields, loan, true) : (headers.get(frame) ?? encodeHeader(fields, payload));
+    if (!loan) headers.set(frame, header);
+    if (link.publish(subject, [header, payload])) sentBytes += headerBytes + (loan ? count * 4 : payload.length);
   };
   const publishLent = (one: Lent): void => {
     lent.delete(one.to);
-    publish(one, one.loan, one.count);
+    publish(one.link, one, one.loan, one.count);
   };
-  const pump = (): void => {
-    while (client.pendingBytes() < socketBytesMax) {
+  const pump = (queue: Sending[], key: number | 'broker'): void => {
+    const link = directLink(key) ?? transport;
+    while (link !== 'connecting' && link.pendingBytes() < socketBytesMax) {
       const sending = queue.shift();
       if (!sending) return;
       const { to, frame } = sending;
       const loan = neighbors.lend(sending);
-      if (!loan) {
-        publish(sending, null, frame.count);
-        continue;
-      }
       const before = lent.get(to);
-      if (before && continues(before, frame)) before.count += frame.count;
+      if (!loan) publish(link, sending, null, frame.count);
+      else if (before && continues(before, frame)) before.count += frame.count;
       else {
         if (before) publishLent(before);
-        lent.set(to, { to, frame, loan, count: frame.count });
+        lent.set(to, { to, frame, link, loan, count: frame.count });
       }
     }
+  };
+  const enqueue = (sending: Sending): void => {
+    const key = directLink(sending.to) ? (sending.to as number) : 'broker';
+    const queue = queues.get(key) ?? [];
+    queues.set(key, queue);
+    queue.push(sending);
+    pump(queue, key);
   };
   const flush = (): void => {
     for (const one of lent.values()) publishLent(one);
   };
   return {
     send(sending) {
-      queue.push(sending);
-      pump();
+      if (sending.to === 'everyone' && peers.some(directLink)) for (const to of peers) enqueue({ ...sending, to });
+      else enqueue(sending);
     },
     flush,
     drained() {
-      pump();
+      queues.forEach(pump);
       flush();
     },
     get sentBytes() {
@@ -106,9 +127,11 @@ export function frameSender(client: NatsClient, identity: FrameIdentity, neighbo
 }
 
 /** Narrows parts and sums to int16, which the scale guarantees to be lossless. Other payloads are unchanged. */
-function narrowPayload({ phase, payload }: OutgoingFrame, memory: SendRingBuffer): Uint8Array {
+function narrowPayload({ phase, payload }: OutgoingFrame, link: Link): Uint8Array {
   if (phase !== phases.part && phase !== phases.sum) return payload;
   const wide = new Int32Array(payload.buffer, payload.byteOffset, payload.length / Int32Array.BYTES_PER_ELEMENT);
+  const memory = narrowBuffers.get(link) ?? sendRingBuffer(socketBytesMax, payloadBytesMax);
+  narrowBuffers.set(link, memory);
   const narrow = memory.next(wide.length);
   writeNarrow(narrow, wide);
   return viewBytes(narrow);

@@ -91,13 +91,16 @@ function aCollective({ port1, port2 }: MessageChannel, pong: () => Promise<strin
 
 test('the broker has the subjects of a generation before it is open, and none after it', async (context) => {
   const { first, pong, host, socket } = await aHost(context);
-  assert.deepEqual(await first.open(3), [[], ['SUB thaw.job.3.2.all 1', 'SUB thaw.job.3.2.to.0 2']]);
+  assert.deepEqual(await first.open(3), [
+    [`SUB thaw.job.peer.${identity.incarnation} 1`],
+    ['SUB thaw.job.3.2.all 2', 'SUB thaw.job.3.2.to.0 3'],
+  ]);
   assert.deepEqual(await first.open(4), [
-    ['UNSUB 1', 'UNSUB 2'],
-    ['SUB thaw.job.4.2.all 3', 'SUB thaw.job.4.2.to.0 4'],
+    ['UNSUB 2', 'UNSUB 3'],
+    ['SUB thaw.job.4.2.all 4', 'SUB thaw.job.4.2.to.0 5'],
   ]);
   const [left] = await Promise.all([pong(), first.collective.close()]);
-  assert.deepEqual(left, ['UNSUB 3', 'UNSUB 4']);
+  assert.deepEqual(left, ['UNSUB 4', 'UNSUB 5']);
   await Promise.all([once(socket, 'close'), once(first.port1, 'close'), host.close(), pong()]);
 });
 
@@ -105,7 +108,7 @@ test('a host reports the blocking members and dropped frames of all its collecti
   const { first, second, said, host, socket, hear, pong } = await aHost(context);
   await first.open(3, 'trainer-1');
   await second.open(4, 'trainer-2');
-  socket.write('MSG thaw.job.3.2.all 1 3\r\nabc\r\nPING\r\n');
+  socket.write('MSG thaw.job.3.2.all 2 3\r\nabc\r\nPING\r\n');
   await hear('PONG\r\n');
   for (const { begin } of [first, second]) await begin();
   context.mock.timers.tick(50);
@@ -119,7 +122,7 @@ test('an error in one collective ends the other one too', async (context) => {
   await first.open(3);
   const failure = { code: 'ProtocolViolation', message: /^the incarnation of trainer-2 is "odd"/ };
   await Promise.all([assert.rejects(second.opening(4, 'trainer-2', 'odd'), failure), pong()]);
-  await hear('UNSUB 1\r\nUNSUB 2\r\n');
+  await hear('UNSUB 2\r\nUNSUB 3\r\n');
   await assert.rejects(first.opening(5, 'trainer-1'), failure);
 });
 

@@ -11,12 +11,13 @@ import { collectGarbage, collectGarbageLater } from '@thaw/common/system/collect
 import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { requireLargeMessages } from '@thaw/common/wire/frames/broker-limit.ts';
 import { identity64, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
+import { type MeshObserver, type MeshSettings, openMesh } from '../nats/mesh.ts';
 import { connectNats, type NatsClient } from '../nats/nats-client.ts';
 import { machineMemory } from './machine-memory.ts';
 import type { FromHost, ToHost } from './messages.ts';
 import { type OpenExchange, openExchange } from './open-exchange.ts';
 
-export interface CollectiveHostOptions {
+export interface CollectiveHostOptions extends MeshObserver {
   readonly natsUrl: string;
   readonly certificates?: Certificates | null;
   /** The job's UID, which is part of the NATS subjects. */
@@ -36,12 +37,16 @@ export interface CollectiveHostOptions {
    * Whether members on this machine read each other's chunks in memory; false: all go through the broker. Default true.
    */
   readonly isMemoryShared?: boolean;
+  /** Settings of the direct links between members on different nodes. The default is a free port without TLS. */
+  readonly mesh?: MeshSettings;
   /** How long to keep reconnecting after losing the connection, in milliseconds; default 3000. */
   readonly reconnectMilliseconds?: number;
 }
 
 /** How long closing waits for an unreachable broker. */
 const leaveMilliseconds = 1000;
+
+const plainMesh: MeshSettings = { port: 0, certificateFolder: null, isWithinNode: false };
 
 export interface CollectiveHost {
   /** Unsubscribes and disconnects from the broker; idempotent. */
@@ -84,6 +89,9 @@ export async function startCollectiveHost(
     leaveAll();
     return error;
   };
+  const onDrain = (): void => {
+    for (const one of exchanges.values()) one.drained();
+  };
   const connect = async (): Promise<NatsClient> => {
     try {
       const connected = await connectNats({
@@ -91,9 +99,7 @@ export async function startCollectiveHost(
         certificates: options.certificates ?? null,
         name: options.name,
         onLost: fail,
-        onDrain() {
-          for (const one of exchanges.values()) one.drained();
-        },
+        onDrain,
         ...(options.reconnectMilliseconds === undefined
           ? {}
           : { reconnectMilliseconds: options.reconnectMilliseconds }),
@@ -109,6 +115,8 @@ export async function startCollectiveHost(
     runToken: identity64(options.runToken, 'run token'),
     incarnation: identity64(options.incarnation, 'incarnation'),
   };
+  const { certificates = null, mesh: settings = plainMesh } = options;
+  const mesh = openMesh(client, { ...options, ...settings, certificates, onDrain });
   const localMemory = options.isMemoryShared === false ? null : machineMemory();
   const waiting = new Map<MessagePort, string>();
   /** The vector length of each port's most recent open(). */
@@ -134,7 +142,7 @@ export async function startCollectiveHost(
         const { length } = opening.memory;
         if (lengths.has(port) && lengths.get(port) !== length) collectGarbage();
         lengths.set(port, length);
-        const opened = openExchange(client, {
+        const opened = openExchange(mesh.transportFor(port, opening.generation.members), {
           ...identity,
           ...callbacksFor(port),
           opening,
@@ -152,6 +160,7 @@ export async function startCollectiveHost(
       case 'close':
         exchanges.get(port)?.leave();
         exchanges.delete(port);
+        mesh.transportFor(port, []);
         collectGarbageLater();
         // Without a connection there is no need to unsubscribe: reconnecting restores only active subscriptions.
         await Promise.race([client.flush().catch(() => {}), delay(leaveMilliseconds, undefined, { ref: false })]);
@@ -171,6 +180,7 @@ export async function startCollectiveHost(
     close() {
       closing ??= (async () => {
         leaveAll();
+        await mesh.close();
         await client.close();
         for (const port of ports) port.close();
       })();

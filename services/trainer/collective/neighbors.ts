@@ -6,8 +6,9 @@
 
 import { type Frame, type FrameHeader, phases, type Refusal } from '@thaw/common/wire/frames/frame.ts';
 import { decodeLoan, encodeLoan, type Loan } from '@thaw/common/wire/frames/loan.ts';
-import { type Borrow, borrowNothing, type Sending } from './core/exchange.ts';
+import { type Borrow, borrowNothing } from './core/exchange.ts';
 import type { Geometry } from './core/geometry.ts';
+import type { Sending } from './core/outgoing.ts';
 import type { MachineMemory } from './machine-memory.ts';
 import { filePosition, labelIn, labels, type SharedMemory, windowsIn } from './shared-buffers.ts';
 

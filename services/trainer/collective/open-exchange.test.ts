@@ -6,11 +6,11 @@ import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { encodeAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 import { headerBytes } from '@thaw/common/wire/frames/frame.ts';
 import { reduce } from '../../../test/support/production-step.ts';
-import type { NatsClient } from '../nats/nats-client.ts';
 import { announcementOf, broadcastAnnouncement } from './announce.ts';
 import { geometryDefaults } from './core/geometry.ts';
 import { maximaOf, quantizeRange, roundingKey } from './core/gradient-sum.ts';
 import { scaleOf } from './core/scale.ts';
+import type { Transport } from './links.ts';
 import { type MachineMemory, machineMemory } from './machine-memory.ts';
 import type { FromHost, Opening } from './messages.ts';
 import { openExchange } from './open-exchange.ts';
@@ -31,8 +31,8 @@ function aBroker() {
   const clock = { now: 1000 };
   const wire: Message[] = [];
   const subscriptions = new Set<{ member: number; subject: string; onMessage(bytes: Uint8Array): void }>();
-  const clientOf = (member: number): NatsClient => ({
-    ...{ maxPayload: 2 ** 20, pendingBytes: () => 0, flush: async () => {}, close: async () => {} },
+  const clientOf = (member: number): Transport => ({
+    pendingBytes: () => 0,
     publish: (subject, parts) => wire.push({ from: member, subject, bytes: new Uint8Array(Buffer.concat(parts)) }) > 0,
     subscribe(subject, onMessage) {
       const subscription = { member, subject, onMessage };

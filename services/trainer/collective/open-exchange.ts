@@ -3,12 +3,12 @@
 
 import { decodeFrame, headerBytes, identity64, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
 import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
-import type { NatsClient } from '../nats/nats-client.ts';
 import { createExchange, type Effect } from './core/exchange.ts';
 import { type ChunkLocation, type GeometryOptions, geometryDefaults, geometryOf, sendOrder } from './core/geometry.ts';
 import { copyWords, type GradientSum, quantizeRange, roundingKey } from './core/gradient-sum.ts';
 import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
+import type { Transport } from './links.ts';
 import type { MachineMemory } from './machine-memory.ts';
 import type { FromHost, Opening, ToHost } from './messages.ts';
 import { type Neighbors, neighborsOf } from './neighbors.ts';
@@ -62,7 +62,7 @@ const systemTimer: ExchangeTimer = {
   },
 };
 
-export function openExchange(client: NatsClient, options: OpenExchangeOptions): OpenExchange {
+export function openExchange(transport: Transport, options: OpenExchangeOptions): OpenExchange {
   const { opening, uid, runToken, incarnation, tell: post, fail, timer = systemTimer } = options;
   const { generation, stage, self, memory, layout, tensorSet, shards, bits, sender } = opening;
   attachKernelMemory(memory.kernel, 1);
@@ -71,7 +71,11 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
     identity64(member.incarnation, `incarnation of ${member.name}`),
   );
   const scope = { runToken, generation: generation.number, stage };
-  const geometryOptions = { ...(options.geometry ?? geometryDefaults), elementBytes: bits / 8 };
+  const geometryOptions = {
+    ...(options.geometry ?? geometryDefaults),
+    elementBytes: bits / 8,
+    nodes: generation.members.map(({ node }) => node),
+  };
   const geometry = geometryOf(layout.length, generation.members.length, geometryOptions, sender);
   const neighbors: Neighbors = neighborsOf({
     machineMemory: options.machineMemory,
@@ -86,7 +90,11 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
     claim: neighbors.claim,
   });
   const order = sendOrder(geometry, self);
-  const frames = frameSender(client, { ...scope, incarnation, source: self, subjects, bits }, neighbors);
+  const frames = frameSender(
+    transport,
+    { ...scope, incarnation, source: self, members: geometry.members, subjects, bits },
+    neighbors,
+  );
   const bufferStates = bufferWords(memory, generation.number);
   const refusals = refusalCounter(options.onRefused);
   const started = { begun: 0, scaled: 0, sentBytes: 0, receivedBytes: 0 };
@@ -164,7 +172,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   };
   const subscriptions =
     generation.members.length > 1
-      ? [client.subscribe(subjects.everyone, onMessage), client.subscribe(subjects.member(self), onMessage)]
+      ? [transport.subscribe(subjects.everyone, onMessage), transport.subscribe(subjects.member(self), onMessage)]
       : [];
   const stopTicking = timer.every(tickMilliseconds, tick);
   return {

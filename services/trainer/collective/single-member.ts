@@ -3,9 +3,9 @@
 
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { assertNever, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { NatsClient } from '../nats/nats-client.ts';
 import { collectiveClient } from './client.ts';
 import type { Collective, Generation } from './collective.ts';
+import type { Transport } from './links.ts';
 import type { FromHost, ToHost } from './messages.ts';
 import { type OpenExchange, openExchange } from './open-exchange.ts';
 
@@ -76,13 +76,10 @@ export function serveSingleMember(port: MessagePort): void {
 }
 
 /** A stub broker. A single member has no peers, so sending or subscribing is a bug. */
-const noBroker: NatsClient = {
-  maxPayload: 0,
+const noBroker: Transport = {
   pendingBytes: () => 0,
   publish: () => failNoPeers(),
   subscribe: () => failNoPeers(),
-  flush: async () => undefined,
-  close: async () => undefined,
 };
 
 function failNoPeers(): never {

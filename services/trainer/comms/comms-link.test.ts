@@ -16,6 +16,8 @@ test('a crashed comms thread rejects pending waits, and closing returns immediat
     isGuest: false,
     logFile: path.join(cacheDirectory, 'log.jsonl'),
     logLevel: undefined,
+    node: 'node-1',
+    mesh: { port: 0, certificateFolder: null, isWithinNode: false },
     cacheDirectory,
     certificates: null,
     token: null,

@@ -19,7 +19,7 @@ test("a broker that listens everywhere is reached at the coordinator's host", ()
   const run = { uid: 'uid', runToken: 'cd' };
   assert.deepEqual(collectiveOptions(options, { ...run, natsUrl: 'nats://0.0.0.0:3' }), {
     ...{ ...identity, ...run, certificates },
-    ...{ natsUrl: 'nats://coordinator:3', reconnectMilliseconds: 600_000 },
+    ...{ natsUrl: 'nats://coordinator:3', reconnectMilliseconds: 600_000, mesh: { brokerWildcard: '0.0.0.0' } },
   });
 });
 

@@ -1,10 +1,10 @@
 // Builds the options for the components that the comms thread starts once the trainer is admitted: the blob exchange
 // and the collectives.
 
-import { hostOf } from '@thaw/common/environment/address.ts';
+import { hostOf, isWildcardHost } from '@thaw/common/environment/address.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
-import { reachedAt } from '@thaw/common/wire/client/server-address.ts';
+import { parseServerAddress, reachedAt } from '@thaw/common/wire/client/server-address.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { CollectiveHostOptions } from '../collective/host.ts';
 import type { TrainerMetrics } from '../metrics.ts';
@@ -43,7 +43,9 @@ export function collectiveOptions(
   options: CommsOptions,
   welcome: Pick<Welcome__Output, 'natsUrl' | 'uid' | 'runToken'>,
 ): Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused'> {
+  const { host } = parseServerAddress(welcome.natsUrl);
   return {
+    mesh: { ...options.mesh, ...(isWildcardHost(host) && { brokerWildcard: host }) },
     natsUrl: reachedAt(welcome.natsUrl, hostOf(options.coordinator)),
     certificates: options.certificates,
     reconnectMilliseconds: brokerMilliseconds(options),

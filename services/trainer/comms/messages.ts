@@ -11,6 +11,7 @@ import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
+import type { MeshSettings } from '../nats/mesh.ts';
 
 export interface CommsOptions extends ClientAccess {
   /** The coordinator's address, host:port. */
@@ -22,6 +23,8 @@ export interface CommsOptions extends ClientAccess {
   readonly incarnation: string;
   /** Whether this trainer joins in addition to the number of trainers that the job requests. */
   readonly isGuest: boolean;
+  readonly node: string;
+  readonly mesh: MeshSettings;
   readonly logFile: string | undefined;
   readonly logLevel: LogLevel | undefined;
   readonly cacheDirectory: string;

@@ -34,6 +34,7 @@ export interface SessionIdentity {
   readonly name: string;
   readonly pid: number;
   readonly isGuest?: boolean;
+  readonly node?: string;
 }
 
 export interface Session {

@@ -53,7 +53,13 @@ async function welcomed(context: TestContext) {
   const blobs = createBlobService(store, traffic, { monotonic: () => 0, access: openAccess });
   const link = await commsThread()({
     ...{ ...identity, launched: true, certificates: null, token: null, network: networkEnvironment({}) },
-    ...{ logFile: path.join(folder, 'log.jsonl'), logLevel: undefined, cacheDirectory: folder },
+    ...{
+      logFile: path.join(folder, 'log.jsonl'),
+      logLevel: undefined,
+      node: 'node-1',
+      mesh: { port: 0, certificateFolder: null, isWithinNode: false },
+      cacheDirectory: folder,
+    },
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0' },
     coordinator: await coordinatorWith(context, { Session: session, Blobs: blobs, Samples: samples }),
   });

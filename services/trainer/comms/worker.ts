@@ -63,7 +63,13 @@ let waitingFor = '';
 let closeCollective = (): Promise<void> => Promise.resolve();
 
 const session = createSession(
-  { incarnation: options.incarnation, name: options.name, pid: process.pid, isGuest: options.isGuest },
+  {
+    incarnation: options.incarnation,
+    name: options.name,
+    pid: process.pid,
+    isGuest: options.isGuest,
+    node: options.node,
+  },
   {
     welcome(welcome) {
       registry.setDefaultLabels({ finetunejob: welcome.name, trainer: options.name });
@@ -121,6 +127,13 @@ function startCollectives(ports: readonly MessagePort[], welcome: Welcome__Outpu
     ...collectiveOptions(options, welcome),
     onWaiting: (who: string) => {
       waitingFor = who;
+    },
+    onSent: (route, bytes) => metrics.sent(options.node, route, bytes),
+    onFallback(peer, reason) {
+      log.warn(
+        { peer, reason },
+        "cannot reach another trainer directly; sending its gradients through the job's broker",
+      );
     },
     onRefused: (reason: string, count: number) => metrics.framesRefused(reason, count),
   }).then(

@@ -3,7 +3,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
-import { expectRole } from '@thaw/common/certificates/role.ts';
+import { expectRole, type Role } from '@thaw/common/certificates/role.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { messageReader } from './message-reader.ts';
@@ -12,6 +12,8 @@ export interface ConnectionEvents {
   readonly name: string;
   /** Certificates for an address that asks for TLS; null: none. */
   readonly certificates: Certificates | null;
+  /** The role that the server's certificate must have; `broker` by default. */
+  readonly serverRole?: Role;
   /** Timeout for DNS resolution, connection and handshake, up to the broker's first reply. */
   readonly connectMilliseconds: number;
   onMessage(subscription: number, payload: Uint8Array): void;
@@ -22,11 +24,15 @@ export interface ConnectionEvents {
 
 export interface Connection {
   readonly maxPayload: number;
+  /** The IP address of this end. */
+  readonly localHost: string;
   pendingBytes(): number;
   send(line: string): void;
   publish(subject: string, parts: readonly Uint8Array[]): void;
   flush(): Promise<void>;
   close(): Promise<void>;
+  /** Closes without waiting for unsent messages. */
+  destroy(): void;
 }
 
 interface Waiter {
@@ -34,8 +40,10 @@ interface Waiter {
   reject(error: ThawError): void;
 }
 
-/** Interval between pings. The connection counts as lost after two unanswered pings. */
+/** Interval between pings. The connection counts as lost if nothing at all arrives after two pings. */
 const pingMilliseconds = 2000;
+/** A ping also follows this many published bytes, so that a long queue on a slow link is not taken for a dead server. */
+const pingBytes = 256 * 1024;
 /**
  * Maximum message size, equal to nats-server's default. A payload above the limit in INFO is rejected before sending.
  */
@@ -53,6 +61,8 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
     let maxPayload = readBytesMax;
     let ended = false;
     let isUp = false;
+    let silentPings = 0;
+    let bytesSincePing = 0;
     let lastError: ThawError | null = null;
 
     const end = (error: ThawError): void => {
@@ -70,10 +80,17 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       new Promise((resolvePong, rejectPong) => {
         if (ended) return rejectPong(new ThawError('BrokerLost', 'the connection to NATS is closed'));
         pongs.push({ resolve: resolvePong, reject: rejectPong });
+        bytesSincePing = 0;
         socket.write('PING\r\n');
       });
+    const destroy = (): void => {
+      ended = true;
+      clearInterval(pings);
+      socket.destroy();
+    };
     const connection = (): Connection => ({
       maxPayload,
+      localHost: socket.localAddress ?? '',
       pendingBytes: () => socket.writableLength,
       send: (line) => void socket.write(line),
       publish(subject, parts) {
@@ -90,16 +107,17 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
         if (bytes <= joinedBytesMax) return void socket.write(Buffer.concat(message));
         socket.cork();
         for (const part of message) socket.write(part);
+        bytesSincePing += bytes;
+        if (bytesSincePing >= pingBytes) flush().catch(noReply);
         socket.uncork();
       },
       flush,
       async close() {
         if (ended) return;
         await flush().catch(noReply);
-        ended = true;
-        clearInterval(pings);
-        socket.destroy();
+        destroy();
       },
+      destroy,
     });
     const onInfo = (json: string): void => {
       const info = JSON.parse(json) as { max_payload?: number };
@@ -126,9 +144,10 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       if (fatal) end(lastError);
     };
     const reader = messageReader(readBytesMax, { line: onLine, message: events.onMessage });
-    const socket = dial(address, events.certificates, {
+    const socket = dial(address, events, {
       buffer: () => reader.nextBuffer(),
       callback(bytes) {
+        silentPings = 0;
         try {
           reader.received(bytes);
         } catch (thrown) {
@@ -143,7 +162,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
     );
     const pings = setInterval(() => {
       if (!isUp) return;
-      if (pongs.length >= 2) end(new ThawError('BrokerLost', `no reply to a ping for ${2 * pingMilliseconds} ms`));
+      if (silentPings++ >= 2) end(new ThawError('BrokerLost', `no reply to a ping for ${2 * pingMilliseconds} ms`));
       else flush().catch(noReply);
     }, pingMilliseconds);
     pings.unref();
@@ -156,15 +175,15 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
 /** Opens the socket. A tls:// URL uses TLS from the first byte, so no plaintext reply can downgrade it. */
 function dial(
   { host, port, isSecured }: ServerAddress,
-  certificates: Certificates | null,
+  { certificates, serverRole = 'broker' }: ConnectionEvents,
   onread: net.OnReadOpts,
 ): net.Socket {
   if (!isSecured) return net.connect({ host, port, noDelay: true, onread });
-  const options = { host, port, onread, ...certificates, checkServerIdentity: expectRole('broker') };
+  const options = { host, port, onread, ...certificates, checkServerIdentity: expectRole(serverRole) };
   return tls.connect(options).setNoDelay(true);
 }
 
-/** Wraps a connection error. A certificate without the broker role is fatal, since retrying cannot fix it. */
+/** Wraps a connection error. A certificate without the expected role is fatal, since retrying cannot fix it. */
 function asBrokerLost(cause: Error): ThawError {
   const isImpostor = cause instanceof ThawError && cause.code === 'AccessDenied';
   return new ThawError('BrokerLost', cause.message, { cause, ...(isImpostor && { data: { fatal: true } }) });

@@ -31,6 +31,8 @@ export interface NatsClientOptions {
 export interface NatsClient {
   /** Largest message that the broker accepts, in bytes. */
   readonly maxPayload: number;
+  /** The IP address through which the broker was first reached. */
+  readonly localHost: string;
   /** Published bytes that have not been handed to the OS yet. */
   pendingBytes(): number;
   /** Sends a message, or drops it and returns false if disconnected. `parts` must not change until it has been sent. */
@@ -75,6 +77,7 @@ export async function connectNats(options: NatsClientOptions): Promise<NatsClien
   let nextId = 1;
   return {
     maxPayload,
+    localHost: state.connection?.localHost ?? '',
     pendingBytes: () => state.connection?.pendingBytes() ?? 0,
     publish(subject, parts) {
       if (!state.connection) return false;

@@ -10,7 +10,7 @@ const all = {
   ...{ THAW_TRAINER_NAME: 'trainer-1', THAW_LOG_FILE: 'log.jsonl', THAW_LOG_LEVEL: 'debug' },
   ...{ THAW_CACHE: '/cache', THAW_CERTS: 'certs', THAW_DATA: 'data', THAW_TOKEN: ' token\n' },
   ...{ THAW_GRACE_SECONDS: '999999', THAW_FEATURE_BYTES: '5', THAW_DISK_BYTES: '6' },
-  ...{ THAW_TEST_FLIP_BIT: 'trainer-1@40', THAW_TEST_RUN: '1' },
+  ...{ THAW_TEST_FLIP_BIT: 'trainer-1@40', THAW_TEST_RUN: '1', THAW_NODE_NAME: 'n', THAW_GRADIENT_PORT: '7' },
 };
 const switches = {
   THAW_LAUNCHED: 'launched',
@@ -23,12 +23,14 @@ const direct = { httpProxy: '', httpsProxy: '', noProxy: '', certificateFiles: [
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ ...least, ...env });
 
 test('by default a trainer is named after its process, listens on loopback alone, and has 30 s to leave', () => {
-  const { featureBytes, ...found } = read({});
+  const { featureBytes, node, ...found } = read({});
+  assert.ok(node.startsWith(`${os.hostname()}-`));
   assert.deepEqual(found, {
     ...{ coordinator: 'a:1', listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', network: direct },
     ...{ name: `trainer-${process.pid}`, logFile: undefined, logLevel: undefined },
     ...{ cacheDirectory: '/xdg/thaw', certificates: null, dataFolder: null, token: null },
     ...{ graceSeconds: 30, diskBytes: undefined, flipBitAfter: null, ...off },
+    mesh: { port: 0, certificateFolder: null, isWithinNode: false },
   });
 });
 
@@ -38,6 +40,8 @@ test('every variable is read', () => {
     ...{ network: { ...direct, httpsProxy: 'd:4' }, name: 'trainer-1', logFile: 'log.jsonl', logLevel: 'debug' },
     ...{ cacheDirectory: '/cache', certificates: 'certs', dataFolder: 'data', token: 'token' },
     ...{ graceSeconds: 999_999, featureBytes: 5, diskBytes: 6, flipBitAfter: 40, ...off },
+    node: 'n',
+    mesh: { port: 7, certificateFolder: 'certs', isWithinNode: true },
   });
 });
 
@@ -80,6 +84,7 @@ test('a missing or invalid variable is rejected by name', () => {
     [{ THAW_DISK_BYTES: '-1' }, /^THAW_DISK_BYTES: found "-1"/],
     [{ THAW_LOG_LEVEL: 'loud' }, /^THAW_LOG_LEVEL: found "loud"/],
     [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],
+    [{ THAW_GRADIENT_PORT: '65536' }, /^THAW_GRADIENT_PORT: found "65536"/],
     [{ THAW_TEST_FLIP_BIT: 'a@1' }, /^THAW_TEST_FLIP_BIT: found "a@1"/],
     ...seconds,
   ] as const) {

@@ -1,6 +1,8 @@
 // Reads a trainer's settings from the environment variables that the launcher or the operator sets.
 
+import { readFileSync, readlinkSync } from 'node:fs';
 import os from 'node:os';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
@@ -8,6 +10,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type NetworkEnvironment, networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
+import type { MeshSettings } from '../nats/mesh.ts';
 import { flipBitAfter } from '../train/state/flipped-bit.ts';
 
 /** Fraction of the available memory for cached features, unless THAW_FEATURE_BYTES is set. */
@@ -42,6 +45,9 @@ export interface Environment {
   readonly isPlaintextAllowed: boolean;
   /** Whether this trainer joins in addition to the number of trainers that the job requests. */
   readonly isGuest: boolean;
+  /** The name of this node. Trainers on one node share its network link. */
+  readonly node: string;
+  readonly mesh: MeshSettings;
   /** The job's data folder on this machine; null uses the coordinator's path. */
   readonly dataFolder: string | null;
   /** Network settings for external servers. */
@@ -73,10 +79,35 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     metricsListen: metricsListen(env),
     isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
     isGuest: env.THAW_GUEST === '1',
+    node: env.THAW_NODE_NAME || thisNode(),
+    mesh: {
+      port: portIn(env.THAW_GRADIENT_PORT || '0'),
+      certificateFolder: env.THAW_CERTS || null,
+      // Only containers need to be told their node, and they cannot share memory.
+      isWithinNode: Boolean(env.THAW_NODE_NAME),
+    },
     dataFolder: env.THAW_DATA || null,
     network: networkEnvironment(env),
     isReplaced: env.THAW_REPLACED === '1',
   };
+}
+
+/** The host name, with a suffix that tells apart machines and network namespaces of the same name. */
+function thisNode(): string {
+  try {
+    const identity = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8') + readlinkSync('/proc/self/ns/net');
+    return `${os.hostname()}-${digestOf(identity).slice(-6)}`;
+  } catch {
+    return os.hostname();
+  }
+}
+
+function portIn(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) < 2 ** 16) return Number(text);
+  throw new ThawError(
+    'SettingInvalid',
+    `THAW_GRADIENT_PORT: found "${text}"; expected a port number up to 65535, or 0 for a free port`,
+  );
 }
 
 function secondsIn(text: string): number {

@@ -10,6 +10,8 @@ export interface Hello {
   'highestTerm'?: (number | string | Long);
   'jobDigest'?: (string);
   'isGuest'?: (boolean);
+  'node'?: (string);
+  '_node'?: "node";
 }
 
 export interface Hello__Output {
@@ -20,4 +22,6 @@ export interface Hello__Output {
   'highestTerm': (number);
   'jobDigest': (string);
   'isGuest': (boolean);
+  'node'?: (string);
+  '_node'?: "node";
 }

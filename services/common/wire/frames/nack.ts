@@ -10,6 +10,12 @@ export interface Missing {
   readonly chunk: number;
 }
 
+/**
+ * The meaning of a list, in the frame's `slice` field. A stalled member sends a `query`. The peer's `sent` reply lists
+ * what it has sent, and travels behind those frames. Whatever is still missing then is lost, and is listed in a `request`.
+ */
+export const nackKinds = { request: 0, query: 1, sent: 2 } as const;
+
 /** How many missing chunks one NACK lists; more are asked for by the next one. */
 export const missingPerNackMax = 1024;
 const entryBytes = 12;

@@ -11,12 +11,21 @@ export interface GenerationSubjects {
 }
 
 export function generationSubjects(uid: string, generation: number, stage: number): GenerationSubjects {
+  const prefix = `${jobPrefix(uid)}.${generation}.${stage}`;
+  return { everyone: `${prefix}.all`, member: (index) => `${prefix}.to.${index}` };
+}
+
+/** Subject on which a trainer receives requests for its nats-server's address, and the replies to its own. */
+export function directorySubject(uid: string, incarnation: string): string {
+  return `${jobPrefix(uid)}.peer.${incarnation}`;
+}
+
+function jobPrefix(uid: string): string {
   if (!/^[A-Za-z0-9_-]+$/.test(uid)) {
     throw new ThawError(
       'ProtocolViolation',
       `the job uid "${uid}" is invalid in a NATS subject; expected letters, digits, _ and -`,
     );
   }
-  const prefix = `thaw.${uid}.${generation}.${stage}`;
-  return { everyone: `${prefix}.all`, member: (index) => `${prefix}.to.${index}` };
+  return `thaw.${uid}`;
 }

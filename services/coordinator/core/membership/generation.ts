@@ -13,7 +13,7 @@ export function formGeneration(state: JobState, members: readonly Member[], firs
   const owners = assignShards(hosts, incarnations.slice(0, state.plan.shards), state.plan.shards);
   const generation: Generation = {
     number: (before?.number ?? 0) + 1,
-    members: members.map(({ incarnation, name }) => ({ incarnation, name })),
+    members: members.map(({ incarnation, name, node }) => ({ incarnation, name, ...(node && { node }) })),
     shardOwners: owners.map((owner) => incarnations.indexOf(owner)),
     firstStep,
   };

@@ -20,7 +20,7 @@ import { recomputesFeatures } from './first-pass.ts';
 import { failureOf } from './trainer-failure.ts';
 
 export function onHello(state: JobState, now: number, hello: Hello__Output): Decision {
-  const { incarnation, name, pid, isGuest } = hello;
+  const { incarnation, name, pid, isGuest, node } = hello;
   if (hello.highestTerm > state.term) return { state, effects: [{ kind: 'superseded', term: hello.highestTerm }] };
   if (memberOf(state, incarnation)) {
     return {
@@ -37,7 +37,7 @@ export function onHello(state: JobState, now: number, hello: Hello__Output): Dec
   const before = namesake
     ? removeLostMember(state, now, namesake, 'replaced by a new process with the same name')
     : noEffects(state);
-  const member: Member = { incarnation, name, pid, ready: false, metricsPort: 0, isGuest };
+  const member: Member = { incarnation, name, pid, ready: false, metricsPort: 0, isGuest, ...(node && { node }) };
   const members = [...before.state.members, member].sort((a, b) => (a.incarnation < b.incarnation ? -1 : 1));
   const joined = record({ ...before.state, members }, now, { kind: 'trainerJoined', trainer: name, incarnation, pid });
   return { state: joined, effects: [...before.effects, { kind: 'welcome', to: incarnation }] };

@@ -151,13 +151,15 @@ export interface Member {
   readonly metricsPort: number;
   /** True for an extra trainer that does not count toward the desired number. */
   readonly isGuest: boolean;
+  /** The trainer's node; absent for trainers of older releases. */
+  readonly node?: string;
   /** Why the trainer has asked to leave; absent while it stays. */
   readonly leaving?: string;
 }
 
 export interface Generation {
   readonly number: number;
-  readonly members: readonly { readonly incarnation: string; readonly name: string }[];
+  readonly members: readonly Pick<Member, 'incarnation' | 'name' | 'node'>[];
   /** The owner of each shard, as an index into `members`. */
   readonly shardOwners: readonly number[];
   readonly firstStep: number;

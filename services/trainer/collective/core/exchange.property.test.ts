@@ -184,3 +184,44 @@ test('members that do not measure the same statistics break the protocol', () =>
     message: /step 1 with [12] and [12] statistics/,
   });
 });
+
+const placements = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 2, maxLength: 9 });
+
+test('a two-level reduction gives the same sums for any placement, with faults and with members without shards', () => {
+  fc.assert(
+    fc.property(shapes, placements, ({ seed, tensorLengths, moreShards }, nodes) => {
+      const options = aRun(seed, {
+        members: nodes.length,
+        tensorLengths,
+        shardOwners: Array.from({ length: 1 + moreShards }, (_, shard) => (shard * 5) % nodes.length),
+        geometry: { ...smallGeometry, windowChunks: 1 + (seed % 2), nodes },
+        faults: { drop: 0.1, repeat: 0.1, spoil: 0.05, forge: 0.05 },
+        faultyDeliveries: 1000,
+      });
+      assertExact(options, runNetwork(options));
+    }),
+    { numRuns: 60, seed: 76 },
+  );
+});
+
+test("a node's link carries the bytes of a ring, and a slow one no retransmissions", () => {
+  const length = 720;
+  fc.assert(
+    fc.property(placements, (nodes) => {
+      const hosts = new Set(nodes);
+      fc.pre(hosts.size > 1);
+      const slow = { steps: 1, faultyDeliveries: 0, tickMilliseconds: nodes.length > 3 ? 100 : 1000 };
+      const { chunks } = runNetwork(
+        aRun(1, { ...slow, members: nodes.length, tensorLengths: [length], geometry: { ...smallGeometry, nodes } }),
+      );
+      assert.ok(!chunks.some(({ isRetransmission }) => isRetransmission));
+      for (const host of hosts) {
+        const sent = chunks
+          .filter(({ from, to }) => nodes[from] === host && nodes[to] !== host)
+          .reduce((sum, { count }) => sum + count, 0);
+        assert.ok(sent <= (1.02 * 2 * length * (hosts.size - 1)) / hosts.size, `${host} sent ${sent}`);
+      }
+    }),
+    { numRuns: 30, seed: 76 },
+  );
+});

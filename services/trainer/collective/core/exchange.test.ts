@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Announcement, encodeAnnouncement, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import { type Frame, phases } from '@thaw/common/wire/frames/frame.ts';
-import { encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
+import { encodeNack, type Missing, nackKinds } from '@thaw/common/wire/frames/nack.ts';
 import { type Borrowed, createExchange, type Effect } from './exchange.ts';
 import { geometryDefaults, geometryOf } from './geometry.ts';
 
@@ -210,7 +210,7 @@ test('NACKs are sent only after a quiet period, which each part restarts', () =>
   exchange.quantized(1, 12);
   const request = (chunk: number) => {
     const { phase, payload } = asking({ phase: phases.part, slice: 0, chunk });
-    const frame = { phase, step: 1, slice: 0, offset: 0, count: payload.length, payload };
+    const frame = { phase, step: 1, slice: nackKinds.query, offset: 0, count: payload.length, payload };
     return [{ kind: 'send', to: 1, frame, isRetransmission: false }];
   };
   assert.deepEqual([0, 24, 25].map(exchange.tick), [[], [], request(0)]);
@@ -225,4 +225,17 @@ test('only a sole contributor quantizes parts beyond the window', () => {
     return exchange.isNextDue();
   };
   assert.deepEqual([isDue({}), isDue(zeros)], [false, true]);
+});
+
+test('a chunk is requested only if it is still missing when its sender confirms having sent it', () => {
+  const { exchange, lent } = amongOthers({}, {});
+  const replies = (kind: number, chunk: number) =>
+    exchange
+      .receive({ ...lent, ...asking({ phase: phases.part, slice: 0, chunk }), slice: kind })
+      .map((effect) => effect.kind === 'send' && [effect.frame.phase, effect.frame.slice]);
+  exchange.quantized(1, 12);
+  assert.deepEqual([replies(nackKinds.query, 0), replies(nackKinds.query, 1)], [[[phases.nack, nackKinds.sent]], []]);
+  assert.deepEqual(replies(nackKinds.sent, 0), [[phases.nack, nackKinds.request]]);
+  exchange.receive({ ...lent, count: 1 }, () => numbered);
+  assert.deepEqual(replies(nackKinds.sent, 0), []);
 });

@@ -2,16 +2,17 @@
 // clock. It retains the current and the previous step, to retransmit frames that a peer may have missed. When a third
 // step starts, every member has announced the second, so the first is no longer needed.
 
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Announcement, decodeAnnouncement, encodeAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
-import { type Frame, type Phase, phases, type Refusal, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
-import { decodeNack, encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
-import { type ChunkBounds, type ChunkLocation, chunkBounds, type Geometry, sendOrder } from './geometry.ts';
+import { type Frame, phases, type Refusal, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
+import { type ChunkBounds, type ChunkLocation, type Geometry, locationAt, sendOrder } from './geometry.ts';
 import { missingOf, waitingFor } from './missing.ts';
 import { type NackPacer, nackPacer } from './nack-pacer.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
+import { announcementFrame, chunkFrame, nackFrame, ownAnnouncement, type Sending, send } from './outgoing.ts';
+import { handleNack } from './retransmission.ts';
 import { type SumBits, scaleOf } from './scale.ts';
+import { isAdding, type SliceRole } from './slice-roles.ts';
 import {
   addPart,
   chunkNumber,
@@ -28,25 +29,6 @@ import {
   takeNextPart,
 } from './step-record.ts';
 import type { Integers } from './vector-kernels.ts';
-
-/** A frame to send, without the sender fields: run token, incarnation, generation and source. */
-export interface OutgoingFrame {
-  readonly phase: Phase;
-  readonly step: number;
-  readonly slice: number;
-  readonly offset: number;
-  readonly count: number;
-  /** A view into the step's buffers; stable until the step is dropped. */
-  readonly payload: Uint8Array;
-}
-
-export interface Sending {
-  readonly kind: 'send';
-  readonly to: number | 'everyone';
-  readonly frame: OutgoingFrame;
-  /** Whether the frame is a retransmission to a member that missed it. */
-  readonly isRetransmission: boolean;
-}
 
 export type Effect =
   | Sending
@@ -153,7 +135,7 @@ function begin(state: State, step: number, own: { announcement: Announcement; bu
 function receive(state: State, frame: Frame, borrow: Borrow): Effect[] {
   if (frame.phase === phases.announce) return receiveAnnouncement(state, frame);
   const record = recordOf(state, frame.step);
-  if (frame.phase === phases.nack) return record ? handleNack(state, record, frame) : [];
+  if (frame.phase === phases.nack) return record ? handleNack(record, frame) : [];
   if (!record) return [refuse(state, frame)];
   // A member that has announced a step has all sums of the previous step.
   if (record === state.previous && state.current?.scale) return [];
@@ -212,7 +194,7 @@ function recordAnnouncement(state: State, record: StepRecord, member: number, by
   return true;
 }
 
-function scaleWhenAllAnnounced({ options }: State, record: StepRecord): Effect[] {
+function scaleWhenAllAnnounced({ options, order }: State, record: StepRecord): Effect[] {
   const all = record.heard.filter((heard): heard is ReceivedAnnouncement => heard !== null);
   if (record.scale || all.length < options.geometry.members) return [];
   const maxima = all.map(({ announcement }) => announcement.maxima);
@@ -228,8 +210,8 @@ function scaleWhenAllAnnounced({ options }: State, record: StepRecord): Effect[]
   record.contributors = contributorsOf(all, options.geometry);
   if (isContributor(record)) return [{ kind: 'scaled', step: record.step, exponents: record.scale.exponents }];
   const effects: Effect[] = [];
-  for (let chunk = 0; chunk < record.contributions.length; chunk++) {
-    if (complete(record, chunk)) publishSum(record, locationAt(options.geometry, record.ownSlice, chunk), effects);
+  for (const location of order) {
+    if (record.roles[location.slice]?.isOwner && complete(record, location)) passOn(record, location, effects);
   }
   return finishWhenComplete(record, effects);
 }
@@ -239,10 +221,10 @@ function scaleWhenAllAnnounced({ options }: State, record: StepRecord): Effect[]
  * because its parts provide flow control: without them, peers would overflow the broker's buffer for that receiver.
  * With two members, the sums provide flow control instead.
  */
-function contributorsOf(heard: readonly ReceivedAnnouncement[], { members, sender }: Geometry): number[] {
+function contributorsOf(heard: readonly ReceivedAnnouncement[], { members, nodes, sender }: Geometry): number[] {
   const everybody = [...heard.keys()];
   const machines = new Set(heard.map(({ announcement }) => announcement.machine));
-  const isOneMachine = machines.size === 1 && !machines.has(0n);
+  const isOneMachine = nodes.length === 1 && machines.size === 1 && !machines.has(0n);
   if (members > 2 && sender === null && !isOneMachine) return everybody;
   return everybody.filter((member) => heard[member]?.announcement.maxima.some((bits) => bits !== 0));
 }
@@ -266,10 +248,12 @@ function onQuantized(state: State, step: number, chunks: number): Effect[] {
   for (; record.quantized < chunks; record.quantized++) {
     const location = state.order[record.quantized];
     invariant(location !== undefined, `quantized more than the ${state.order.length} parts that exist`);
-    record.isQuantized[chunkNumber(record.geometry, location.slice, location.chunk)] = 1;
+    const role = record.roles[location.slice] as SliceRole;
+    const isRelay = !role.isOwner && isAdding(role);
+    if (!isRelay) record.isPartReady[chunkNumber(record.geometry, location.slice, location.chunk)] = 1;
     sendParts(record, location.slice, effects);
     const part = record.parts.subarray(location.start, location.end);
-    if (location.slice === record.ownSlice) contribute(record, { source: record.self, place: location, part }, effects);
+    if (isAdding(role)) contribute(record, { source: record.self, place: location, part }, effects);
     else if (isSoleContributor(record)) storeOwnPart(record, location);
   }
   return finishWhenComplete(record, effects);
@@ -288,8 +272,8 @@ function receiveChunks(
 ): Effect[] {
   const before = record.held;
   const locations = chunksIn(state.options, frame);
-  if (frame.phase === phases.part && frame.slice !== record.ownSlice) {
-    throw violation(`member ${frame.source} sent a part of slice ${frame.slice}, which this member does not own`);
+  if (frame.phase === phases.part && !record.roles[frame.slice]?.children.includes(frame.source)) {
+    throw violation(`member ${frame.source} sent a part of slice ${frame.slice}, which this member does not add`);
   }
   const chunks = frame.isLent ? borrow(frame) : inlineChunk(frame, state.options);
   if ('refused' in chunks) return [{ kind: 'refused', refusal: chunks }];
@@ -303,7 +287,7 @@ function receiveChunks(
     }
     if (frame.phase === phases.part)
       contribute(record, { source: frame.source, place: location, part: chunk }, effects);
-    else if (storeSum(record, location, chunk)) sendParts(record, location.slice, effects);
+    else receiveSum(record, location, chunk, effects);
   }
   if (!chunks.isStillValid()) return giveUp(state, frame);
   state.progressed ||= record === state.current && (record.held > before || frame.phase === phases.part);
@@ -333,26 +317,37 @@ function contribute(
   { source, place: location, part }: { source: number; place: ChunkLocation; part: Integers },
   effects: Effect[],
 ): void {
-  if (addPart(record, source, location, part)) publishSum(record, location, effects);
+  if (addPart(record, source, location, part)) passOn(record, location, effects);
 }
 
 /**
- * Publishes the completed sum of a chunk in this member's slice. If all members own the slice, further parts are sent
- * instead, and only a member without parts sends sums.
+ * Sends a chunk whose parts are all added: an owner sends its sum, and a relay its node's part. Two co-owners send
+ * further parts instead, unless this member has none.
  */
-function publishSum(record: StepRecord, location: ChunkLocation, effects: Effect[]): void {
-  const { slices, members } = record.geometry;
-  const isAddedByAll = slices[location.slice]?.owners.length === members;
-  if (isAddedByAll && isContributor(record)) sendParts(record, location.slice, effects);
-  else effects.push(send('everyone', chunkFrame(record, phases.sum, location)));
+function passOn(record: StepRecord, location: ChunkLocation, effects: Effect[]): void {
+  const { parent } = record.roles[location.slice] as SliceRole;
+  if (parent !== null && isContributor(record)) sendParts(record, location.slice, effects);
+  else if (record.geometry.members > 1) sendSum(record, location, effects);
+}
+
+function sendSum(record: StepRecord, location: ChunkLocation, effects: Effect[]): void {
+  const sum = chunkFrame(record, phases.sum, location);
+  if (!record.geometry.slices[location.slice]?.relays) effects.push(send('everyone', sum));
+  else for (const child of (record.roles[location.slice] as SliceRole).children) effects.push(send(child, sum));
+}
+
+function receiveSum(record: StepRecord, location: ChunkLocation, sum: Integers, effects: Effect[]): void {
+  const { geometry, isHeld } = record;
+  const isNew = !isHeld[chunkNumber(geometry, location.slice, location.chunk)];
+  if (storeSum(record, location, sum)) sendParts(record, location.slice, effects);
+  if (isNew && geometry.slices[location.slice]?.relays) sendSum(record, location, effects);
 }
 
 function sendParts(record: StepRecord, slice: number, effects: Effect[]): void {
-  const others = record.geometry.slices[slice]?.owners.filter((owner) => owner !== record.self) ?? [];
-  if (others.length === 0) return;
+  const { parent } = record.roles[slice] as SliceRole;
+  if (parent === null) return;
   for (let chunk = takeNextPart(record, slice); chunk !== null; chunk = takeNextPart(record, slice)) {
-    const part = chunkFrame(record, phases.part, locationAt(record.geometry, slice, chunk));
-    effects.push(...others.map((owner) => send(owner, part)));
+    effects.push(send(parent, chunkFrame(record, phases.part, locationAt(record.geometry, slice, chunk))));
   }
 }
 
@@ -375,42 +370,9 @@ function tick(state: State, now: number): Effect[] {
   const attempt = state.pacer.tick(now, state.progressed || record.done);
   state.progressed = false;
   if (attempt === null) return [];
-  return Array.from(missingOf(record, attempt), ([member, missing]) => {
-    const payload = encodeNack(missing);
-    return send(member, { phase: phases.nack, step: record.step, slice: 0, offset: 0, count: payload.length, payload });
-  });
-}
-
-/** Retransmits the requested frames that this member has. The rest are sent normally once they are ready. */
-function handleNack({ options }: State, record: StepRecord, frame: Frame): Effect[] {
-  if (frame.source === options.self) throw violation(`member ${frame.source} sent a NACK to itself`);
-  return decodeNack(frame.payload).flatMap((missing) => {
-    const held = missing.phase === phases.announce ? ownAnnouncement(record) : heldChunk(record, missing);
-    return held ? [send(frame.source, held, true)] : [];
-  });
-}
-
-function ownAnnouncement(record: StepRecord): OutgoingFrame | null {
-  const own = record.heard[record.self];
-  return own ? announcementFrame(record.step, own.bytes) : null;
-}
-
-function heldChunk(record: StepRecord, { phase, slice, chunk }: Missing): OutgoingFrame | null {
-  const chunks = record.geometry.slices[slice]?.chunks ?? 0;
-  if (chunk >= chunks) throw violation(`a NACK asks for chunk ${chunk} of slice ${slice}, which has ${chunks}`);
-  const number = chunkNumber(record.geometry, slice, chunk);
-  // A sole contributor replies with any quantized part, even an unsent one: its own step is over, and the NACK shows
-  // how far the peer has progressed.
-  const isSent =
-    chunk < (record.sent[slice] as number) || (isSoleContributor(record) && record.isQuantized[number] === 1);
-  const held = phase === phases.part ? isSent : record.isHeld[number];
-  return held ? chunkFrame(record, phase, locationAt(record.geometry, slice, chunk)) : null;
-}
-
-function locationAt(geometry: Geometry, slice: number, chunk: number): ChunkLocation {
-  const found = geometry.slices[slice];
-  invariant(found !== undefined, `slice ${slice} of ${geometry.slices.length}`);
-  return { slice, chunk, ...chunkBounds(geometry, found, chunk) };
+  return Array.from(missingOf(record, attempt), ([member, missing]) =>
+    send(member, nackFrame(record.step, 'query', missing)),
+  );
 }
 
 /**
@@ -433,21 +395,6 @@ function chunksIn({ geometry, bits = 32 }: ExchangeOptions, frame: Frame): Chunk
     throw violation(`member ${source} sent ${count} elements for chunks of ${end() - offset}`);
   }
   return locations;
-}
-
-function chunkFrame(record: StepRecord, phase: Phase, location: ChunkLocation): OutgoingFrame {
-  const { start, end, slice } = location;
-  const values = (phase === phases.part ? record.parts : record.sums).subarray(start, end);
-  const payload = viewBytes(values);
-  return { phase, step: record.step, slice, offset: start, count: end - start, payload };
-}
-
-function announcementFrame(step: number, payload: Uint8Array): OutgoingFrame {
-  return { phase: phases.announce, step, slice: 0, offset: 0, count: payload.length, payload };
-}
-
-function send(to: number | 'everyone', frame: OutgoingFrame, isRetransmission = false): Sending {
-  return { kind: 'send', to, frame, isRetransmission };
 }
 
 /** Copies bytes that the next frame will overwrite in the receive buffer; Buffer.slice would be a view. */

@@ -1,13 +1,16 @@
 // Partitions the gradient vector for one generation into slices, each summed by its owner, and chunks, each sent as one
-// frame. The partition is a pure function of the vector length and the member count, so all members agree on it. With
+// frame. The partition is a pure function of the vector length and the members' nodes, so all members agree on it. With
 // two members, both own and sum the whole vector. That moves as many bytes as reduce-scatter plus all-gather, and saves
 // a round trip. A member's *part* is its contribution to the sum: the quantized gradients of its own shards.
 
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { payloadBytesMax } from '@thaw/common/wire/frames/frame.ts';
 
 export interface Slice {
   /** Members that sum this slice, in ascending order. */
   readonly owners: readonly number[];
+  /** In a two-level reduction, the member that sums the slice on each node. The owner is one of them. */
+  readonly relays?: readonly number[];
   readonly start: number;
   readonly end: number;
   readonly chunks: number;
@@ -18,6 +21,8 @@ export interface Slice {
 export interface Geometry {
   readonly length: number;
   readonly members: number;
+  /** The members on each node. All count as one node if any node is unknown. */
+  readonly nodes: readonly (readonly number[])[];
   /** The only member that contributes values (a broadcast), or null if any member may contribute. */
   readonly sender: number | null;
   readonly slices: readonly Slice[];
@@ -38,6 +43,8 @@ export interface GeometryOptions {
   readonly maxPendingBytes: number;
   /** Bytes per element on the wire; default 4. */
   readonly elementBytes?: number;
+  /** The name of each member's node. */
+  readonly nodes?: readonly (string | undefined)[];
 }
 
 export const geometryDefaults: GeometryOptions = {
@@ -47,6 +54,8 @@ export const geometryDefaults: GeometryOptions = {
   maxPendingBytes: 64 * 1024 * 1024,
 };
 
+/** Across nodes, slices may be this many times smaller: an overloaded link costs more than additional frames. */
+const networkSliceFactor = 16;
 const elementBytesDefault = 4;
 const windowChunksWanted = 2;
 const frameBytesMin = 4096;
@@ -58,8 +67,9 @@ export function geometryOf(
   options: GeometryOptions = geometryDefaults,
   sender: number | null = null,
 ): Geometry {
-  const owners = sender !== null && length > 0 ? [[sender]] : ownersOf(length, members, options);
-  const { chunkElements, windowChunks } = windowFor(members, options);
+  const nodes = nodesOf(members, options);
+  const owners = sender !== null && length > 0 ? [{ owners: [sender] }] : ownersOf(length, nodes, options);
+  const { chunkElements, windowChunks } = windowFor(Math.max(members, owners.length), options);
   const startOf = (slice: number): number => roundDown((length * slice) / owners.length);
   const slices: Slice[] = [];
   let firstChunk = 0;
@@ -67,27 +77,40 @@ export function geometryOf(
     const start = startOf(slice);
     const end = slice + 1 < owners.length ? startOf(slice + 1) : length;
     const chunks = Math.ceil((end - start) / chunkElements);
-    slices.push({ owners: sliceOwners, start, end, chunks, firstChunk });
+    slices.push({ ...sliceOwners, start, end, chunks, firstChunk });
     firstChunk += chunks;
   }
-  return { length, members, sender, slices, chunkElements, chunks: firstChunk, windowChunks };
+  return { length, members, nodes, sender, slices, chunkElements, chunks: firstChunk, windowChunks };
 }
 
-/** The owners of each slice. */
+function nodesOf(members: number, { nodes = [] }: GeometryOptions): number[][] {
+  const everyone = Array.from({ length: members }, (_, member) => member);
+  if (!everyone.every((member) => nodes[member])) return [everyone];
+  return [...new Set(nodes)].map((node) => everyone.filter((member) => nodes[member] === node));
+}
+
+/** Who sums each slice. Nodes own equal shares however many members they have, so their links carry equal loads. */
 function ownersOf(
   length: number,
-  members: number,
+  nodes: Geometry['nodes'],
   { sliceBytesMin, elementBytes = elementBytesDefault }: GeometryOptions,
-): readonly (readonly number[])[] {
+): readonly Pick<Slice, 'owners' | 'relays'>[] {
+  const members = nodes.flat().length;
   if (length === 0) return [];
-  if (members === 2) return [[0, 1]];
-  const slices = Math.min(members, Math.ceil((length * elementBytes) / sliceBytesMin));
-  return Array.from({ length: slices }, (_, owner) => [owner]);
-}
-
-/** Index of the slice that a member sums; -1 where it sums none. */
-export function sliceOf({ slices }: Geometry, member: number): number {
-  return slices.findIndex(({ owners }) => owners.includes(member));
+  if (members === 2) return [{ owners: [0, 1] }];
+  const slicesMax = Math.ceil((length * elementBytes) / sliceBytesMin);
+  if (nodes.length === 1)
+    return Array.from({ length: Math.min(members, slicesMax) }, (_, owner) => ({ owners: [owner] }));
+  const perNode = Math.min(Math.max(...nodes.map((node) => node.length)), Math.ceil(slicesMax / nodes.length));
+  const slices = Math.min(
+    nodes.length * perNode,
+    Math.ceil((length * elementBytes * networkSliceFactor) / sliceBytesMin),
+    Math.ceil(length / 2),
+  );
+  return Array.from({ length: slices }, (_, slice) => {
+    const relays = nodes.map((node) => node[Math.floor(slice / nodes.length) % node.length] as number);
+    return { owners: [relays[slice % nodes.length] as number], ...(nodes.length < members && { relays }) };
+  });
 }
 
 /**
@@ -138,4 +161,10 @@ export function sendOrder(geometry: Geometry, self: number): ChunkLocation[] {
     }
   }
   return order;
+}
+
+export function locationAt(geometry: Geometry, slice: number, chunk: number): ChunkLocation {
+  const found = geometry.slices[slice];
+  invariant(found !== undefined, `slice ${slice} of ${geometry.slices.length}`);
+  return { slice, chunk, ...chunkBounds(geometry, found, chunk) };
 }

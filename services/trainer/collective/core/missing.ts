@@ -3,7 +3,8 @@
 
 import { phases } from '@thaw/common/wire/frames/frame.ts';
 import { type Missing, missingPerNackMax } from '@thaw/common/wire/frames/nack.ts';
-import { chunkNumber, isContributor, type StepRecord } from './step-record.ts';
+import { isAdding, type SliceRole } from './slice-roles.ts';
+import { chunkNumber, isContributor, type StepRecord, sourcesOf } from './step-record.ts';
 
 /** After this many unanswered NACKs, other members are asked for sums too. */
 const ownerAttempts = 2;
@@ -37,37 +38,47 @@ export function waitingFor(record: StepRecord): number[] {
   return [...missingOf(record, 0).keys()].sort((a, b) => a - b);
 }
 
+/** Whether this member still lacks a frame that it would get from `source`. */
+export function isMissing(record: StepRecord, source: number, { phase, slice, chunk }: Missing): boolean {
+  if (phase === phases.announce) return !record.heard[source];
+  const number = chunkNumber(record.geometry, slice, chunk);
+  return !(phase === phases.part ? record.arrived[number * record.geometry.members + source] : record.isHeld[number]);
+}
+
 function eachMissingPart(record: StepRecord, visit: (source: number, slice: number, chunk: number) => void): void {
-  const { geometry, self, ownSlice, contributions, arrived, contributors } = record;
-  const { members, windowChunks } = geometry;
-  const chunks = contributions.length;
-  let first = 0;
-  while (first < chunks && contributions[first] === contributors?.length) first++;
-  for (let chunk = first; chunk < Math.min(chunks, first + windowChunks); chunk++) {
-    for (const source of contributors ?? []) {
-      if (source !== self && !arrived[chunk * members + source]) visit(source, ownSlice, chunk);
+  const { geometry, self, roles, contributions } = record;
+  for (const [slice, { chunks, firstChunk }] of geometry.slices.entries()) {
+    if (!isAdding(roles[slice] as SliceRole)) continue;
+    const sources = sourcesOf(record, slice) ?? [];
+    let first = 0;
+    while (first < chunks && contributions[firstChunk + first] === sources.length) first++;
+    for (let chunk = first; chunk < Math.min(chunks, first + geometry.windowChunks); chunk++) {
+      for (const source of sources) {
+        if (source !== self && isMissing(record, source, { phase: phases.part, slice, chunk }))
+          visit(source, slice, chunk);
+      }
     }
   }
 }
 
-function eachMissingSum(record: StepRecord, visit: (owner: number, slice: number, chunk: number) => void): void {
+function eachMissingSum(record: StepRecord, visit: (parent: number, slice: number, chunk: number) => void): void {
   const { slices } = record.geometry;
-  for (const [slice, { owners, chunks }] of slices.entries()) {
-    if (slice === record.ownSlice) continue;
-    const [owner] = owners as readonly [number];
+  for (const [slice, { chunks }] of slices.entries()) {
+    const { isOwner, parent } = record.roles[slice] as SliceRole;
+    if (isOwner || parent === null) continue;
     const expected = isContributor(record) ? (record.sent[slice] as number) : chunks;
     for (let chunk = 0; chunk < expected; chunk++) {
-      if (!record.isHeld[chunkNumber(record.geometry, slice, chunk)]) visit(owner, slice, chunk);
+      if (!record.isHeld[chunkNumber(record.geometry, slice, chunk)]) visit(parent, slice, chunk);
     }
   }
 }
 
 /**
  * The member to ask for a sum: its owner at first, then every other one in turn, since any that holds the sum may
- * answer.
+ * answer. Across nodes only the owner or relay is asked, because the others cannot know whether the sum is on its way.
  */
 function holderOf({ geometry, self }: StepRecord, owner: number, attempt: number): number {
-  if (attempt < ownerAttempts) return owner;
+  if (attempt < ownerAttempts || geometry.nodes.length > 1) return owner;
   const others = Array.from({ length: geometry.members }, (_, i) => (owner + i) % geometry.members).filter(
     (member) => member !== self,
   );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusalCounter } from '../refusal-counter.ts';
-import { geometryDefaults, geometryOf, sendOrder, sliceOf } from './geometry.ts';
+import { geometryDefaults, geometryOf, sendOrder } from './geometry.ts';
 import { nackPacer } from './nack-pacer.ts';
 import { magnitudeExponent, scaleExponent, scaleOf } from './scale.ts';
 
@@ -95,9 +95,12 @@ test('a vector has as many slices as there are members, where each is worth a fr
   ]);
   assert.deepEqual(slices(10, 2), [['0,1', 0, 10]]);
   assert.deepEqual([slices(0, 2), slices(0, 3), geometryOf(0, 3, geometryDefaults, 1).slices], [[], [], []]);
-  assert.equal(sliceOf(geometryOf(frame, 4), 3), -1);
+  assert.equal(geometryOf(frame, 4).slices.length, 1);
   const sent = geometryOf(frame, 4, geometryDefaults, 2);
-  assert.deepEqual([sent.slices[0]?.owners, sliceOf(sent, 2)], [[2], 0]);
+  assert.deepEqual(
+    sent.slices.map(({ owners }) => owners),
+    [[2]],
+  );
 });
 
 test("data in flight fits in a quarter of the broker's buffer for one client", () => {

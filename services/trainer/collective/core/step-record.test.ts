@@ -62,7 +62,7 @@ test('one request names 1024 chunks at most', () => {
 test('a part is sent once it is quantized and the previous one is acknowledged', () => {
   const record = recordOf(0);
   assert.equal(takeNextPart(record, 1), null);
-  record.isQuantized.fill(1);
+  record.isPartReady.fill(1);
   assert.deepEqual([takeNextPart(record, 1), takeNextPart(record, 1)], [0, null]);
   const place = { slice: 1, chunk: 0, start: 4, end: 6 };
   assert.deepEqual(

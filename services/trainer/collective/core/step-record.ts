@@ -2,8 +2,9 @@
 // Arrival flags are set before a part is added, so duplicate frames have no effect.
 
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
-import { type ChunkLocation, type Geometry, sliceOf } from './geometry.ts';
+import type { ChunkLocation, Geometry } from './geometry.ts';
 import type { Scale } from './scale.ts';
+import { rolesOf, type SliceRole } from './slice-roles.ts';
 import { type Integers, writeIntegers, writeSum } from './vector-kernels.ts';
 
 /** The two vectors of one step. The caller double-buffers them by step parity, and passes a pair not in use. */
@@ -24,8 +25,8 @@ export interface StepRecord extends StepBuffers {
   /** This member's index in the generation (its rank). */
   readonly self: number;
   readonly geometry: Geometry;
-  /** Index of the slice that this member sums; -1 where it sums none. */
-  readonly ownSlice: number;
+  /** This member's role in each slice. */
+  readonly roles: readonly SliceRole[];
   /** Each member's announcement; this member's own is present from the start. */
   readonly heard: (ReceivedAnnouncement | null)[];
   scale: Scale | null;
@@ -33,26 +34,24 @@ export interface StepRecord extends StepBuffers {
   contributors: readonly number[] | null;
   /** Number of parts quantized so far, in send order. */
   quantized: number;
-  /** For each chunk, whether this member's part is quantized. */
-  readonly isQuantized: Uint8Array;
+  /** For each chunk, whether this member's part can be sent: it is quantized, and a relay has added its node's. */
+  readonly isPartReady: Uint8Array;
   /** For each chunk, whether this member has the complete sum. */
   readonly isHeld: Uint8Array;
   /** Number of chunks whose complete sum this member has. */
   held: number;
   /** For each slice, the number of chunks that its owner has acknowledged. This advances the send window. */
   readonly acknowledged: Int32Array;
-  /** Whether a part has been added, for each chunk of the own slice and each source. */
+  /** Whether a part has been added, for each chunk and each source. */
   readonly arrived: Uint8Array;
-  /** How many parts have been added, for each chunk of the own slice. */
+  /** How many parts have been added, for each chunk. */
   readonly contributions: Uint16Array;
-  /** The first chunk of each slice that was not sent to the slice's other owners yet. */
+  /** The first chunk of each slice that was not sent to its parent yet. */
   readonly sent: Int32Array;
   done: boolean;
 }
 
 export function newRecord(step: number, self: number, geometry: Geometry, buffers: StepBuffers): StepRecord {
-  const ownSlice = sliceOf(geometry, self);
-  const ownChunks = geometry.slices[ownSlice]?.chunks ?? 0;
   // Written field by field, because V8 gives an object that starts with a spread its own hidden class, which is slow.
   return {
     parts: buffers.parts,
@@ -60,17 +59,17 @@ export function newRecord(step: number, self: number, geometry: Geometry, buffer
     step,
     self,
     geometry,
-    ownSlice,
+    roles: rolesOf(geometry, self),
     heard: Array.from({ length: geometry.members }, () => null),
     scale: null,
     contributors: null,
     quantized: 0,
-    isQuantized: new Uint8Array(geometry.chunks),
+    isPartReady: new Uint8Array(geometry.chunks),
     isHeld: new Uint8Array(geometry.chunks),
     held: 0,
     acknowledged: new Int32Array(geometry.slices.length),
-    arrived: new Uint8Array(ownChunks * geometry.members),
-    contributions: new Uint16Array(ownChunks),
+    arrived: new Uint8Array(geometry.chunks * geometry.members),
+    contributions: new Uint16Array(geometry.chunks),
     sent: new Int32Array(geometry.slices.length),
     done: false,
   };
@@ -91,35 +90,53 @@ export function isSoleContributor(record: StepRecord): boolean {
   return record.contributors?.length === 1 && isContributor(record);
 }
 
-/** Adds a part to this member's slice, once per source. Returns true if it completes the chunk's sum. */
+/** Adds a part to a slice that this member sums, once per source. Returns true if it was the chunk's last part. */
 export function addPart(record: StepRecord, source: number, location: ChunkLocation, part: Integers): boolean {
   const { self, geometry, arrived, contributions, parts, sums } = record;
-  const bit = location.chunk * geometry.members + source;
+  const number = chunkNumber(geometry, location.slice, location.chunk);
+  const bit = number * geometry.members + source;
   if (arrived[bit]) return false;
   arrived[bit] = 1;
-  const partsAdded = contributions[location.chunk] as number;
-  contributions[location.chunk] = partsAdded + 1;
+  const partsAdded = contributions[number] as number;
+  contributions[number] = partsAdded + 1;
   if (partsAdded === 0) {
     if (source !== self || isSoleContributor(record)) writeIntegers(sums.subarray(location.start, location.end), part);
   } else {
     // The local part stays in `parts` until a second part arrives, which saves a copy.
-    const hasOnlyLocalPart = partsAdded === 1 && source !== self && arrived[location.chunk * geometry.members + self];
+    const hasOnlyLocalPart = partsAdded === 1 && source !== self && arrived[number * geometry.members + self];
     const sum = sums.subarray(location.start, location.end);
     writeSum(sum, hasOnlyLocalPart ? parts.subarray(location.start, location.end) : sum, part);
   }
-  return complete(record, location.chunk);
+  return complete(record, location);
 }
 
-/** Marks a chunk of this member's slice as complete. Returns false if a part is missing or it was already complete. */
-export function complete(record: StepRecord, chunk: number): boolean {
-  const { geometry, ownSlice, contributions, contributors } = record;
-  const number = chunkNumber(geometry, ownSlice, chunk);
-  if (record.isHeld[number] || contributions[chunk] !== contributors?.length) return false;
+/** The members whose parts of a slice this member adds, including itself; null until everybody has announced. */
+export function sourcesOf(
+  { geometry, roles, contributors, self }: StepRecord,
+  slice: number,
+): readonly number[] | null {
+  return contributors && geometry.slices[slice]?.relays
+    ? [self, ...(roles[slice] as SliceRole).children]
+    : contributors;
+}
+
+/**
+ * Finishes a chunk whose parts are all added: an owner has its sum, and a relay its node's part. Returns false if a part
+ * is missing or the chunk was already finished.
+ */
+export function complete(record: StepRecord, { slice, chunk, start, end }: ChunkLocation): boolean {
+  const number = chunkNumber(record.geometry, slice, chunk);
+  if (record.isHeld[number] || record.contributions[number] !== sourcesOf(record, slice)?.length) return false;
+  const { isOwner, parent: coOwner } = record.roles[slice] as SliceRole;
+  if (!isOwner) {
+    record.parts.set(record.sums.subarray(start, end), start);
+    record.isPartReady[number] = 1;
+    return true;
+  }
   markSumComplete(record, number);
   // The co-owner's part is an implicit acknowledgment. A sole contributor receives no parts, so the co-owner
   // acknowledges with its sum instead.
-  const hasCoOwner = (geometry.slices[ownSlice]?.owners.length ?? 0) > 1;
-  if (!hasCoOwner || !isSoleContributor(record)) acknowledge(record, ownSlice, chunk);
+  if (coOwner === null || !isSoleContributor(record)) acknowledge(record, slice, chunk);
   return true;
 }
 
@@ -151,12 +168,12 @@ function markSumComplete(record: StepRecord, number: number): void {
   record.held += 1;
 }
 
-/** Returns the slice's next chunk and marks it as sent; null if it is not quantized yet or is beyond the window. */
+/** Returns the slice's next chunk and marks it as sent; null if it is not ready yet or is beyond the window. */
 export function takeNextPart(record: StepRecord, slice: number): number | null {
   const { geometry, sent } = record;
   const next = sent[slice] as number;
   if (next >= (geometry.slices[slice]?.chunks ?? 0)) return null;
-  if (!record.isQuantized[chunkNumber(geometry, slice, next)]) return null;
+  if (!record.isPartReady[chunkNumber(geometry, slice, next)]) return null;
   if (!isInWindow(record, slice, next)) return null;
   sent[slice] = next + 1;
   return next;

@@ -14,7 +14,7 @@ function aTrainer(task = 'imageClassification') {
       link,
       directive: { stage, epoch: 2 },
       generation: { number: generation },
-      context: { job: { task } },
+      context: { job: { task, train: {} } },
       runtime: { layout: { length: 10 } },
     } as unknown as EpochWork;
     const bytes = { sent: 30, received: 12 };

@@ -2,6 +2,7 @@
 
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
+import { sumBitsOf } from '../stage/job-context.ts';
 import type { Applied } from '../state/update-rule.ts';
 import type { EpochWork, SummedStep } from './epoch-work.ts';
 import type { StepClock } from './step-clock.ts';
@@ -20,7 +21,7 @@ export function observeStep(work: EpochWork, { result, applied, contributions, s
   const hasAccuracy = objectiveOf(context.job.task).learning.isCorrect !== undefined;
   link.board.set({
     ...smoothedTimes(work, seconds),
-    gradientBytes: runtime.layout.length * Float32Array.BYTES_PER_ELEMENT,
+    gradientBytes: (runtime.layout.length * sumBitsOf(context)) / 8,
     generation: generation.number,
     stage: directive.stage,
     epoch: directive.epoch,

@@ -1,0 +1,78 @@
+// The receiving side of the mesh: this trainer's nats-server and the subscriptions on it. The server starts when a peer
+// first asks for it, and is replaced on the next request after it has failed.
+
+import { addressOf, hostOf, localDialAddress } from '@thaw/common/environment/address.ts';
+import type { Connection, ConnectionEvents } from './connection.ts';
+import { type LocalServer, type LocalServerOptions, startLocalServer } from './local-server.ts';
+import type { NatsClient } from './nats-client.ts';
+import type { Endpoint } from './peer-directory.ts';
+
+export type Dial = (endpoint: Endpoint, events: Pick<ConnectionEvents, 'onMessage' | 'onLost'>) => Promise<Connection>;
+
+export interface MeshInbox extends Pick<NatsClient, 'subscribe' | 'close'> {
+  /** Resolves once messages that are sent to the endpoint reach the subscriptions. */
+  endpoint(): Promise<Endpoint>;
+}
+
+interface Running {
+  readonly server: LocalServer;
+  readonly connection: Connection;
+}
+
+export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
+  const subscriptions = new Map<number, { readonly subject: string; onMessage(payload: Uint8Array): void }>();
+  let nextId = 1;
+  let running: Running | null = null;
+  /** Serializes starts and stops, because they may use the same port. */
+  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
+    const result = last.then(work);
+    last = result.catch(() => undefined);
+    return result;
+  };
+  const stop = async (): Promise<void> => {
+    const stopping = running;
+    running = null;
+    stopping?.connection.destroy();
+    await stopping?.server.stop();
+  };
+  const start = async (): Promise<Running> => {
+    const server = await startLocalServer(options);
+    try {
+      const host = hostOf(localDialAddress(addressOf(options.host, server.port), server.port));
+      const connection = await dial(
+        { ...server, host },
+        {
+          onMessage: (id, payload) => subscriptions.get(id)?.onMessage(payload),
+          // Stopping the server tells the peers, which would otherwise keep sending to it.
+          onLost: () => void server.stop(),
+        },
+      );
+      for (const [id, { subject }] of subscriptions) connection.send(`SUB ${subject} ${id}\r\n`);
+      return { server, connection };
+    } catch (thrown) {
+      await server.stop();
+      throw thrown;
+    }
+  };
+  return {
+    endpoint: () =>
+      inTurn(async () => {
+        // A peer may notice a failure first, so the server has to answer a ping.
+        await running?.connection.flush().catch(stop);
+        running ??= await start();
+        const { server, connection } = running;
+        await connection.flush();
+        return { host: options.host, port: server.port, password: server.password };
+      }),
+    subscribe(subject, onMessage) {
+      const id = nextId++;
+      subscriptions.set(id, { subject, onMessage });
+      running?.connection.send(`SUB ${subject} ${id}\r\n`);
+      return () => {
+        if (subscriptions.delete(id)) running?.connection.send(`UNSUB ${id}\r\n`);
+      };
+    },
+    close: () => inTurn(stop),
+  };
+}
