@@ -7,5 +7,6 @@ spec:
   podSelector: {matchLabels: {app.kubernetes.io/managed-by: thaw-operator}}
   policyTypes: [Egress]
   egress:
+    # All ports, including those on which trainers exchange gradients. Each job's own policies restrict ingress.
     - to: [{podSelector: {matchLabels: {app.kubernetes.io/managed-by: thaw-operator}}}]
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]

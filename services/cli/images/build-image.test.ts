@@ -92,7 +92,7 @@ test('the parts are built once on the base, and each image on the parts', async 
   assert.deepEqual(JSON.parse(whole.files.get('programs/image.json') ?? ''), about);
 });
 
-test('trainers get the libraries of the engine, stripped once, and no broker', { skip }, async (context) => {
+test('trainers get the libraries of the engine, stripped once, and nats-server', { skip }, async (context) => {
   const env = await aCache(context);
   const { calls } = await programsOnPath(context, { strip: 'printf "less of %s" "$(basename "$4")" > "$3"' });
   const [first, second] = ['tensorflow/libtensorflow_cc.so.2', 'tensorflow/libtensorflow_framework.so.2'];
@@ -110,6 +110,7 @@ test('trainers get the libraries of the engine, stripped once, and no broker', {
   assert.deepEqual((await filesBelow(folder)).sort(), [
     ...['Containerfile', 'check-base.cjs'],
     ...['nvidia/a.so.1', ptxas, libdevice, first, second].map(inEngine),
+    'packages/bin/nats-server',
     'video/bin/ffmpeg',
   ]);
   const read = (name: string) => readFile(path.join(folder, name), 'utf8');
@@ -151,7 +152,7 @@ test('parts have another name on the same base once they have changed, and comma
     assert.equal((await stat(path.join(folder, 'programs/bin/thaw'))).mode & 0o777, 0o755);
   };
   const builder = { ...aBuilder(context).builder, idOf: async () => 'sha256:7', build };
-  for (const one of [image, { ...image, hasNatsServer: false }])
+  for (const one of [image, { ...image, packages: ['koffi'] }])
     await buildImage(one, builder, { base: 'node:22', tag: 'a', env });
   assert.equal(bases.size, 2);
 });

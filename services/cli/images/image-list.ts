@@ -15,7 +15,6 @@ export interface ImageContents {
   readonly packages: readonly string[];
   /** Whether the image includes the digits example, because a pod may be unable to reach a package registry. */
   readonly hasExamples: boolean;
-  readonly hasNatsServer: boolean;
   readonly hasTensorflow: boolean;
   /** The container's default command. */
   readonly command: string;
@@ -44,7 +43,6 @@ export const thawImage: ImageContents = {
   commands: nonTrainerCommands,
   packages: ['sharp'],
   hasExamples: true,
-  hasNatsServer: true,
   hasTensorflow: false,
   command: 'thaw',
 };
@@ -56,7 +54,6 @@ export const trainerImage: ImageContents = {
   commands: commandsOf(trainerPrograms),
   packages: ['sharp', 'koffi'],
   hasExamples: false,
-  hasNatsServer: false,
   hasTensorflow: true,
   command: 'thaw-trainer',
 };

@@ -39,14 +39,7 @@ export async function partsKey(image: ImageContents, env: NodeJS.ProcessEnv): Pr
   const packages = packageClosure(repositoryRoot, image.packages).map(
     ({ installPath, version }) => `${installPath}@${version}`,
   );
-  const keyInputs = [
-    layoutVersion,
-    image.name,
-    packages,
-    natsServer(image, env),
-    cachedFfmpeg(env),
-    engineOf(image, env),
-  ];
+  const keyInputs = [layoutVersion, image.name, packages, natsServer(env), cachedFfmpeg(env), engineOf(image, env)];
   const key = createHash('sha256').update(JSON.stringify(keyInputs)).update(containerfileOf(image, env));
   return key
     .update(await readFile(baseCheck))
@@ -118,8 +111,7 @@ async function writePackages(image: ImageContents, env: NodeJS.ProcessEnv, targe
     }
     await writeExampleModel(path.join(target, 'made', 'hub'), env);
   }
-  const server = natsServer(image, env);
-  if (server !== null) await copyOne(server, path.join(target, 'bin', 'nats-server'));
+  await copyOne(natsServer(env), path.join(target, 'bin', 'nats-server'));
 }
 
 /** Copies the example model in its cache layout, for pods that cannot reach the hub. */
@@ -135,8 +127,7 @@ async function writeExampleModel(target: string, env: NodeJS.ProcessEnv): Promis
 }
 
 /** Prefers the pinned nats-server that setup downloaded. */
-function natsServer({ hasNatsServer }: ImageContents, env: NodeJS.ProcessEnv): string | null {
-  if (!hasNatsServer) return null;
+function natsServer(env: NodeJS.ProcessEnv): string {
   const server = existsSync(cachedNatsServer(env)) ? cachedNatsServer(env) : natsServerPath(env);
   if (server !== null) return server;
   throw new ThawError('SetupMissing', 'nats-server was not found; run `thaw doctor`');

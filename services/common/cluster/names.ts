@@ -82,6 +82,8 @@ export const ports = {
   blobs: 7002,
   /** The live page, on the loopback interface of the coordinator's pod like `view`. */
   page: 7003,
+  /** The nats-server in a trainer's pod, which receives gradients from other trainers. */
+  gradients: 7004,
   broker: 4222,
   brokerHealth: 8222,
   metrics: 9464,

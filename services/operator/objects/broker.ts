@@ -60,7 +60,7 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
   return [claim, service, deployment(job, parts, brokerFields(job.spec.coordinator))];
 }
 
-/** The broker's limits, for namespaces that require limits. All gradients pass through the broker. */
+/** The broker's limits, for namespaces that require limits. It relays gradients if direct connections fail. */
 const limits: Readonly<Record<string, string>> = { cpu: '2', memory: '2Gi', 'ephemeral-storage': '1Gi' };
 
 /**

@@ -149,7 +149,7 @@ test('each pod can be reached by those who need it, and everybody reads metrics'
   assert.deepEqual(rules, [
     ['coordinator', '7000 trainer thaw-operator', '9464 all'],
     ['broker', '4222 coordinator trainer'],
-    ['trainer', '7002 trainer coordinator', '9464 all'],
+    ['trainer', '7002 trainer coordinator', '7004 trainer', '9464 all'],
   ]);
 });
 

@@ -63,7 +63,7 @@ it('each role has its image, its program, its ports, its folders and its time to
     },
     {
       runs: 'thaw-trainer: thaw-trainer',
-      ports: ['blobs 7002', 'metrics 9464'],
+      ports: ['blobs 7002', 'tls-gradients 7004', 'metrics 9464'],
       mounts: ['tmp rw /tmp', 'cache rw /cache', 'certificates ro /certs'],
       ready: '9464/ready',
       graceSeconds: 30,

@@ -16,6 +16,7 @@ export function policyObjects(job: FineTuneJob, { namespace }: Settings): readon
     policy(job, 'broker', [ingressRule(ports.broker, [pods('coordinator'), pods('trainer')])]),
     policy(job, 'trainer', [
       ingressRule(ports.blobs, [pods('trainer'), pods('coordinator')]),
+      ingressRule(ports.gradients, [pods('trainer')]),
       ingressRule(ports.metrics),
     ]),
   ];

@@ -16,7 +16,7 @@ function jobWith(trainers: Partial<JobSpec['trainers']>) {
 }
 
 describe('a trainer asks its node', () => {
-  const all = { cpu: 4, memory: '6144Mi', 'ephemeral-storage': '3072Mi' };
+  const all = { cpu: 4, memory: '6272Mi', 'ephemeral-storage': '3072Mi' };
   const cases: readonly [what: string, resources: JobSpec['trainers']['resources'], expected: Quantities][] = [
     ['for what it takes', undefined, all],
     ['for no memory where its user has said how much', { requests: { memory: '9Gi' } }, { ...all, memory: '9Gi' }],
@@ -31,7 +31,7 @@ describe('a trainer asks its node', () => {
 
   it('for whole mebibytes, and for nothing that its user has asked for', () => {
     const size = trainerSize(jobWith({ resources: { requests: { cpu: 1 } } }), { ...needs, memoryBytes: 2 ** 20 + 1 });
-    assert.deepEqual(size.resources, { requests: { memory: '2Mi', 'ephemeral-storage': '3072Mi' } });
+    assert.deepEqual(size.resources, { requests: { memory: '130Mi', 'ephemeral-storage': '3072Mi' } });
   });
 
   it('for one GPU, or for the GPU slice that the user names', () => {
@@ -64,7 +64,7 @@ describe('the caches of a trainer', () => {
   });
 
   it('leave the memory without which there is no training', () => {
-    assert.deepEqual(fill({ limits: { memory: '5.5Gi' } }), { THAW_FEATURE_BYTES: String(gibibyte / 2) });
+    assert.deepEqual(fill({ limits: { memory: '5.5Gi' } }), { THAW_FEATURE_BYTES: String(384 * 2 ** 20) });
     assert.deepEqual(fill({ limits: { memory: '4Gi' } }), { THAW_FEATURE_BYTES: '0' });
   });
 });
@@ -83,7 +83,7 @@ describe('a Deployment whose coordinator has read the job', () => {
   };
 
   it('asks for what trainers take', () => {
-    const requests = { cpu: 4, memory: '6144Mi', 'ephemeral-storage': '3072Mi' };
+    const requests = { cpu: 4, memory: '6272Mi', 'ephemeral-storage': '3072Mi' };
     assert.deepEqual(resized({}), { requests, features: String(gibibyte) });
   });
 

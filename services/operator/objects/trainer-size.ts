@@ -22,6 +22,8 @@ export const gpuToleration = { key: gpuName, operator: 'Exists', effect: 'NoSche
 
 /** Memory request until the coordinator has estimated one. */
 const memoryDefault = '2Gi';
+/** Memory of the nats-server beside the trainer, which queues up to 64 MiB of gradients. */
+const natsServerBytes = 128 * 2 ** 20;
 
 /** Size of a trainer's pod. `needs` is null until the coordinator has read the job. */
 export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output | null): TrainerSize {
@@ -29,7 +31,7 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
   const { requests = {}, limits = {} } = resources;
   const estimates = {
     cpu: needs?.processors ?? threads,
-    memory: needs ? mebibytes(needs.memoryBytes) : memoryDefault,
+    memory: needs ? mebibytes(needs.memoryBytes + natsServerBytes) : memoryDefault,
     ...(needs && { 'ephemeral-storage': mebibytes(needs.scratchBytes) }),
   };
   const disk = bytesInQuantity(limits['ephemeral-storage'] ?? requests['ephemeral-storage']);
@@ -63,7 +65,7 @@ function hasClaims(template: FineTuneJob['spec']['trainers']['template']): boole
 /** Memory budget of the feature cache, reduced if training itself needs the memory. */
 function featureBytes(memory: number | undefined, needs: TrainerNeeds__Output | null): number | undefined {
   if (memory === undefined) return needs?.featureBytes;
-  const nonCacheBytes = needs ? needs.memoryBytes - needs.featureBytes : 0;
+  const nonCacheBytes = needs ? needs.memoryBytes + natsServerBytes - needs.featureBytes : 0;
   return Math.max(0, Math.min(memory * memoryShare, memory - nonCacheBytes));
 }
 

@@ -15,7 +15,7 @@ function sharing(shared: string, workspaceAccess: Settings['workspaceAccess'] = 
   const [pods] = trainerObjects(job, { trainerImage: 'thaw', workspaceAccess } as Settings);
   const { spec } = (pods as unknown as { readonly spec: { readonly template: { readonly spec: Pod } } }).spec.template;
   const mount = spec.containers[0]?.volumeMounts.find(({ name }) => name === 'features') ?? null;
-  return { mount, isBeside: spec.affinity !== undefined };
+  return { mount, isBeside: JSON.stringify(spec.affinity).includes('thaw.dev/workspace') };
 }
 
 it('trainers see one folder of the workspace, where features are shared', () => {
@@ -72,9 +72,29 @@ it('a trainer finds its coordinator, its certificates and its cache, and goes by
     THAW_TRAINER_LISTEN: '[::]:7002',
     THAW_METRICS_LISTEN: '[::]:9464',
     THAW_TRAINER_NAME: { fieldRef: { fieldPath: 'metadata.name' } },
+    THAW_GRADIENT_PORT: '7004',
+    THAW_NODE_NAME: { fieldRef: { fieldPath: 'spec.nodeName' } },
     THAW_TOKEN: { secretKeyRef: { name: 'digits-0a1b2-credentials', key: 'token' } },
   })) {
     const found = env.find((one: { name: string }) => one.name === name);
     assert.deepEqual(found?.value ?? found?.valueFrom, value, name);
+  }
+});
+
+it("trainers prefer each other's nodes, unless the template has its own rules between pods", () => {
+  const matchLabels = { 'thaw.dev/job-uid': aJob().metadata.uid, 'thaw.dev/role': 'trainer' };
+  const podAffinityTerm = { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' };
+  const podAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };
+  const own = { requiredDuringSchedulingIgnoredDuringExecution: [] };
+  for (const [spec, expected] of [
+    [{}, { podAffinity }],
+    [{ affinity: { nodeAffinity: own } }, { podAffinity, nodeAffinity: own }],
+    [{ affinity: { podAffinity: own } }, { podAffinity: own }],
+    [{ affinity: { podAntiAffinity: own } }, { podAntiAffinity: own }],
+    [{ affinity: { podAffinity: {} } }, { podAffinity: {} }],
+    [{ topologySpreadConstraints: [{ maxSkew: 1 }] }, undefined],
+  ]) {
+    const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template: { spec } } }), {} as Settings);
+    assert.deepEqual(Object(pods?.spec.template?.spec).affinity, expected, JSON.stringify(spec));
   }
 });

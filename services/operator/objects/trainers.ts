@@ -13,6 +13,7 @@ import { coordinatorAddress } from './coordinator.ts';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
 import type { Deployment } from './kubernetes.ts';
+import { selectorOf } from './owned.ts';
 import { type EnvironmentVariable, scratch, secretFiles, secretValue, type Volume } from './pod-template.ts';
 import type { Settings } from './settings.ts';
 import { gpuToleration, type TrainerSize, trainerSize } from './trainer-size.ts';
@@ -40,6 +41,7 @@ export function trainerObjects(
       env: environment(job, size),
       ports: [
         { name: 'blobs', containerPort: ports.blobs },
+        { name: 'tls-gradients', containerPort: ports.gradients },
         { name: 'metrics', containerPort: ports.metrics },
       ],
       volumes: [
@@ -58,12 +60,29 @@ export function trainerObjects(
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: graceSecondsOf(job),
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
-      ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
+      affinity: isOnOneNode ? workspaceAffinity(claimOf(job)) : packingAffinity(job),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
     },
     { ...job.spec.trainers, tolerations: gpus > 0 ? [gpuToleration, ...tolerations] : tolerations },
   );
   return [pods];
+}
+
+/**
+ * Prefers nodes that already run a trainer of the job, because gradients are summed within a node before they cross the
+ * network. Undefined if the user's template places pods relative to each other: packing could outweigh its preferences.
+ */
+function packingAffinity(job: FineTuneJob): unknown {
+  const { affinity, topologySpreadConstraints } = (job.spec.trainers.template?.spec ?? {}) as {
+    readonly affinity?: Readonly<Record<string, unknown>> | null;
+    readonly topologySpreadConstraints?: unknown;
+  };
+  if (topologySpreadConstraints || affinity?.podAffinity || affinity?.podAntiAffinity) return undefined;
+  const podAffinityTerm = {
+    labelSelector: { matchLabels: selectorOf(job, 'trainer') },
+    topologyKey: 'kubernetes.io/hostname',
+  };
+  return { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } };
 }
 
 /**
@@ -97,6 +116,7 @@ function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentV
     THAW_CERTS: certificatesFolder,
     THAW_CACHE: cacheFolder,
     THAW_TRAINER_LISTEN: `[::]:${ports.blobs}`,
+    THAW_GRADIENT_PORT: String(ports.gradients),
     THAW_METRICS_LISTEN: `[::]:${ports.metrics}`,
     THAW_GRACE_SECONDS: String(graceSecondsOf(job)),
     ...size.environment,
@@ -104,6 +124,7 @@ function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentV
   return [
     ...Object.entries(values).map(([name, value]) => ({ name, value })),
     { name: 'THAW_TRAINER_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+    { name: 'THAW_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
     secretValue('THAW_TOKEN', credentialsName(job), credentialKeys.token),
   ];
 }

@@ -96,7 +96,7 @@ it('a job gets its Secret, its objects, a workspace when needed, and trainers of
   await api.until(() => current()?.status?.state === 'Gathering');
   const { replicas, template } = deployment('trainer')?.spec ?? {};
   const requests = template?.spec.containers[0]?.resources?.requests;
-  assert.deepEqual([replicas, requests], [2, { cpu: 3, memory: '5Mi', 'ephemeral-storage': '1Mi' }]);
+  assert.deepEqual([replicas, requests], [2, { cpu: 3, memory: '133Mi', 'ephemeral-storage': '1Mi' }]);
   assert.deepEqual([api.writes.filter((write) => /Secret/.test(write)).length, coordinator.asked], [1, []]);
 });
 
